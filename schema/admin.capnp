@@ -219,6 +219,9 @@ struct NameRow {
   service @0 :Text;
   address @1 :Text;
   problem @2 :Text;
+  client @3 :Text;
+  requests @4 :UInt64;
+  errors @5 :UInt64;
 }
 
 struct VolumeRow {
@@ -227,6 +230,22 @@ struct VolumeRow {
   usedAt @2 :Int64;               # Milliseconds since 1970.
   tasks @3 :UInt32;
   bytesMax @4 :UInt64;
+  driver @5 :Text;
+  id @6 :Text;
+  problem @7 :Text;
+}
+
+struct ChangeVolume {
+  name @0 :Text;
+  action @1 :UInt8;               # wire::VolumeAction
+  move @2 :UInt64;
+  other @3 :Text;
+  wait @4 :Int64;
+}
+
+struct VolumeProgress {
+  isDone @0 :Bool;
+  id @1 :Text;
 }
 
 struct MemberSeat {
@@ -554,6 +573,8 @@ struct AdminMessage {
     bookings @101 :Text;
     getNames @102 :Text;
     names @103 :List(NameRow);
+    changeVolume @104 :ChangeVolume;
+    volumeProgress @105 :VolumeProgress;
   }
 }
 

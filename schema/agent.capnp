@@ -85,6 +85,7 @@ struct AccessQuestion {
   framework @6 :Text;
   task @7 :Text;
   reader @8 :Text;                # Not empty: a task of a later stage gets what `task` has left.
+  volume @9 :Text;                # Not empty: the agent to which this volume moves reads it.
 }
 
 struct AccessVerdict {

@@ -89,6 +89,8 @@ struct AgentOptions {
   GpuFinder find_gpus{};
   OutputSink output_sink{};                  // Also gets what tasks write.
   std::shared_ptr<TaskLauncher> launcher{};  // Null: tasks are processes of this machine.
+  // The Unix sockets of CSI plug-ins, which provide external volumes (docs/storage.md).
+  std::vector<std::string> csi_plugins{};
 };
 
 // Returns this machine's cpus and memory (minus what the system itself needs), or the limits of the

@@ -58,6 +58,17 @@ enum class VolumeKind : std::uint8_t {
   tmpfs = 3,       // Memory, which counts towards the task's limit.
 };
 
+// A volume in a storage system, which a CSI plug-in of the agent provides (docs/storage.md).
+struct ExternalVolume {
+  std::string driver{};  // The plug-in's name. Empty: the volume is a directory of the machine.
+  std::map<std::string, std::string> parameters{};  // For the plug-in, when it creates the volume.
+  std::string id{};        // That of a volume which exists in the storage system. Empty: a new one.
+  std::string snapshot{};  // A new volume begins with the contents of the snapshot with this id.
+  std::string file_system{};  // "ext4". Empty: the plug-in chooses.
+  std::vector<std::string> mount_options{};
+  friend bool operator==(const ExternalVolume&, const ExternalVolume&) = default;
+};
+
 // Makes files available to the task at a path of its choice.
 struct VolumeMount {
   VolumeKind kind = VolumeKind::host;
@@ -71,6 +82,7 @@ struct VolumeMount {
   // For `persistent`: several tasks may write at the same time. Otherwise a new version of a
   // service starts only after the instances of the old one have ended.
   bool shared = false;
+  ExternalVolume csi{};  // For `persistent`.
   friend bool operator==(const VolumeMount&, const VolumeMount&) = default;
 };
 
@@ -305,6 +317,9 @@ struct TaskSettings {
   Duration retry_delay{};
   Duration retry_delay_max{};
   Duration stage_time_max{};  // The stage fails this long after its first task began; 0: no limit.
+  // For services: only tasks of these services and jobs may connect to the ports of its instances.
+  // Empty: everybody may.
+  std::vector<std::string> allow_from{};
   // Settings that only newer versions know, by name, with their values as JSON. This version passes
   // them on, and never runs a task that has one.
   std::map<std::string, std::string> newer{};

@@ -137,7 +137,10 @@ struct ServiceSettings {
   // For ordered services: "wait", or how long an instance waits for an agent that is away and has
   // its volumes. After that it begins anew elsewhere.
   std::string volume_lost = "wait";
-  CLUSTER_FIELDS(deployment, scaling, depends_on, moves_max, notes, expose, volume_lost)
+  // For ordered services: a drain moves instances to other machines together with their volumes.
+  bool volume_moves = false;
+  CLUSTER_FIELDS(deployment, scaling, depends_on, moves_max, notes, expose, volume_lost,
+                 volume_moves)
   friend bool operator==(const ServiceSettings&, const ServiceSettings&) = default;
 };
 

@@ -47,6 +47,17 @@ std::vector<std::string> volumes_of(const JobSpec& job, std::uint32_t instance) 
   return names;
 }
 
+std::vector<std::string> local_volumes_of(const JobSpec& job, std::uint32_t instance) {
+  std::vector<std::string> names = volumes_of(job, instance);
+  const TaskSettings& settings = job.stages.front().settings;
+  for (const VolumeMount& volume : settings.volumes) {
+    if (volume.csi.driver.empty()) continue;
+    std::erase(names,
+               settings.ordered ? own_name(job.service, instance, volume.source) : volume.source);
+  }
+  return names;
+}
+
 void name_volumes(TaskSettings& settings, const std::string& service, std::uint32_t instance) {
   const std::vector<std::string> own = lone_sources(settings);
   for (VolumeMount& volume : settings.volumes) {
@@ -85,6 +96,21 @@ void set_home(ServiceVolumes& volumes, VolumeHome home) {
   } else {
     volumes.homes.insert(place, std::move(home));
   }
+}
+
+const VolumeMove* find_move(const ServiceVolumes& volumes, std::uint32_t instance) {
+  const auto found = std::ranges::find(volumes.moves, instance, &VolumeMove::instance);
+  return found == volumes.moves.end() ? nullptr : &*found;
+}
+
+void set_move(ServiceVolumes& volumes, VolumeMove move) {
+  std::erase_if(volumes.moves,
+                [&](const VolumeMove& one) { return one.instance == move.instance; });
+  volumes.moves.push_back(std::move(move));
+}
+
+bool holds_back(const VolumeMove& move) {
+  return move.step != MoveStep::copying && move.step != MoveStep::failed;
 }
 
 std::string document_of_volumes(std::string_view service) {

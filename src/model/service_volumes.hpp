@@ -32,19 +32,43 @@ struct VolumeHome {
   friend bool operator==(const VolumeHome&, const VolumeHome&) = default;
 };
 
+// The steps in which the volumes of an instance move to another agent. Each is committed before it
+// begins.
+enum class MoveStep : std::uint8_t {
+  copying = 0,    // The instance runs, and the other agent copies its volumes.
+  stopping = 1,   // From here on, the instance does not start. Its task is ended.
+  finishing = 2,  // No task is left, and the other agent copies the last difference.
+  arriving = 3,   // The volumes' home is the other agent, which gives the copies their names.
+  failed = 4,     // The instance stays where it was. `problem` says why.
+};
+
+struct VolumeMove {
+  std::uint32_t instance = 0;
+  std::uint64_t number = 0;  // Later moves have higher ones.
+  std::string from{};        // The ids of the agents.
+  std::string to{};
+  MoveStep step = MoveStep::copying;
+  std::string problem{};
+  CLUSTER_FIELDS(instance, number, from, to, step, problem)
+  friend bool operator==(const VolumeMove&, const VolumeMove&) = default;
+};
+
 struct ServiceVolumes {
   std::string service{};
   std::vector<VolumeHome> homes{};  // Ordered by instance and volume.
+  std::vector<VolumeMove> moves{};  // At most one for each instance.
   // Fields that only newer versions know. Masters of this version then start no instance that may
   // have volumes.
   std::map<std::string, std::string> newer{};
   // `newer` is missing on purpose: its entries stand beside the others.
-  CLUSTER_FIELDS(service, homes)
+  CLUSTER_FIELDS(service, homes, moves)
   friend bool operator==(const ServiceVolumes&, const ServiceVolumes&) = default;
 };
 
 // True if nobody else may write to the volume while a task with this mount runs.
 bool is_lone(const VolumeMount&);
+// Returns the names of those `volumes_of` the instance whose files are on the agent's own disk.
+std::vector<std::string> local_volumes_of(const JobSpec& job, std::uint32_t instance);
 // Returns the names of such volumes on agents that an instance of a service uses. Empty: it may run
 // anywhere. `job` is of any kind.
 std::vector<std::string> volumes_of(const JobSpec& job, std::uint32_t instance);
@@ -60,6 +84,12 @@ const VolumeHome* find_home(const ServiceVolumes&, std::uint32_t instance,
                             const std::string& volume);
 void set_home(ServiceVolumes&, VolumeHome);  // Replaces the one that is known.
 
+// Returns the instance's latest move, unless that has succeeded; else null.
+const VolumeMove* find_move(const ServiceVolumes&, std::uint32_t instance);
+void set_move(ServiceVolumes&, VolumeMove);  // Replaces the instance's earlier one.
+// True if the instance must not start anywhere.
+bool holds_back(const VolumeMove&);
+
 // For documents. What this version does not understand is kept in `newer`.
 std::string to_json(const ServiceVolumes&);
 Result<ServiceVolumes> parse_service_volumes(std::string_view json);
@@ -70,3 +100,9 @@ std::string document_of_volumes(std::string_view service);
 std::optional<std::string> service_of_volumes(std::string_view document);
 
 }  // namespace cluster
+
+template <>
+struct cluster::Words<cluster::MoveStep> {
+  static constexpr std::array<std::string_view, 5> all{"copying", "stopping", "finishing",
+                                                       "arriving", "failed"};
+};

@@ -116,6 +116,7 @@ void write_message(agent::AgentMessage::Builder out, const AccessQuery& message)
   body.setFramework(to_text(message.framework.value()));
   body.setTask(to_text(message.task.value()));
   body.setReader(to_text(message.reader.value()));
+  body.setVolume(to_text(message.volume));
 }
 void write_message(agent::AgentMessage::Builder out, const AccessVerdict& message) {
   auto body = out.initAccessVerdict();
@@ -207,7 +208,8 @@ AccessQuery read_access_query(Decoding& decoding, agent::AccessQuestion::Reader 
           .caller = std::move(caller),
           .framework = read_optional_id<FrameworkId>(decoding, in.getFramework(), "framework"),
           .task = read_optional_id<TaskId>(decoding, in.getTask(), "task"),
-          .reader = read_optional_id<TaskId>(decoding, in.getReader(), "reader")};
+          .reader = read_optional_id<TaskId>(decoding, in.getReader(), "reader"),
+          .volume = from_text(in.getVolume())};
 }
 
 AgentExecutorMessage read_executor_message(Decoding& decoding,

@@ -151,6 +151,7 @@ struct AccessQuery {
   TaskId task;
   // The caller is an agent that copies what `task` has left for this task of a later stage.
   TaskId reader{};
+  std::string volume{};  // The caller is an agent that copies this volume, which moves to it.
   friend bool operator==(const AccessQuery&, const AccessQuery&) = default;
 };
 struct AccessVerdict {

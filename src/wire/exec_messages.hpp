@@ -41,8 +41,16 @@ enum class ExecKind : std::uint8_t {
   // volume's name, and "force" if the tasks that use it are ended first. No task uses it meanwhile.
   read_volume = 6,
   write_volume = 7,  // Replaces the volume's contents by such an archive, which it receives.
+  // Answers an rsync client that reads a volume, which moves to another agent. `arguments` are the
+  // volume's name, and "alone" if no task may use it meanwhile.
+  serve_volume = 8,
+  // Copies the volume `arguments[0]` to `arguments[1]` on the same agent, as it is at one moment.
+  // Tasks that use the first stand still for the last difference. The second must be new, unless
+  // "replace" follows, or "force", which also ends the tasks that use it.
+  copy_volume = 9,
+  create_volume = 10,  // As `write_volume`, for a volume that does not exist yet.
 };
-constexpr ExecKind last_value(ExecKind) { return ExecKind::write_volume; }
+constexpr ExecKind last_value(ExecKind) { return ExecKind::create_volume; }
 
 // The size of a terminal in characters; 0: not known.
 struct WindowSize {

@@ -33,7 +33,10 @@ struct VolumeRow {
   WallTime used_at{};           // When a task with this volume was last started, or changed it.
   std::uint32_t tasks = 0;      // Tasks that use it now.
   std::uint64_t bytes_max = 0;  // The size that these tasks give it; 0: none.
-  CLUSTER_FIELDS(name, bytes, used_at, tasks, bytes_max)
+  std::string driver{};         // The CSI plug-in that provides it; empty: it is on this disk.
+  std::string id{};             // The plug-in knows it by this.
+  std::string problem{};        // Why tasks cannot use it; empty: nothing is known to be wrong.
+  CLUSTER_FIELDS(name, bytes, used_at, tasks, bytes_max, driver, id, problem)
   friend bool operator==(const VolumeRow&, const VolumeRow&) = default;
 };
 struct VolumeRows {
@@ -48,6 +51,34 @@ struct RemoveVolume {
   friend bool operator==(const RemoveVolume&, const RemoveVolume&) = default;
 };
 
+enum class VolumeAction : std::uint8_t {
+  // The steps of a move (model/service_volumes.hpp), for the agent that gets the volume.
+  fetch = 0,       // Copies the volume from the agent at `other`, while tasks may write to it.
+  fetch_rest = 1,  // Copies the last difference. No task can use the volume there meanwhile.
+  adopt = 2,       // Makes the complete copy this agent's volume. `not_found`: there is none.
+  discard = 3,     // Stops copying, and deletes the copy.
+  // The plug-in of an external volume takes a snapshot with the name `other`.
+  snapshot = 4,
+};
+constexpr VolumeAction last_value(VolumeAction) { return VolumeAction::snapshot; }
+// Begins work on a volume, or asks how far it is. The response is VolumeProgress, at the work's end
+// or after `wait`. After a failure, the same request begins anew.
+struct ChangeVolume {
+  std::string name;
+  VolumeAction action = VolumeAction::fetch;
+  std::uint64_t move = 0;  // Its number. Requests of earlier moves have no effect.
+  std::string other{};
+  Duration wait{};
+  CLUSTER_FIELDS(name, action, move, other, wait)
+  friend bool operator==(const ChangeVolume&, const ChangeVolume&) = default;
+};
+struct VolumeProgress {
+  bool is_done = false;
+  std::string id{};  // That of a snapshot.
+  CLUSTER_FIELDS(is_done, id)
+  friend bool operator==(const VolumeProgress&, const VolumeProgress&) = default;
+};
+
 // Asks how clients on the agent's machine reach a service. The response is NameRows.
 struct GetNames {
   std::string service;
@@ -58,7 +89,11 @@ struct NameRow {
   std::string service;  // Or an instance: "kafka-0.kafka". Empty: the row concerns all services.
   std::string address;  // The name leads there; empty: it has no address on this machine.
   std::string problem;  // Why clients do not reach it there; empty: nothing is known to be wrong.
-  CLUSTER_FIELDS(service, address, problem)
+  // A row with a `client` counts what the proxy of this machine has passed on for it.
+  std::string client{};
+  std::uint64_t requests = 0;
+  std::uint64_t errors = 0;
+  CLUSTER_FIELDS(service, address, problem, client, requests, errors)
   friend bool operator==(const NameRow&, const NameRow&) = default;
 };
 struct NameRows {
@@ -74,10 +109,12 @@ struct StopAgent {
 };
 
 // These messages, and the union members of `AdminMessage` that encode them.
-using MonitorRequests = NamedTypes<Named<"getUsage", GetUsage>, Named<"getVolumes", GetVolumes>,
-                                   Named<"removeVolume", RemoveVolume>,
-                                   Named<"stopAgent", StopAgent>, Named<"getNames", GetNames>>;
+using MonitorRequests =
+    NamedTypes<Named<"getUsage", GetUsage>, Named<"getVolumes", GetVolumes>,
+               Named<"removeVolume", RemoveVolume>, Named<"stopAgent", StopAgent>,
+               Named<"getNames", GetNames>, Named<"changeVolume", ChangeVolume>>;
 using MonitorAnswers =
-    NamedTypes<Named<"usage", UsageRows>, Named<"volumes", VolumeRows>, Named<"names", NameRows>>;
+    NamedTypes<Named<"usage", UsageRows>, Named<"volumes", VolumeRows>, Named<"names", NameRows>,
+               Named<"volumeProgress", VolumeProgress>>;
 
 }  // namespace cluster::wire

@@ -52,6 +52,10 @@ enum class ServiceAction : std::uint8_t {
   // Forgets where `volume` is, which its instance must not need any more. Also for services that
   // were removed.
   forget_volume = 8,
+  // Moves the instance `volume.instance` with all its volumes to the agent `volume.agent`; empty:
+  // to any that has room.
+  move_volumes = 9,
+  cancel_move = 10,  // That of the instance `volume.instance`.
 };
 // The response is Done.
 struct ChangeServiceRequest {
@@ -128,9 +132,12 @@ struct InstanceRow {
   bool is_near = false;   // Clients prefer instances that are near.
   std::string rack{};     // If they do: these attributes of its agent.
   std::string zone{};
+  // Only these services and jobs may connect, from the machines with these addresses.
+  std::vector<std::string> allow_from{};
+  std::vector<std::string> client_machines{};
   CLUSTER_FIELDS(service, version, job, task, agent, hostname, address, ports,
                  is_ready | named("ready"), index, group, network, is_near | named("near"), rack,
-                 zone)
+                 zone, allow_from, client_machines)
 
   // Returns "kafka-0.kafka" for number 0 of the ordered service kafka; empty: it has no such name.
   std::string own_name() const {
@@ -219,7 +226,7 @@ using ServiceAnswers =
 
 template <>
 struct cluster::Words<cluster::wire::ServiceAction> {
-  static constexpr std::array<std::string_view, 9> all{"scale",   "rollback", "pause",
-                                                       "resume",  "promote",  "cancel",
-                                                       "restart", "remove",   "forget_volume"};
+  static constexpr std::array<std::string_view, 11> all{
+      "scale",   "rollback", "pause",         "resume",       "promote",    "cancel",
+      "restart", "remove",   "forget_volume", "move_volumes", "cancel_move"};
 };

@@ -26,11 +26,24 @@ struct Fields<NetworkSettings> {
 };
 
 template <>
+struct Fields<ExternalVolume> {
+  static constexpr std::tuple all{Field{"driver", &ExternalVolume::driver},
+                                  Field{"parameters", &ExternalVolume::parameters},
+                                  Field{"id", &ExternalVolume::id},
+                                  Field{"snapshot", &ExternalVolume::snapshot},
+                                  Field{"file_system", &ExternalVolume::file_system},
+                                  Field{"mount_options", &ExternalVolume::mount_options}};
+};
+
+template <>
 struct Fields<VolumeMount> {
-  static constexpr std::tuple all{
-      Field{"kind", &VolumeMount::kind},         Field{"source", &VolumeMount::source},
-      Field{"target", &VolumeMount::target},     Field{"read_only", &VolumeMount::read_only},
-      Field{"size_max", &VolumeMount::size_max}, Field{"shared", &VolumeMount::shared}};
+  static constexpr std::tuple all{Field{"kind", &VolumeMount::kind},
+                                  Field{"source", &VolumeMount::source},
+                                  Field{"target", &VolumeMount::target},
+                                  Field{"read_only", &VolumeMount::read_only},
+                                  Field{"size_max", &VolumeMount::size_max},
+                                  Field{"shared", &VolumeMount::shared},
+                                  Field{"csi", &VolumeMount::csi}};
 };
 
 template <>
@@ -165,7 +178,8 @@ struct Fields<TaskSettings> {
                                   Field{"retry_delay", &TaskSettings::retry_delay},
                                   Field{"retry_delay_max", &TaskSettings::retry_delay_max},
                                   Field{"stage_time_max", &TaskSettings::stage_time_max},
-                                  Field{"standard_input", &TaskSettings::standard_input}};
+                                  Field{"standard_input", &TaskSettings::standard_input},
+                                  Field{"allow_from", &TaskSettings::allow_from}};
 };
 
 template <>

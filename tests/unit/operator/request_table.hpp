@@ -152,6 +152,7 @@ inline std::vector<TableRow> request_table() {
       {"volumes", wire::GetVolumes{}, all},
       {"names", wire::GetNames{}, all},
       {"remove volume", wire::RemoveVolume{}, all},
+      {"change volume", wire::ChangeVolume{}, all},
       {"list files", wire::ListFiles{}, all},
       {"read file", wire::ReadFile{}, all}};
 }

@@ -60,7 +60,8 @@ class Generator : public AdminGenerator {
                                          .from = text()},
                               .framework = optional_id<FrameworkId>(),
                               .task = optional_id<TaskId>(),
-                              .reader = optional_id<TaskId>()},
+                              .reader = optional_id<TaskId>(),
+                              .volume = text()},
             wire::AccessVerdict{.id = number(), .is_enforced = coin(), .refusal = text()},
             wire::RemoveAgentVolume{.volume = text()},
             wire::VolumeRemoval{.volume = text(), .problem = text()}};
