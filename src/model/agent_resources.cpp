@@ -102,9 +102,9 @@ std::string AgentResources::take(const AgentResources& part) {
     }
   }
   for (const Volume& one : part.volumes) {
-    if (std::erase_if(rest.volumes, [&](const Volume& its) { return its.id == one.id; }) == 0) {
-      return "there is no volume " + one.id.value();
-    }
+    const auto its = std::ranges::find(rest.volumes, one.id, &Volume::id);
+    if (its == rest.volumes.end()) return "there is no volume " + one.id.value();
+    if (!its->is_shared) rest.volumes.erase(its);
   }
   *this = std::move(rest);
   return {};

@@ -92,6 +92,37 @@ class ReservationTests(FormatCase):
                      {"type": "UNRESERVE", "unreserve": {"resources": [reserved("cpus", 0.1), reserved("disk", 32.0)]}})
         until(lambda: self.agent()["reserved_resources"] == {}, 30, "nothing is reserved any more")
 
+    def test_shared_volume(self) -> None:
+        """43: tasks use a shared volume together, and only frameworks with the capability see it."""
+        shared = {**volume("files", 32.0), "shared": {}}
+        held = [reserved("cpus", 0.3), reserved("mem", 96.0), reserved("disk", 32.0)]
+
+        def launch(offer: Message, name: str, command: str) -> Message:
+            return {"type": "LAUNCH", "launch": {"task_infos": [
+                task(offer, name, command, resources=[reserved("cpus", 0.1), reserved("mem", 32.0), shared])]}}
+        framework = self.framework({"role": "eng", "capabilities": [{"type": "SHARED_RESOURCES"}]})
+        offer = framework.offer()
+        waits = "until test -e data/done; do sleep 0.1; done"
+        self.perform(framework, offer, {"type": "RESERVE", "reserve": {"resources": held}},
+                     {"type": "CREATE", "create": {"volumes": [shared]}},
+                     launch(offer, "first", waits), launch(offer, "second", waits))
+        offer = self.offer_with_volume(framework)
+        self.assertEqual(volumes_in(offer)[0]["shared"], {})
+        self.perform(framework, offer, launch(offer, "third", "touch data/done"))
+        until(lambda: self.agent()["used_resources"].get("cpus", 0) == 0, 60, "all three have seen the file")
+        framework.call("TEARDOWN")
+
+        plain = self.framework({"role": "eng"})
+        offer = plain.offer()
+        while not any(one.get("role") == "eng" for one in offer["resources"]):
+            offer = plain.offer()
+        self.assertEqual(volumes_in(offer), [])
+        plain.call("TEARDOWN")
+        agent = self.agent()["id"]
+        self.assertEqual(self.post("/destroy-volumes", slaveId=agent, volumes=[shared]).status, 202)
+        self.assertEqual(self.post("/unreserve", slaveId=agent, resources=held).status, 202)
+        until(lambda: self.agent()["reserved_resources"] == {}, 30, "nothing is reserved any more")
+
     def test_size_of_volume(self) -> None:
         """56: a volume takes more of what is reserved, or gives it back."""
         framework = self.framework({"role": "eng"})

@@ -49,6 +49,7 @@ void append_volume(const Volume& volume, ResourceList& to, ReservationForm form,
   resource.mutable_scalar()->set_value(volume.disk.to_double());
   if (!allocated_to.empty()) resource.mutable_allocation_info()->set_role(allocated_to);
   write_holders(volume.holders, form, resource);
+  if (volume.is_shared) resource.mutable_shared();
   auto& persistence = *resource.mutable_disk()->mutable_persistence();
   persistence.set_id(mesos::persistence_id_of(volume.id.value()));
   if (!volume.holders.empty() && !volume.holders.back().principal.empty()) {
@@ -107,7 +108,9 @@ Holders read_holders(const mesos::Resource& resource) {
 // Returns what the cluster does not have, for the error.
 std::string unsupported_part(const mesos::Resource& resource) {
   if (resource.disk().has_source()) return "is of a separate disk, which is not supported";
-  if (resource.has_shared()) return "is shared, which is not supported";
+  if (resource.has_shared() && !resource.disk().has_persistence()) {
+    return "is shared, which only persistent volumes can be";
+  }
   if (resource.has_provider_id()) return "is of a resource provider, which is not supported";
   return {};
 }
@@ -126,6 +129,7 @@ Result<Volume> read_persistent(const mesos::Resource& resource, const Resources&
   return Volume{.id = VolumeId(id),
                 .holders = std::move(holders),
                 .disk = value.scalar("disk"),
+                .is_shared = resource.has_shared(),
                 .target = disk.volume().container_path()};
 }
 

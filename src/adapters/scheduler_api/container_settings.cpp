@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "adapters/mesos/ids.hpp"
 #include "adapters/scheduler_api/task_spec.hpp"
 #include "base/task/task_ports.hpp"
 
@@ -148,12 +149,20 @@ Result<void> read_parameters(const ContainerInfo::DockerInfo& docker, TaskSpec& 
 
 }  // namespace
 
-void mount_volumes(const AgentResources& resources, TaskSpec& spec) {
+void mount_volumes(const AgentResources& resources,
+                   const google::protobuf::RepeatedPtrField<mesos::Resource>& given,
+                   TaskSpec& spec) {
   for (const cluster::Volume& volume : resources.volumes) {
     if (volume.target.empty()) continue;
-    spec.settings.volumes.push_back({.kind = VolumeKind::persistent,
-                                     .source = volume.id.value(),
-                                     .target = target_of(volume.target, spec.settings)});
+    const auto only_reads = [&](const mesos::Resource& one) {
+      return one.disk().persistence().id() == mesos::persistence_id_of(volume.id.value()) &&
+             one.disk().volume().mode() == mesos::Volume::RO;
+    };
+    spec.settings.volumes.push_back(
+        {.kind = VolumeKind::persistent,
+         .source = volume.id.value(),
+         .target = target_of(volume.target, spec.settings),
+         .read_only = volume.is_shared && std::ranges::any_of(given, only_reads)});
   }
 }
 

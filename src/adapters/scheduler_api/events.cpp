@@ -64,6 +64,9 @@ AgentResources resources_of(const wire::Offer& offer, const FrameworkTraits& fra
   AgentResources resources{
       .unreserved = offer.resources, .reserved = offer.reserved, .volumes = offer.volumes};
   if (!framework.refines_reservations) remove_refined(resources);
+  if (!framework.takes_shared_volumes) {
+    std::erase_if(resources.volumes, [](const cluster::Volume& one) { return one.is_shared; });
+  }
   if (!framework.takes_revocable) {
     resources.unreserved.set(revocable_cpus, Scalar());
     resources.unreserved.set(revocable_mem, Scalar());

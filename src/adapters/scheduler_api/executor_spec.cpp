@@ -60,7 +60,7 @@ Result<TaskSpec> to_executor_spec(const mesos::ExecutorInfo& executor, const Tas
   if (auto read = read_command(executor.command(), container, origin, spec); !read) {
     return std::move(read).error();
   }
-  mount_volumes(*resources, spec);
+  mount_volumes(*resources, executor.resources(), spec);
   add_variables(executor, origin.framework, spec.kill_grace, !spec.settings.image.empty(),
                 spec.command.environment);
   spec.settings.is_executor = true;

@@ -44,6 +44,7 @@ FrameworkTraits traits_of(const mesos::FrameworkInfo& framework) {
       case Capability::TASK_KILLING_STATE: traits.knows_killing = true; break;
       case Capability::RESERVATION_REFINEMENT: traits.refines_reservations = true; break;
       case Capability::GPU_RESOURCES: traits.takes_gpus = true; break;
+      case Capability::SHARED_RESOURCES: traits.takes_shared_volumes = true; break;
       case Capability::REVOCABLE_RESOURCES: traits.takes_revocable = true; break;
       default: break;  // There is nothing that the others would get.
     }

@@ -17,6 +17,7 @@ struct FrameworkTraits {
   bool refines_reservations = false;  // Wants the newer form of resources.
   bool takes_gpus = false;
   bool takes_revocable = false;
+  bool takes_shared_volumes = false;
 };
 
 FrameworkTraits traits_of(const mesos::FrameworkInfo&);

@@ -77,6 +77,9 @@ std::string SchedulerSession::problem_of_operation(const OperationRecord& operat
   if (operation.kind == Kind::create_volume && operation.volume.target.empty()) {
     return "Expecting 'volume' to be set for persistent volume";
   }
+  if (operation.volume.is_shared && !traits_.takes_shared_volumes) {
+    return "A shared volume needs a framework with the capability SHARED_RESOURCES";
+  }
   if (operation.kind != Kind::reserve) return {};
   const Holder& holder = operation.reservation.holders.back();
   if (holder.role != offer.role) {

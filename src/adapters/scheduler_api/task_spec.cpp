@@ -191,7 +191,7 @@ Result<TaskSpec> to_task_spec(const mesos::TaskInfo& task, const TaskOrigin& ori
     }
     add_variables(task, origin, spec.command.environment);
     if (!origin.executor.empty()) spec.labels[executor_label] = origin.executor;
-    mount_volumes(*resources, spec);
+    mount_volumes(*resources, task.resources(), spec);
   }
   if (task.has_health_check()) {
     auto check = read_check(task.health_check());

@@ -33,7 +33,10 @@ Result<void> read_command(const mesos::CommandInfo&, const mesos::ContainerInfo*
 // Sets image, network, volumes and Linux settings.
 Result<void> read_container(const mesos::ContainerInfo&, TaskSpec& spec);
 // Mounts the persistent volumes among the task's resources. Its image must be set.
-void mount_volumes(const AgentResources&, TaskSpec& spec);
+// `resources` is what `read_resources` has made of `given`.
+void mount_volumes(const AgentResources& resources,
+                   const google::protobuf::RepeatedPtrField<mesos::Resource>& given,
+                   TaskSpec& spec);
 
 Duration to_duration(const mesos::DurationInfo&);
 

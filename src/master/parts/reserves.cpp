@@ -79,8 +79,14 @@ bool Reserves::has_room(const AgentRecord& agent, const AgentResources& unused) 
 AgentResources Reserves::find_free(const AgentRecord& agent) const {
   AgentResources free = unused_reserves(parts_.state, agent, parts_.tasks.launching_on(agent.id));
   if (!has_room(agent, free)) return {};
-  parts_.offers.outstanding().each_of(
-      agent.id, [&](const OutstandingOffer& offer) { free.remove(details_of(offer.reserves)); });
+  parts_.offers.outstanding().each_of(agent.id, [&](const OutstandingOffer& offer) {
+    const TaskDetails offered = details_of(offer.reserves);
+    free.remove(offered);
+    // A shared volume is offered while tasks use it, but in one offer at a time.
+    std::erase_if(free.volumes, [&](const Volume& one) {
+      return std::ranges::count(offered.volumes, one.id) > 0;
+    });
+  });
   return free;
 }
 
