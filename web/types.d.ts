@@ -236,6 +236,7 @@ interface ServiceSettings {
   depends_on?: string[];
   moves_max?: number;
   volume_lost?: string;
+  volume_moves?: boolean;
 }
 interface ServiceVersion {
   version: number;

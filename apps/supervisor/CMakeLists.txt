@@ -3,7 +3,8 @@ add_executable(cluster_supervisor main.cpp supervisor.cpp member.cpp container.c
   container_root.cpp
   launch_report.cpp network_link.cpp new_namespaces.cpp serve.cpp shared_spaces.cpp
   output_copier.cpp task_process.cpp task_user.cpp
-  exec.cpp network_check.cpp task_input.cpp task_namespaces.cpp terminal.cpp volume_archive.cpp
+  exec.cpp network_check.cpp task_input.cpp task_namespaces.cpp terminal.cpp
+  task_pause.cpp volume_archive.cpp volume_files.cpp volume_sync.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/file_records.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/file_stream.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/input_socket.cpp

@@ -27,10 +27,13 @@
 #include "agentlib/process/run_files.hpp"
 #include "network_check.hpp"
 #include "task_namespaces.hpp"
+#include "task_pause.hpp"
 #include "task_process.hpp"
 #include "task_user.hpp"
 #include "terminal.hpp"
 #include "volume_archive.hpp"
+#include "volume_files.hpp"
+#include "volume_sync.hpp"
 
 namespace {
 
@@ -49,6 +52,7 @@ struct Request {
   std::vector<std::string> arguments;
 
   bool is_check() const { return way == exec_tcp || way == exec_http || way == exec_https; }
+  bool is_of_volumes() const { return way.ends_with("-volume") || way.ends_with("-copies"); }
 };
 
 void report_failure(const std::string& what, int error) {
@@ -307,9 +311,20 @@ int run_watched(int task, Command command) {
   return 0;
 }
 
-// No task uses the volume, so there is none to enter.
-int copy_volume(const Request& request) {
+// Returns the exit code.
+int run_volume_copy(const Request& request, const std::string& place, const std::string& settings) {
   const std::string& volume = request.arguments[0];
+  const bool is_last = request.arguments.back() == last_copy_word;
+  if (request.way == exec_read_volume) return write_archive(volume);
+  if (request.way == exec_write_volume) return replace_by_archive(volume, place);
+  if (request.way == exec_serve_volume) return serve_volume(settings, volume, is_last);
+  if (request.way == exec_fetch_volume) return fetch_volume(volume, is_last);
+  if (request.way == exec_begin_copies) return begin_copies(settings, request.arguments);
+  return finish_copies(settings, request.arguments, request.variables);
+}
+
+// Copies of volumes enter no task.
+int copy_volume(const Request& request) {
   std::string place;
   if (request.way == exec_write_volume) {
     place = request.arguments[1];
@@ -317,13 +332,19 @@ int copy_volume(const Request& request) {
       return report_failure("cannot create " + place, errno), 1;
     }
   }
+  const bool sends = request.way == exec_serve_volume || request.way.ends_with("-copies");
+  const std::string settings = sends ? write_sender_settings() : "";
+  if (sends && settings.empty())
+    return report_failure("cannot write to /dev/shm or /tmp", errno), 1;
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   const int code = run_watched(-1, [&] {
     ::setsid();
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     reset_signals();
-    ::_exit(place.empty() ? write_archive(volume) : replace_by_archive(volume, place));
+    ::_exit(run_volume_copy(request, place, settings));
   });
+  if (sends) ::unlink(settings.c_str());
+  if (request.way == exec_finish_copies) resume_tasks(request.variables);
   ::close(exec_link_file);
   // That may take long. Neither the agent, when it stops, nor tasks with this volume wait for it.
   if (!place.empty() && ::fork() <= 0) remove_place(place);
@@ -357,9 +378,7 @@ int run_in_task(int count, char** arguments) {
   ::sigfillset(&all);
   ::sigprocmask(SIG_SETMASK, &all, nullptr);
   if (request.way == exec_read_outputs) return send_outputs(request), 0;
-  if (request.way == exec_read_volume || request.way == exec_write_volume) {
-    return copy_volume(request);
-  }
+  if (request.is_of_volumes()) return copy_volume(request);
   const auto order_text = read_file(request.run + "/" + order_file);
   const auto mark_text = read_file(request.run + "/" + started_file);
   auto order = order_text ? decode_order(*order_text) : std::nullopt;

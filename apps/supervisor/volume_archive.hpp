@@ -13,6 +13,3 @@ int write_archive(const std::string& volume);
 // there stays beside it as another volume, which is named on stdout. `place` is an empty directory
 // on the same file system that nobody else may enter.
 int replace_by_archive(const std::string& volume, const std::string& place);
-
-// Deletes such a place, with what an interrupted replacement has left there.
-void remove_place(const std::string& place);

@@ -36,6 +36,7 @@ Duration wait_of(const wire::AdminBody& request) {
   if (auto* changes = std::get_if<wire::GetChanges>(&request)) return changes->wait;
   if (auto* services = std::get_if<wire::GetServices>(&request)) return services->wait;
   if (auto* instances = std::get_if<wire::GetInstances>(&request)) return instances->wait;
+  if (auto* volume = std::get_if<wire::ChangeVolume>(&request)) return volume->wait;
   return {};
 }
 

@@ -15,7 +15,7 @@ std::string key_of(const wire::AccessQuery& question) {
   std::string key(to_string(question.right));
   for (const std::string* part :
        {&question.framework.value(), &question.task.value(), &question.reader.value(),
-        &question.caller.token, &question.caller.name}) {
+        &question.volume, &question.caller.token, &question.caller.name}) {
     key += '\n' + *part;
   }
   for (const std::string& group : question.caller.groups) key += '\n' + group;
@@ -30,7 +30,7 @@ AccessGate::AccessGate(runtime::Host& host, Master master)
       alarm_(host.make_alarm([this] { give_up(host_.now()); })) {}
 
 void AccessGate::check(const Caller& caller, Right right, const TaskKey& task, OnVerdict on_verdict,
-                       const TaskId& reader) {
+                       const TaskId& reader, const std::string& volume) {
   const bool is_open = is_told_ && is_enforced_ == false;
   // A token replaces the certificate, even that of a master.
   const bool is_trusted = caller.is_trusted && caller.token.empty();
@@ -41,7 +41,8 @@ void AccessGate::check(const Caller& caller, Right right, const TaskKey& task, O
                              .caller = caller,
                              .framework = task.framework,
                              .task = task.task,
-                             .reader = reader};
+                             .reader = reader,
+                             .volume = volume};
   const std::string key = key_of(question);
   const Time now = host_.now();
   if (const auto known = known_.find(key); known != known_.end() && known->second.until > now) {

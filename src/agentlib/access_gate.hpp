@@ -39,9 +39,9 @@ class AccessGate {
 
   // Says whether the caller may do this with a task, or with the whole agent if `task` is empty.
   // Calls `on_verdict` once, perhaps inside this call, unless the gate is destroyed first. For
-  // `reader`, see `AccessQuery`.
+  // `reader` and `volume`, see `AccessQuery`.
   void check(const Caller&, Right, const TaskKey& task, OnVerdict on_verdict,
-             const TaskId& reader = {});
+             const TaskId& reader = {}, const std::string& volume = {});
 
   // The agent has registered with a master, or lost it.
   void on_registration(bool is_registered);

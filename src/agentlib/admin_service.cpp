@@ -6,7 +6,6 @@
 #include "agentlib/access/file_requests.hpp"
 #include "agentlib/container/service_names.hpp"
 #include "agentlib/model.hpp"
-#include "agentlib/preparation/volumes.hpp"
 #include "agentlib/process/log_reader.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "base/task/setting_checks.hpp"
@@ -21,14 +20,10 @@ constexpr std::uint32_t chunk_size_max = 1 << 20;
 constexpr Duration wait_max = std::chrono::seconds(60);
 constexpr Duration look_interval = std::chrono::milliseconds(100);
 
-bool is_volume_copy(wire::ExecKind kind) {
-  return kind == wire::ExecKind::read_volume || kind == wire::ExecKind::write_volume;
-}
-
 }  // namespace
 
 AdminService::AdminService(runtime::Host& host, AccessGate& gate, TaskCommands& commands,
-                           TaskMonitor& monitor, std::string agent_directory,
+                           TaskMonitor& monitor, VolumeCopies& copies, std::string agent_directory,
                            std::function<bool(const TaskKey&)> is_open,
                            std::function<TaskId(const TaskKey&)> executor_of,
                            std::function<void(bool)> on_stop_requested,
@@ -37,6 +32,7 @@ AdminService::AdminService(runtime::Host& host, AccessGate& gate, TaskCommands& 
       gate_(gate),
       commands_(commands),
       monitor_(monitor),
+      copies_(copies),
       directory_(std::move(agent_directory)),
       is_open_(std::move(is_open)),
       executor_of_(std::move(executor_of)),
@@ -73,7 +69,7 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
                 if (refusal.empty()) return serve(session, id, body);
                 refuse(session, id, Errc::permission, refusal);
               }),
-              need.reader);
+              need.reader, need.volume);
 }
 
 AdminService::Need AdminService::need_of(runtime::SessionId session,
@@ -99,6 +95,9 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
       return {.right = Right::output,
               .task = {start->framework, start->task},
               .reader = has_reader ? TaskId(start->arguments[0]) : TaskId()};
+    }
+    if (start->kind == wire::ExecKind::serve_volume && !start->arguments.empty()) {
+      return {.right = Right::agents, .task = {}, .volume = start->arguments[0]};
     }
     if (is_volume_copy(start->kind)) return {Right::agents, {}};
     const bool only_reads = start->kind == wire::ExecKind::read_files;
@@ -139,6 +138,13 @@ void AdminService::serve(runtime::SessionId session, std::uint64_t id,
     }));
   }
   if (serve_exec(session, id, body)) return;
+  const auto* change = std::get_if<wire::ChangeVolume>(&body);
+  if (change != nullptr && change->action != wire::VolumeAction::snapshot) {
+    return copies_.serve(
+        *change, [answer = answerer(session, id)](Result<wire::VolumeProgress> now) {
+          answer(now ? Result<wire::AdminBody>(*std::move(now)) : std::move(now).error());
+        });
+  }
   if (monitor_.serve(body, answerer(session, id))) return;
   if (serve_files(host_, directory_, body, answerer(session, id))) return;
   if (const auto* get = std::get_if<wire::GetNames>(&body)) {
@@ -227,27 +233,13 @@ void AdminService::start_copy(runtime::SessionId session, std::uint64_t id,
 
 void AdminService::start_volume_copy(runtime::SessionId session, std::uint64_t id,
                                      const wire::StartExec& start) {
-  if (start.arguments.empty() || !rules::is_id(start.arguments[0])) {
-    return refuse(session, id, Errc::invalid_argument, "name a volume");
-  }
   if (!trust_copy(session, id, start.session)) return;
-  const bool ends_tasks = start.arguments.size() > 1 && start.arguments[1] == "force";
-  const std::string directory = directory_ + "/volumes";
-  const std::string volume = directory + "/" + start.arguments[0];
-  TaskEntry entry{.session = start.session, .way = exec_read_volume, .arguments = {volume}};
-  if (start.kind == wire::ExecKind::write_volume) {
-    entry.way = exec_write_volume;
-    entry.arguments.push_back(place_of_unfinished(directory));
-  }
-  auto begin = lifeline_.guard([this, session, id, entry](Result<VolumeHold> hold) mutable {
-    if (!hold) return refuse(session, id, hold.error().code, hold.error().context);
+  copies_.prepare(start, lifeline_.guard([this, session, id](Result<TaskEntry> entry) {
+    if (!entry) return refuse(session, id, entry.error().code, entry.error().context);
     // The tool may have gone while the last task was ending.
     if (session && !sessions_.contains(session)) return;
-    entry.hold = *std::move(hold);
-    commands_.start(entry, answerer(session, id));
-    entry.hold.reset();
-  });
-  monitor_.free_volume(start.arguments[0], ends_tasks, std::move(begin));
+    commands_.start(*entry, answerer(session, id));
+  }));
 }
 
 TaskCommands::Answer AdminService::answerer(runtime::SessionId session, std::uint64_t id) {

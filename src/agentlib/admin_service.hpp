@@ -13,6 +13,7 @@
 #include "agentlib/access/task_commands.hpp"
 #include "agentlib/access_gate.hpp"
 #include "agentlib/monitor/task_monitor.hpp"
+#include "agentlib/volumes/volume_copies.hpp"
 #include "cluster/metrics.hpp"
 #include "model/records.hpp"
 #include "runtime/host.hpp"
@@ -26,10 +27,11 @@ struct LogPart;
 class AdminService final : public runtime::SessionHandler {
  public:
   // `is_open` returns true if the task may still write, and `executor_of` names the executor that
-  // runs the task; empty: the task has a process of its own. `gate`, `commands` and `monitor` must
-  // outlive this.
+  // runs the task; empty: the task has a process of its own. What is passed by reference
+  // must outlive this.
   AdminService(runtime::Host& host, AccessGate& gate, TaskCommands& commands, TaskMonitor& monitor,
-               std::string agent_directory, std::function<bool(const TaskKey&)> is_open,
+               VolumeCopies& copies, std::string agent_directory,
+               std::function<bool(const TaskKey&)> is_open,
                std::function<TaskId(const TaskKey&)> executor_of,
                std::function<void(bool kill_tasks)> on_stop_requested,
                std::function<Metrics()> metrics_of_all);
@@ -62,7 +64,8 @@ class AdminService final : public runtime::SessionHandler {
   struct Need {
     Right right = Right::view;
     TaskKey task;
-    TaskId reader{};      // See `AccessQuery`.
+    TaskId reader{};  // See `AccessQuery`, also for `volume`.
+    std::string volume{};
     bool is_met = false;  // Nothing more is asked, so the copy survives a change of masters.
     bool outlives_session = false;  // A command goes on without the session for a while.
   };
@@ -91,6 +94,7 @@ class AdminService final : public runtime::SessionHandler {
   AccessGate& gate_;
   TaskCommands& commands_;
   TaskMonitor& monitor_;
+  VolumeCopies& copies_;
   std::map<runtime::SessionId, Caller> sessions_;
   // The commands that each session has started, and what they need. Most end with it.
   std::map<runtime::SessionId, std::map<std::uint64_t, Need>> started_;

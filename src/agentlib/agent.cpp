@@ -109,6 +109,7 @@ struct Agent::Impl {
   std::unique_ptr<TaskMonitor> monitor;
   std::unique_ptr<ExecutorSockets> sockets;
   std::unique_ptr<AccessGate> gate;
+  std::unique_ptr<VolumeCopies> copies;
   std::unique_ptr<AdminService> admin;
   runtime::ListenerId listener;
   std::vector<Promise<void>> stops;
@@ -229,8 +230,11 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
   sockets = std::make_unique<ExecutorSockets>(host, directory, *driver);
   driver->report_again();
   monitor = make_monitor(options);
+  copies = std::make_unique<VolumeCopies>(
+      host, *commands, *monitor,
+      VolumeCopyOptions{.directory = directory, .holds = volume_holds, .ask = make_asker()});
   admin = std::make_unique<AdminService>(
-      host, *gate, *commands, *monitor, options.directory,
+      host, *gate, *commands, *monitor, *copies, options.directory,
       [this](const TaskKey& key) {
         const TaskRow* row = driver->core().tasks().find(key);
         return row != nullptr && !is_terminal(row->status.state);
@@ -321,6 +325,7 @@ void Agent::Impl::close_on_node() {
   lifeline.reset();
   stop_listening();
   admin.reset();
+  copies.reset();
   monitor.reset();
   sockets.reset();
   driver.reset();

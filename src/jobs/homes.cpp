@@ -31,7 +31,8 @@ std::optional<AgentId> Homes::home_of(const JobSpec& job, std::uint32_t instance
   const std::vector<std::string> volumes = volumes_of(job, instance);
   if (volumes.empty()) return std::nullopt;
   const Stored& stored = of(job.service);
-  if (!stored.is_readable) return AgentId();
+  const VolumeMove* move = find_move(stored.volumes, instance);
+  if (!stored.is_readable || (move != nullptr && holds_back(*move))) return AgentId();
   for (const std::string& volume : volumes) {
     const VolumeHome* home = find_home(stored.volumes, instance, volume);
     if (home == nullptr) continue;  // It is new in this version of the service.

@@ -38,8 +38,8 @@ class Homes {
   // Returns the volumes of a service as they are stored, valid until the state changes.
   const Stored& of(const std::string& service) const;
 
-  // Returns the agent on which the instance has to run. An empty id: this version does not know it.
-  // None: the instance may run anywhere.
+  // Returns the agent on which the instance has to run. An empty id: it must not run now, because
+  // its volumes are moving or this version does not know where they are. None: it may run anywhere.
   std::optional<AgentId> home_of(const JobSpec&, std::uint32_t instance) const;
 
   // Returns the volumes of the instance that are not stored as those of this agent.

@@ -155,6 +155,9 @@ std::string JobCore::why_not_home(const StageKey& key, std::uint32_t index, cons
   const JobSpec& job = instances_.record(key.first).spec;
   const StageSpec& spec = job.stages[key.second];
   if (home.empty()) {
+    if (const VolumeMove* move = find_move(homes_.of(job.service).volumes, index)) {
+      return "waits until its volumes have moved to agent " + move->to;
+    }
     return "a newer version of the masters has stored where its volumes are; start all masters "
            "with it";
   }

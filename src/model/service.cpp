@@ -165,6 +165,9 @@ std::string problem_of(const ServiceSettings& settings) {
 
 std::string problem_of_ordered(const ServiceSettings& settings, const StageSpec& stage) {
   if (!stage.settings.ordered) {
+    if (settings.volume_moves) {
+      return "volume_moves is set, but only services with ordered = true move with their volumes";
+    }
     if (settings.volume_lost == waits_for_volumes) return {};
     return "volume_lost is set, but only services with ordered = true wait for their volumes";
   }

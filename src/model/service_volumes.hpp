@@ -38,7 +38,7 @@ enum class MoveStep : std::uint8_t {
   copying = 0,    // The instance runs, and the other agent copies its volumes.
   stopping = 1,   // From here on, the instance does not start. Its task is ended.
   finishing = 2,  // No task is left, and the other agent copies the last difference.
-  arriving = 3,   // The volumes' home is the other agent, which gives the copies their names.
+  arriving = 3,   // The copies are complete, and the other agent makes them its volumes.
   failed = 4,     // The instance stays where it was. `problem` says why.
 };
 

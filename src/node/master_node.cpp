@@ -63,6 +63,7 @@ MasterNode::~MasterNode() {
     schedules_.reset();
     scaling_.reset();
     services_.reset();
+    agents_.reset();
     jobs_.reset();
     operators_.reset();
     master_.reset();
@@ -212,11 +213,21 @@ void MasterNode::lead(bool leading) {
   jobs_.reset();
   if (!leading) return;
   jobs_ = std::make_unique<jobs::JobScheduler>(host_, registry_.state(), *master_);
+  if (!agents_) agents_ = std::make_unique<admin::Client>(host_, std::vector<Endpoint>());
   services_ = std::make_unique<services::ServiceManager>(
       host_, registry_.state(), *master_,
       services::ServiceSurroundings{
           .http = http_.client(),
-          .on_counts = [this](const std::string& service) { operators_->on_counts(service); }});
+          .on_counts = [this](const std::string& service) { operators_->on_counts(service); },
+          .ask_agent =
+              [this](const services::VolumeRequest& request, auto done) {
+                agents_
+                    ->ask_at(request.endpoint, request.change,
+                             admin::answer_time_max(request.change))
+                    .then([done = std::move(done)](Result<wire::AdminBody> answer) {
+                      done(admin::expect<wire::VolumeProgress>(std::move(answer)));
+                    });
+              }});
   scaling_ = std::make_unique<services::ScalingManager>(host_, registry_.state(), *master_,
                                                         http_.client());
   schedules_ = std::make_unique<schedules::ScheduleManager>(host_, registry_.state(), *master_);

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "admin/client.hpp"
 #include "cluster/formation.hpp"
 #include "cluster/log.hpp"
 #include "forming/keeper.hpp"
@@ -93,6 +94,7 @@ class MasterNode {
   std::unique_ptr<operators::Service> operators_;
   std::unique_ptr<jobs::JobScheduler> jobs_;
   HttpRequests http_{host_};
+  std::unique_ptr<admin::Client> agents_;  // Asks agents to copy volumes.
   std::unique_ptr<services::ServiceManager> services_;
   std::unique_ptr<services::ScalingManager> scaling_;
   std::unique_ptr<schedules::ScheduleManager> schedules_;

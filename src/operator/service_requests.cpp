@@ -7,6 +7,7 @@
 #include "operator/access.hpp"
 #include "operator/requests.hpp"
 #include "services/changes.hpp"
+#include "services/move_requests.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -30,42 +31,11 @@ DocumentChange::Make make_document(const ClusterState& state, std::string name, 
   };
 }
 
-// Returns why a volume must not be forgotten: an instance needs it now or when it starts again.
-std::string problem_of_forgetting(const ClusterState& state, const ServiceRecord& service,
-                                  const VolumeHome& home) {
-  for (const ServiceVersion& version : service.versions) {
-    const JobRecord* job = state.find(JobId(version.job));
-    if (job == nullptr) continue;
-    const std::vector<std::string> its = volumes_of(job->spec, home.instance);
-    const JobTasks& tasks = job->tasks.front();
-    const bool has_task =
-        home.instance < tasks.size() && tasks[home.instance].state == JobTask::State::launched;
-    const bool is_needed = home.instance < service.instances || has_task;
-    if (!is_needed || std::ranges::find(its, home.volume) == its.end()) continue;
-    const bool is_ordered = job->spec.stages.front().settings.ordered;
-    const std::string number = std::to_string(home.instance);
-    return "instance " + number + " of service " + service.name + " needs the volume " +
-           home.volume + "; stop it first with `cluster scale " + service.name + " " +
-           (is_ordered ? number : "0") + "`, or remove the service with `cluster kill " +
-           service.name + "`";
-  }
-  return {};
-}
-
-// Returns the document without one of its volumes; none if it was the last one.
-Result<ChangedDocument> forget_volume(const ClusterState& state, const DocumentRecord* document,
-                                      const std::string& service, const VolumeHome& home) {
-  if (document == nullptr) return Error{Errc::not_found, "no volumes of service " + service};
-  auto volumes = parse_service_volumes(document->value.view());
-  if (!volumes || !volumes->newer.empty()) {
-    return Error{Errc::unsupported, "a newer version manages the volumes of service " + service +
-                                        "; start all masters with it"};
-  }
-  const auto known = services::find_service(state, service);
-  if (!known && known.error().code != Errc::not_found) return known.error();
-  std::string problem = known ? problem_of_forgetting(state, known->record, home) : "";
-  if (!problem.empty()) return Error{Errc::invalid_argument, std::move(problem)};
-  std::erase(volumes->homes, home);
+// A service without volumes has no document of them.
+Result<ChangedDocument> change_volumes(const ClusterState& state,
+                                       const wire::ChangeServiceRequest& change) {
+  const auto volumes = services::change_volumes(state, change);
+  if (!volumes) return volumes.error();
   if (volumes->homes.empty()) return ChangedDocument{};
   return ChangedDocument{.value = Bytes(to_json(*volumes))};
 }
@@ -99,11 +69,10 @@ void Requests::on(const Call& call, const wire::DeployRequest& deploy) {
 
 void Requests::on(const Call& call, const wire::ChangeServiceRequest& change) {
   if (!has_format(call, format_of_services) || !has_room(call)) return;
-  if (change.action == wire::ServiceAction::forget_volume) {
-    return change_document(call, document_of_volumes(change.name), audit_text(change),
-                           [&state = state_, change](const DocumentRecord* document) {
-                             return forget_volume(state, document, change.name, change.volume);
-                           });
+  if (services::changes_volumes(change.action)) {
+    return change_document(
+        call, document_of_volumes(change.name), audit_text(change),
+        [&state = state_, change](const DocumentRecord*) { return change_volumes(state, change); });
   }
   const bool is_service = state_.documents().contains(document_of_service(change.name));
   const JobRecord* job = state_.find(JobId(change.name));

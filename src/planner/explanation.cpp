@@ -127,7 +127,30 @@ class Explainer {
                      (version == 0 ? "" : " with version " + std::to_string(version));
     if (service.is_stopping) answer.summary += "; the service is being removed";
     if (service.deployment) add_deployment(service, answer);
+    add_moves(service.name, answer);
     return answer;
+  }
+
+  ServiceVolumes find_volumes(const std::string& service) const {
+    const std::string wanted = document_of_volumes(service);
+    for (const auto& [name, document] : facts_.state.documents) {
+      if (name != wanted) continue;
+      if (auto known = parse_service_volumes(document.value.view())) return *std::move(known);
+    }
+    return {};
+  }
+
+  void add_moves(const std::string& service, Explanation& answer) const {
+    for (const VolumeMove& move : find_volumes(service).moves) {
+      const std::string instance = "instance " + std::to_string(move.instance);
+      answer.reasons.push_back(move.step == MoveStep::failed
+                                   ? "the last move of " + instance + " away from agent " +
+                                         move.from + " has failed: " + move.problem
+                                   : instance + " is moving with its volumes from agent " +
+                                         move.from +
+                                         (move.to.empty() ? "" : " to agent " + move.to) + ": " +
+                                         std::string(word_of(move.step)));
+    }
   }
 
   void add_deployment(const ServiceRecord& service, Explanation& answer) const {
@@ -265,16 +288,12 @@ class Explainer {
   // Says what would help an instance that returns to its volumes. Returns false if it may run
   // anywhere.
   bool add_home(const JobRecord& job, std::uint32_t index, Explanation& answer) const {
-    const VolumeHome* home = nullptr;
-    ServiceVolumes volumes;
     const std::vector<std::string> its = volumes_of(job.spec, index);
     if (its.empty()) return false;
-    for (const auto& [name, document] : facts_.state.documents) {
-      if (name != document_of_volumes(job.spec.service)) continue;
-      auto known = parse_service_volumes(document.value.view());
-      if (known) volumes = *std::move(known);
-      home = find_home(volumes, index, its.front());
-    }
+    const ServiceVolumes volumes = find_volumes(job.spec.service);
+    const VolumeMove* move = find_move(volumes, index);
+    if (move != nullptr && holds_back(*move)) return true;
+    const VolumeHome* home = find_home(volumes, index, its.front());
     if (home == nullptr) return false;
     const AgentRecord* agent = nullptr;
     for (const auto& [id, record] : facts_.state.agents) {
@@ -294,6 +313,8 @@ class Explainer {
     } else if (agent->service != AgentRecord::Service::active) {
       add_once(answer.changes,
                "let " + name + " serve again: `cluster agents reactivate " + home->agent + "`");
+      add_once(answer.changes,
+               "move the instance with its volumes: `cluster volumes move " + home->volume + "`");
     } else {
       StageCheck check(facts_.state, facts_.live, job, 0,
                        [this](const std::string& service) { return may_view(service); });

@@ -142,7 +142,11 @@ bool Simulation::run_services() {
                            .why = "waits for the approval of " + request.url});
     services_->on_approval(now_, request, services::HttpAnswer{.status = 200});
   }
-  return !effects.proposals.empty() || !effects.approvals.empty();
+  for (const services::VolumeRequest& request : effects.volume_requests) {
+    services_->on_volume_answer(now_, request, wire::VolumeProgress{.is_done = true});
+  }
+  return !effects.proposals.empty() || !effects.approvals.empty() ||
+         !effects.volume_requests.empty();
 }
 
 bool Simulation::place_jobs() {

@@ -77,13 +77,15 @@ Unevenness unevenness_of(const Places& places, InstancePlaces& ranks) {
   return sum;
 }
 
-// Returns the agent on which the job scheduler would start a further instance.
-Places::iterator next_place(Places& places, InstancePlaces& ranks, const StageSpec& stage) {
+// Returns the agent on which the job scheduler would start a further instance, or the one that runs
+// on the agent `instead_of` now.
+Places::iterator next_place(Places& places, InstancePlaces& ranks, const StageSpec& stage,
+                            const AgentId& instead_of = {}) {
   auto best = places.end();
   std::pair<PlaceRank, Scalar> best_rank;
   for (auto place = places.begin(); place != places.end(); ++place) {
     if (!place->second.is_open) continue;
-    const std::optional<PlaceRank> rank = ranks.rank_of(place->first, AgentId());
+    const std::optional<PlaceRank> rank = ranks.rank_of(place->first, instead_of);
     if (!rank) continue;
     const std::pair value{*rank, Scalar() - place->second.free.cpus()};
     if (best != places.end() && value >= best_rank) continue;
@@ -141,6 +143,38 @@ MovePlan find_moves(const ClusterState& state, const Instances& now, const jobs:
     target->second.free -= stage.resources;
   }
   return plan;
+}
+
+Result<AgentId> find_new_home(const ClusterState& state, const Instances& now,
+                              const jobs::Bookings& bookings, WallTime at,
+                              const HomeSearch& search) {
+  const StageSpec& stage = now.job->spec.stages.front();
+  Places places = places_of(state, now, bookings, at);
+  places.erase(search.from);
+  for (auto& [agent, place] : places) {
+    const auto promised = search.promised.find(agent);
+    if (promised == search.promised.end()) continue;
+    const bool is_enough = place.free.contains(promised->second);
+    place.free = is_enough ? place.free - promised->second : Resources();
+  }
+  const auto instance = std::ranges::find(now.all, search.index, &Instance::index);
+  const AgentId counted = instance == now.all.end() ? AgentId() : instance->agent;
+  InstancePlaces ranks(state, *now.job, search.features);
+  const auto none = [](std::string why) { return Error{Errc::not_found, std::move(why)}; };
+  if (search.wanted.empty()) {
+    const auto best = next_place(places, ranks, stage, counted);
+    if (best != places.end()) return best->first;
+    return none("no other agent is in service, suits the instance and has room for it");
+  }
+  const std::string name = "agent " + search.wanted.value();
+  const Place& place = places[search.wanted];
+  if (!place.is_active) return none(name + " is not in service");
+  if (!place.is_open) return none(name + " is reserved, or its maintenance is scheduled");
+  if (!ranks.rank_of(search.wanted, counted)) {
+    return none(name + " does not support the service's settings, or a placement rule forbids it");
+  }
+  if (!has_room(place, stage)) return none("too little is free on " + name);
+  return search.wanted;
 }
 
 }  // namespace cluster::services

@@ -3,7 +3,9 @@
 
 #include <cstdint>
 #include <map>
+#include <vector>
 
+#include "base/task/task_needs.hpp"
 #include "jobs/bookings.hpp"
 #include "registry/state/cluster_state.hpp"
 #include "services/instances.hpp"
@@ -29,5 +31,19 @@ struct MovePlan {
 // least two instances less.
 MovePlan find_moves(const ClusterState&, const Instances&, const jobs::Bookings&, WallTime at,
                     std::uint32_t count);
+
+using FeaturesByAgent = std::map<AgentId, Shared<std::vector<AgentFeature>>>;
+
+// Describes the search for another agent for an instance that takes its volumes along.
+struct HomeSearch {
+  std::uint32_t index = 0;
+  AgentId from{};
+  AgentId wanted{};                         // Empty: any agent.
+  FeaturesByAgent features{};               // Of other agents, all are assumed.
+  std::map<AgentId, Resources> promised{};  // Other instances are moving there.
+};
+// Returns the best agent. The error says why there is none.
+Result<AgentId> find_new_home(const ClusterState&, const Instances&, const jobs::Bookings&,
+                              WallTime at, const HomeSearch&);
 
 }  // namespace cluster::services

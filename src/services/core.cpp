@@ -72,6 +72,9 @@ void ServiceCore::on(Time now, const std::vector<ClusterEvent>& events) {
   for (const ClusterEvent& event : events) {
     if (event.kind == Kind::document_changed) {
       if (booking_of_document(event.document)) on_bookings(now);
+      if (const auto owner = service_of_volumes(event.document)) {
+        if (const auto its = services_.find(*owner); its != services_.end()) wake(its->second, now);
+      }
       const auto name = service_of_document(event.document);
       if (!name) continue;
       if (state_.documents().contains(event.document)) {
@@ -87,10 +90,16 @@ void ServiceCore::on(Time now, const std::vector<ClusterEvent>& events) {
     } else if (event.kind == Kind::agent_lost) {
       static_cast<void>(has_begun_to_drain(event.agent, now));
       mark_all_on(event.agent, now);
+      for (auto& [name, live] : services_) {
+        if (!live.volume_moves.empty()) wake(live, now);
+      }
     } else if (event.kind == Kind::agent_registered || event.kind == Kind::agent_changed) {
       if (has_begun_to_drain(event.agent, now)) mark_all_on(event.agent, now);
+      const AgentRecord* agent = state_.find(event.agent);
+      const bool may_lose_volumes = agent != nullptr && is_leaving(*agent);
       for (auto& [name, live] : services_) {
-        if (live.away.contains(event.agent)) wake(live, now);
+        const bool may_move = !live.volume_moves.empty() || (may_lose_volumes && live.is_ordered);
+        if (may_move || live.away.contains(event.agent)) wake(live, now);
       }
       balance_at_ = now + tuning_.balance_after;  // The agent may have joined.
     }
@@ -118,7 +127,8 @@ void ServiceCore::on_result(Time now, const std::string& service, const Result<v
 Time ServiceCore::deadline() const { return std::min({next_due_, balance_at_, next_drain()}); }
 
 void ServiceCore::settle(master::Timestamp at, const StatusOf& status_of,
-                         const IsConnected& is_connected, ServiceEffects& effects) {
+                         const IsConnected& is_connected, ServiceEffects& effects,
+                         const AgentNews& news) {
   end_drains(at.now, effects);
   Time turn = at.now;
   const bool is_joined = at.now >= balance_at_;
@@ -140,6 +150,7 @@ void ServiceCore::settle(master::Timestamp at, const StatusOf& status_of,
                   .at = at,
                   .status_of = status_of,
                   .is_connected = is_connected,
+                  .news = news,
                   .effects = effects,
                   .service = live.stored->record};
       examine(round);
@@ -173,6 +184,8 @@ void ServiceCore::examine(Round& round) {
   round.goals = goals_of(round.service);
   count_instances(round);
   keep_versions_apart(round);
+  round.live.is_ordered = round.is_ordered;
+  if (round.is_ordered && move_volumes(round)) return;
   if (round.service.is_stopping) {
     remove(round);
     return;

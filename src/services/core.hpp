@@ -9,7 +9,7 @@
 // core.cpp decides when to examine a service and keeps the right number of instances of each
 // version, and ordered.cpp does that for ordered services; deployment.cpp moves deployments on;
 // upkeep.cpp drains agents, moves instances to new machines, and removes versions and services;
-// volumes.cpp keeps track of volumes.
+// volumes.cpp keeps track of volumes, and volume_moves.cpp takes them to other agents.
 #pragma once
 
 #include <cstdint>
@@ -26,10 +26,12 @@
 #include "jobs/homes.hpp"
 #include "master/effects.hpp"
 #include "registry/state/cluster_state.hpp"
+#include "services/balance.hpp"
 #include "services/changes.hpp"
 #include "services/http.hpp"
 #include "services/instances.hpp"
 #include "services/live.hpp"
+#include "wire/monitor_messages.hpp"
 
 namespace cluster::services {
 
@@ -52,6 +54,13 @@ struct ServiceTuning {
   Duration move_max = std::chrono::minutes(5);  // A move that takes longer is given up.
   std::size_t versions_kept = 10;
   std::size_t record_size_max = 256u << 10;  // Fewer versions are kept if they take more.
+  // An instance stops for the last difference of its volumes after a copy that was this short, or
+  // after this many copies.
+  Duration copy_short = std::chrono::seconds(5);
+  std::uint32_t copies_max = 4;
+  Duration copy_trouble_max = std::chrono::seconds(30);  // A move fails after errors for so long.
+  // The first pause before a drain tries a failed move again. It doubles up to 32 times as much.
+  Duration move_pause = std::chrono::seconds(30);
 };
 
 // Asks whether a deployment may go on.
@@ -64,6 +73,23 @@ struct ApprovalRequest {
   friend bool operator==(const ApprovalRequest&, const ApprovalRequest&) = default;
 };
 
+// A step of a move, for the agent that gets the volume.
+struct VolumeRequest {
+  std::string service;
+  std::uint32_t instance = 0;
+  MoveStep step = MoveStep::copying;
+  AgentId agent;
+  Endpoint endpoint;
+  wire::ChangeVolume change;
+};
+
+// What the leader knows of agents beyond the state.
+struct AgentNews {
+  std::function<FeaturesByAgent()> features{};  // Empty: all agents support everything.
+  // True unless the agent has said that it runs no task which has ended for the masters.
+  std::function<bool(const AgentId&)> may_have_strays{};
+};
+
 struct ServiceEffects {
   struct Proposal {
     std::string service;  // For `on_result`.
@@ -71,6 +97,7 @@ struct ServiceEffects {
   };
   std::vector<Proposal> proposals;
   std::vector<ApprovalRequest> approvals;
+  std::vector<VolumeRequest> volume_requests;
   std::vector<std::string> changed_counts;  // Services for which `counts` returns something new.
 };
 
@@ -84,8 +111,11 @@ class ServiceCore {
   void on_report(Time now, const TaskKey&, const TaskStatus&);  // By the task's agent.
   void on_result(Time now, const std::string& service, const Result<void>&);  // A proposal ended.
   void on_approval(Time now, const ApprovalRequest&, const Result<HttpAnswer>&);
+  // Call it once for each request.
+  void on_volume_answer(Time now, const VolumeRequest&, const Result<wire::VolumeProgress>&);
 
-  void settle(master::Timestamp, const StatusOf&, const IsConnected&, ServiceEffects&);
+  void settle(master::Timestamp, const StatusOf&, const IsConnected&, ServiceEffects&,
+              const AgentNews& = {});
   Time deadline() const;
 
   // Returns the number of instances of each version that has some, as of the last examination.
@@ -120,10 +150,23 @@ class ServiceCore {
   bool adjust_in_order(Round&);
   bool waits_for_agent(const Instances&, const Instance&) const;
   bool kill(Round&, const Instances&, std::uint32_t index);
+  bool can_spare(const Round&, std::uint32_t index) const;
 
   // volumes.cpp
   bool record_homes(Round&);
   bool give_up_homes(Round&);
+  bool save(Round&, const ServiceVolumes&);
+
+  // volume_moves.cpp
+  bool move_volumes(Round&);
+  bool leaves_with_volumes(const Round&, const AgentId& home) const;
+  bool is_moving(const TaskRecord&) const;
+  bool begin_move_of_drain(Round&);
+  bool continue_move(Round&, const VolumeMove&);
+  bool copy_while_running(Round&, const VolumeMove&, LiveMove&);
+  bool has_done(Round&, const VolumeMove&, LiveMove&, wire::VolumeAction);
+  Result<AgentId> find_target(const Round&, const VolumeMove&) const;
+  bool set_step(Round&, VolumeMove, MoveStep, std::string problem = {});
 
   // deployment.cpp
   bool check_deployment(Round&);

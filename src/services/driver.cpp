@@ -42,7 +42,11 @@ void ServiceManager::settle() {
       if (!is_connected(task.agent)) return std::nullopt;
       return master->status_of(task);
     };
-    core_.settle(at, status_of, is_connected, wishes);
+    const master::Agents& agents = master->parts().agents;
+    core_.settle(
+        at, status_of, is_connected, wishes,
+        {.features = [&] { return agents.all_features(); },
+         .may_have_strays = [&](const AgentId& id) { return agents.may_have_strays(id); }});
     for (ServiceEffects::Proposal& proposal : wishes.proposals) {
       effects.propose(
           std::move(proposal.command),
@@ -53,6 +57,7 @@ void ServiceManager::settle() {
           }));
     }
     for (const ApprovalRequest& request : wishes.approvals) ask(request);
+    for (const VolumeRequest& request : wishes.volume_requests) ask(request);
     for (const std::string& service : wishes.changed_counts) {
       if (surroundings_.on_counts) surroundings_.on_counts(service);
     }
@@ -70,6 +75,18 @@ void ServiceManager::ask(const ApprovalRequest& request) {
                        core_.on_approval(host_.now(), request, answer);
                        set_alarm();
                      }));
+}
+
+void ServiceManager::ask(const VolumeRequest& request) {
+  if (!surroundings_.ask_agent) {
+    return core_.on_volume_answer(host_.now(), request,
+                                  Error{Errc::unsupported, "this master asks no agents"});
+  }
+  surroundings_.ask_agent(
+      request, lifeline_.guard([this, request](const Result<wire::VolumeProgress>& answer) {
+        core_.on_volume_answer(host_.now(), request, answer);
+        set_alarm();
+      }));
 }
 
 }  // namespace cluster::services

@@ -21,6 +21,10 @@ struct ServiceSurroundings {
   HttpClient http{};  // Empty: this process sends no HTTP requests.
   // Called when `ServiceManager::counts` returns something new for a service.
   std::function<void(const std::string& service)> on_counts{};
+  // Sends the request to its agent, and calls `done` once on the node thread, never inside the
+  // call. Empty: this process asks no agents.
+  using OnProgress = std::function<void(const Result<wire::VolumeProgress>&)>;
+  std::function<void(const VolumeRequest&, OnProgress done)> ask_agent{};
 };
 
 class ServiceManager {
@@ -45,6 +49,7 @@ class ServiceManager {
  private:
   void settle();
   void ask(const ApprovalRequest&);
+  void ask(const VolumeRequest&);
   void set_alarm() { alarm_->set(core_.deadline()); }
 
   runtime::Host& host_;

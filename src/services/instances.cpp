@@ -12,11 +12,6 @@ namespace {
 // An instance that is killed earlier than this may die although it is wanted again.
 constexpr Duration recall_margin = std::chrono::seconds(2);
 
-bool is_leaving(const AgentRecord& agent) {
-  return agent.service == AgentRecord::Service::draining ||
-         agent.service == AgentRecord::Service::drained;
-}
-
 // True if the instance runs on for so long that it can be wanted again. The job scheduler computes
 // the time of its kill in the same way, also if the clock of an earlier leader was ahead.
 bool can_return(const Instances& now, const Instance& one, WallTime at) {
@@ -39,6 +34,11 @@ bool is_ready(const TaskStatus& status, const TaskSettings& settings) {
   };
   return status.healthy.value_or(!has(CheckPurpose::liveness)) &&
          status.ready.value_or(!has(CheckPurpose::readiness));
+}
+
+bool is_leaving(const AgentRecord& agent) {
+  return agent.service == AgentRecord::Service::draining ||
+         agent.service == AgentRecord::Service::drained;
 }
 
 bool writes_alone(const TaskSettings& settings) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,20 @@
 #include "services/instances.hpp"
 
 namespace cluster::services {
+
+// How far the present step of a move is. Another leader repeats the step.
+struct LiveMove {
+  std::uint64_t number = 0;
+  MoveStep step = MoveStep::copying;
+  std::set<std::string> done{};  // The volumes for which the other agent has completed it.
+  bool has_target = false;       // The other agent was found to suit the instance.
+  bool is_asking = false;
+  Time ask_at{};
+  Time trouble_since = time_never;  // When the present series of errors began.
+  std::string problem{};            // The move fails for this reason.
+  std::uint32_t copies = 1;         // Counts the one that is under way.
+  Time copy_began{};
+};
 
 // Another leader's engine can do without.
 struct LiveService {
@@ -40,6 +55,7 @@ struct LiveService {
   std::vector<wire::VersionCount> counts;
   std::uint32_t instances = 0;  // Includes those that are being stopped.
   bool is_healthy = false;      // Enough of them were ready.
+  bool is_ordered = false;
 
   // The progress of the current step of a deployment.
   struct Progress {
@@ -67,6 +83,10 @@ struct LiveService {
 
   // The agents with volumes of wanted instances that are away, and since when.
   std::map<AgentId, Time> away;
+
+  std::map<std::uint32_t, LiveMove> volume_moves;  // By instance.
+  Time drain_move_at{};                            // A drain begins no move before.
+  Duration drain_pause{};                          // After the last move that has failed.
 };
 
 }  // namespace cluster::services

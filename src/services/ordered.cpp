@@ -22,6 +22,13 @@ struct ServiceCore::Number {
   bool is_ready() const {
     return instance != nullptr && instance->health == Instance::Health::ready;
   }
+  // True if too few of the `ready` instances would be left without this one. One more than
+  // `healthy` allows may be missing, or none could ever be replaced.
+  bool is_missed(std::uint32_t ready, std::uint32_t healthy, std::uint32_t wanted) const {
+    const std::uint32_t others = ready - (is_ready() ? 1 : 0);
+    return instance != nullptr && instance->health != Instance::Health::down &&
+           others < std::min(healthy, wanted - std::min(wanted, 1u));
+  }
 };
 
 std::vector<ServiceCore::Number> ServiceCore::numbers_of(const Round& round) const {
@@ -92,13 +99,9 @@ bool ServiceCore::adjust_in_order(Round& round) {
     }
     const Instance& instance = *number.instance;
     const bool is_replaced = number.version != number.goal;
-    if (is_replaced || instance.must_leave) {
+    if (is_replaced || (instance.must_leave && !leaves_with_volumes(round, instance.agent))) {
       const bool may_still_write = !instance.agent.empty() && !instance.is_running;
-      // One more than `healthy_min` allows may be missing, or none could be replaced.
-      const std::uint32_t others = ready - (number.is_ready() ? 1 : 0);
-      const bool is_missed = instance.health != Instance::Health::down &&
-                             others < std::min(healthy, wanted - std::min(wanted, 1u));
-      if (may_still_write || is_missed) continue;
+      if (may_still_write || number.is_missed(ready, healthy, wanted)) continue;
       if (is_replaced) return set(number.version, number, false);
       return kill(round, *round.find(number.version), number.index);
     }
@@ -107,6 +110,15 @@ bool ServiceCore::adjust_in_order(Round& round) {
     if (waits) return false;
   }
   return false;
+}
+
+// True if enough others are ready while this instance does not run.
+bool ServiceCore::can_spare(const Round& round, std::uint32_t index) const {
+  const std::vector<Number> numbers = numbers_of(round);
+  if (index >= numbers.size()) return true;
+  const auto ready = static_cast<std::uint32_t>(std::ranges::count_if(numbers, &Number::is_ready));
+  const std::uint32_t wanted = round.service.instances;
+  return !numbers[index].is_missed(ready, ready_min(round.settings().deployment, wanted), wanted);
 }
 
 // True if the instance can't run at present because its volumes are on an agent that is away or out

@@ -18,6 +18,7 @@ struct ServiceCore::Round {
   master::Timestamp at;
   const StatusOf& status_of;
   const IsConnected& is_connected;
+  const AgentNews& news;
   ServiceEffects& effects;
   const ServiceRecord& service;
   std::map<std::uint32_t, Instances> versions{};  // Whose job is active.

@@ -33,7 +33,7 @@ void ServiceCore::end_drains(Time now, ServiceEffects& effects) {
     if (its == nullptr) continue;
     for (const TaskKey& key : its->keys) {
       const TaskRecord& task = *state_.find(key);
-      if (is_terminal(task.status.state) || task.kill_requested) continue;
+      if (is_terminal(task.status.state) || task.kill_requested || is_moving(task)) continue;
       effects.proposals.push_back({.service = {}, .command = KillTask{key}});
     }
   }

@@ -59,9 +59,13 @@ bool ServiceCore::give_up_homes(Round& round) {
   }
   logger_.warning("instances begin anew without their volumes", "service", round.name, "volumes",
                   stored.volumes.homes.size() - left.homes.size());
+  return save(round, left);
+}
+
+bool ServiceCore::save(Round& round, const ServiceVolumes& changed) {
   propose(round, SetDocument{.name = document_of_volumes(round.name),
-                             .value = Bytes(to_json(left)),
-                             .replaces = stored.revision,
+                             .value = Bytes(to_json(changed)),
+                             .replaces = homes_.of(round.name).revision,
                              .jobs = {},
                              .at = round.at.wall});
   return true;

@@ -44,9 +44,9 @@ enum class ExecKind : std::uint8_t {
   // Answers an rsync client that reads a volume, which moves to another agent. `arguments` are the
   // volume's name, and "alone" if no task may use it meanwhile.
   serve_volume = 8,
-  // Copies the volume `arguments[0]` to `arguments[1]` on the same agent, as it is at one moment.
-  // Tasks that use the first stand still for the last difference. The second must be new, unless
-  // "replace" follows, or "force", which also ends the tasks that use it.
+  // Copies volumes on one agent as they are at one moment: MODE FROM TO [FROM TO...]. "begin" only
+  // prepares that. With "new", tasks that use FROM stand still for the last difference. "replace"
+  // also allows a TO that exists, and "force" ends the tasks that use it.
   copy_volume = 9,
   create_volume = 10,  // As `write_volume`, for a volume that does not exist yet.
 };

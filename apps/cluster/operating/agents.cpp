@@ -6,12 +6,14 @@
 #include <memory>
 #include <thread>
 
+#include "agent_finder.hpp"
 #include "cli.hpp"
 #include "client.hpp"
 #include "listing.hpp"
 #include "operator/queries/lists.hpp"
 #include "registry/state/holdings.hpp"
 #include "text.hpp"
+#include "volumes/moves.hpp"
 
 namespace cluster::app {
 namespace {
@@ -38,28 +40,6 @@ struct ChangeAgentOptions {
 using Service = AgentRecord::Service;
 constexpr auto look_again_after = std::chrono::milliseconds(200);
 
-Result<AgentRecord> find_agent(Client& client, const std::string& name) {
-  auto agents = client.ask<wire::AgentRows>(wire::GetAgents{});
-  if (!agents) return std::move(agents).error();
-  std::vector<std::string> known;
-  std::vector<AgentRecord> on_host;
-  for (const wire::AgentRow& row : agents->rows) {
-    if (row.record.id.value() == name || to_string(row.record.endpoint) == name) return row.record;
-    known.push_back(row.record.id.value());
-    if (row.record.hostname == name) on_host.push_back(row.record);
-  }
-  if (on_host.size() == 1) return on_host.front();
-  if (on_host.size() > 1) {
-    return Error{Errc::invalid_argument,
-                 fmt::format("{} agents are on {}; name one by its id, from `cluster agents`",
-                             on_host.size(), name)};
-  }
-  const std::string meant = nearest(name, known);
-  return Error{Errc::not_found, "no agent is called '" + name + "'" +
-                                    (meant.empty() ? "; `cluster agents` lists them"
-                                                   : "; did you mean '" + meant + "'?")};
-}
-
 wire::ChangeAgentRequest request_of(const ChangeAgentOptions& options, const AgentId& agent) {
   using Change = wire::ChangeAgentRequest;
   switch (options.action) {
@@ -84,12 +64,21 @@ Result<AgentRecord> wait_until_drained(Client& client, const AgentId& agent, Dur
   const auto deadline = std::chrono::steady_clock::now() + wait;
   while (true) {
     auto now = find_agent(client, agent.value());
-    if (!now || now->service != Service::draining) return now;
+    if (!now || now->service == Service::active) return now;
+    // The last difference of a volume is copied when its instance has ended.
+    const auto service = service_that_leaves(client, agent);
+    if (!service) return service.error();
+    if (now->service != Service::draining && service->empty()) return now;
     if (std::chrono::steady_clock::now() >= deadline) {
       return Error{
           Errc::timed_out,
-          fmt::format("agent {} still runs something after {}: `cluster tasks --open` lists it",
-                      agent.value(), to_text(wait))};
+          service->empty()
+              ? fmt::format(
+                    "agent {} still runs something after {}: `cluster tasks --open` lists it",
+                    agent.value(), to_text(wait))
+              : fmt::format(
+                    "volumes of {0} have not left agent {1} after {2}: `cluster why {0}` says why",
+                    *service, agent.value(), to_text(wait))};
     }
     std::this_thread::sleep_for(look_again_after);
   }

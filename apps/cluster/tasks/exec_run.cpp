@@ -61,9 +61,7 @@ Result<std::unique_ptr<ExecRun>> ExecRun::start(Client& client, const wire::Task
   if (exec.session == 0) exec.session = system_random();
   exec.framework = row.key.framework;
   exec.task = row.key.task;
-  const bool is_of_volume =
-      exec.kind == wire::ExecKind::read_volume || exec.kind == wire::ExecKind::write_volume;
-  const Duration patience = is_of_volume ? volume_answer_max : exec_answer_max;
+  const Duration patience = exec.task.empty() ? volume_answer_max : exec_answer_max;
   auto started =
       admin::expect<wire::Done>(client.admin().ask_at(row.agent_endpoint, exec, patience).get());
   if (!started) {

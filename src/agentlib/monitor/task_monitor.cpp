@@ -56,7 +56,8 @@ Error in_use(const std::string& volume, std::size_t tasks) {
 }
 
 Error held(const std::string& volume) {
-  return {Errc::already_exists, "a backup or restore of the volume " + volume + " is under way"};
+  return {Errc::already_exists,
+          "a copy, backup or restore of the volume " + volume + " is under way"};
 }
 
 }  // namespace
@@ -177,7 +178,7 @@ void TaskMonitor::remove_volume_for(const std::string& name, Answer answer) {
   });
 }
 
-void TaskMonitor::free_volume(const std::string& name, bool ends_tasks, OnFree on_free) {
+std::vector<TaskKey> TaskMonitor::users_of(const std::string& name) const {
   std::vector<TaskKey> users;
   for (const OpenTask& task : hooks_.open_tasks()) {
     const std::vector<VolumeMount> volumes = volumes_of_task(task);
@@ -185,6 +186,11 @@ void TaskMonitor::free_volume(const std::string& name, bool ends_tasks, OnFree o
       users.push_back(task.key);
     }
   }
+  return users;
+}
+
+void TaskMonitor::free_volume(const std::string& name, bool ends_tasks, OnFree on_free) {
+  std::vector<TaskKey> users = users_of(name);
   if (!users.empty() && !ends_tasks) return on_free(in_use(name, users.size()));
   VolumeHold hold = options_.holds->take(name);
   if (!hold) return on_free(held(name));

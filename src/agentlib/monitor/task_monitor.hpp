@@ -49,6 +49,7 @@ class TaskMonitor {
   void measure(OnMeasured on_measured);
   // Answers requests about usage and volumes. Returns false for others.
   bool serve(const wire::AdminBody& request, Answer answer);
+  std::vector<TaskKey> users_of(const std::string& volume) const;
   // Calls `on_free` once no task uses the volume. New tasks that want it wait until the hold is
   // gone. Without `ends_tasks`, this fails if there are tasks that use it.
   using OnFree = std::function<void(Result<VolumeHold>)>;

@@ -6,6 +6,7 @@
 #include "base/bytes/sha256.hpp"
 #include "master/parts/sessions.hpp"
 #include "model/caller.hpp"
+#include "model/service_volumes.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/access_objects.hpp"
 #include "wire/spec_codec.hpp"
@@ -84,6 +85,22 @@ bool copies_for_task(const ClusterState& state, const Caller& caller,
                                    &StageFiles::task) != spec->settings.files_from.end();
 }
 
+// True if the caller is the agent to which `question.volume` moves from the agent that asks.
+bool copies_for_move(const ClusterState& state, const Caller& caller, const AgentId& asking,
+                     const wire::AccessQuery& question) {
+  const auto owner = is_agent(caller) ? owner_of_volume(question.volume) : std::nullopt;
+  const DocumentRecord* document =
+      owner ? state.documents().get(document_of_volumes(*owner)) : nullptr;
+  if (document == nullptr) return false;
+  const auto volumes = parse_service_volumes(document->value.view());
+  if (!volumes) return false;
+  const auto home = std::ranges::find(volumes->homes, question.volume, &VolumeHome::volume);
+  const VolumeMove* move =
+      home == volumes->homes.end() ? nullptr : find_move(*volumes, home->instance);
+  return move != nullptr && move->step != MoveStep::failed && move->from == asking.value() &&
+         !move->to.empty() && may_be(caller.name.substr(agent_principal.size()), AgentId(move->to));
+}
+
 }  // namespace
 
 // Without TLS nobody can show a certificate, and every claim is believed.
@@ -122,6 +139,7 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
   }
   const auto caller = identify(parts.state, parts.options, shown, at.wall);
   if (caller && copies_for_task(parts.state, *caller, question)) return verdict;
+  if (caller && copies_for_move(parts.state, *caller, agent, question)) return verdict;
   const TaskKey task{question.framework, question.task};
   const AccessObject object =
       task.framework.empty() ? AccessObject() : registry::object_of(parts.state, task);

@@ -271,6 +271,10 @@ void Agents::on_format_raised(Effects& effects) const {
   }
 }
 
+bool Agents::may_have_strays(const AgentId& id) const {
+  return !session_of(id) || !agents_.at(id).strays.empty();
+}
+
 std::map<AgentId, std::string> Agents::held_back(Timestamp at) const {
   std::map<AgentId, std::string> agents;
   for (const auto& [id, link] : agents_) {

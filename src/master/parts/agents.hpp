@@ -51,6 +51,8 @@ class Agents {
 
   // Returns the agent's session, or 0 if it is not registered on one.
   SessionId session_of(const AgentId&) const;
+  // False if the agent is connected, has reported all its tasks, and runs no stray (`on_stray`).
+  bool may_have_strays(const AgentId&) const;
   // Returns the agent's session even before its registration is complete.
   SessionId connection_of(const AgentId& id) const { return agents_.at(id).session; }
   // Returns what the agent supports, as it reported at its last registration. Empty for agents that

@@ -1,0 +1,13 @@
+// Finds an agent by what a user typed.
+#pragma once
+
+#include <string>
+
+#include "client.hpp"
+
+namespace cluster::app {
+
+// `name` is its id, its address, or its host name if that is unique. The error names a similar id.
+Result<AgentRecord> find_agent(Client&, const std::string& name);
+
+}  // namespace cluster::app

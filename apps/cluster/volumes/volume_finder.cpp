@@ -1,0 +1,153 @@
+#include "volumes/volume_finder.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <csignal>
+#include <functional>
+#include <utility>
+
+namespace cluster::app {
+namespace {
+
+// Returns the volumes with this name on all agents.
+std::vector<VolumePlace> places_named(const VolumesOfAgents& answers,
+                                      const std::vector<VolumeUser>& users,
+                                      const std::string& name) {
+  std::vector<VolumePlace> places;
+  for (const auto& [agent, volumes] : answers) {
+    const auto row = std::ranges::find(volumes.rows, name, &wire::VolumeRow::name);
+    if (row == volumes.rows.end()) continue;
+    VolumePlace& place = places.emplace_back(VolumePlace{.row = *row, .agent = agent});
+    const VolumeUser* user = find_user(users, name, agent.id);
+    if (user != nullptr && user->home.agent == agent.id.value()) place.user = *user;
+  }
+  return places;
+}
+
+Result<VolumePlace> choose_place(const VolumesOfAgents& answers,
+                                 const std::vector<VolumeUser>& users, const VolumeScope& scope,
+                                 const std::string& name, bool prefers_home) {
+  const std::vector<VolumePlace> places = places_named(answers, users, name);
+  std::string agents;
+  for (const VolumePlace& place : places) {
+    if (place.user && prefers_home) return place;
+    agents += (agents.empty() ? "" : ", ") + place.agent.id.value();
+  }
+  // What a move has left behind must not be taken for the volume.
+  const auto user =
+      std::ranges::find(users, name, [](const VolumeUser& one) { return one.home.volume; });
+  if (prefers_home && scope.agent.empty() && user != users.end() && user->is_needed) {
+    return Error{
+        Errc::unreachable,
+        fmt::format("the volume {} belongs on agent {}, which does not answer or does not have it",
+                    name, user->home.agent)};
+  }
+  if (places.size() == 1) return places.front();
+  if (places.empty()) {
+    return Error{Errc::not_found,
+                 "no connected agent has a volume '" + name + "'; `cluster volumes` lists them"};
+  }
+  return Error{
+      Errc::invalid_argument,
+      fmt::format("several agents have a volume '{}': choose one with --agent ({})", name, agents)};
+}
+
+}  // namespace
+
+Result<std::vector<VolumeUser>> find_users(Client& client) {
+  const auto services = client.ask<wire::ServiceRows>(wire::GetServices{.volumes = true});
+  if (!services) return services.error();
+  std::vector<VolumeUser> users;
+  for (const ServiceVolumes& volumes : services->volumes) {
+    const auto is_its = [&](const wire::ServiceRow& row) {
+      return row.record.name == volumes.service;
+    };
+    const auto row = std::ranges::find_if(services->rows, is_its);
+    const bool runs = row != services->rows.end() && !row->record.is_stopping;
+    for (const VolumeHome& home : volumes.homes) {
+      users.push_back({volumes.service, home, runs && home.instance < row->record.instances});
+    }
+  }
+  // Several services may have used a volume.
+  std::ranges::stable_sort(users, std::greater{}, &VolumeUser::is_needed);
+  return users;
+}
+
+const VolumeUser* find_user(const std::vector<VolumeUser>& users, const std::string& volume,
+                            const AgentId& agent) {
+  const VolumeUser* earlier = nullptr;
+  for (const VolumeUser& user : users) {
+    if (user.home.volume != volume) continue;
+    if (user.home.agent == agent.value()) return &user;
+    if (owner_of_volume(volume) == user.service) earlier = &user;
+  }
+  return earlier;
+}
+
+Result<VolumesOfAgents> ask_for_volumes(Client& client, const std::string& agent) {
+  auto answers = ask_agents<wire::VolumeRows>(client, wire::GetVolumes{}, measuring_max);
+  if (!answers || agent.empty()) return answers;
+  std::erase_if(*answers, [&](const auto& one) {
+    return one.agent.id.value() != agent && one.agent.hostname != agent;
+  });
+  return answers;
+}
+
+Result<VolumePlace> find_volume(Client& client, const VolumeScope& scope, const std::string& name,
+                                bool prefers_home) {
+  const auto answers = ask_for_volumes(client, scope.agent);
+  if (!answers) return answers.error();
+  const auto users = find_users(client);
+  if (!users) return users.error();
+  return choose_place(*answers, *users, scope, name, prefers_home);
+}
+
+Result<std::vector<VolumePlace>> find_volumes(Client& client, const VolumeScope& scope,
+                                              const std::string& name) {
+  const auto answers = ask_for_volumes(client, scope.agent);
+  if (!answers) return answers.error();
+  const auto users = find_users(client);
+  if (!users) return users.error();
+  std::vector<std::string> names;
+  for (const VolumeUser& user : *users) {
+    const bool is_meant = (user.service == name && user.is_needed) ||
+                          fmt::format("{}.{}", user.service, user.home.instance) == name;
+    if (is_meant && std::ranges::count(names, user.home.volume) == 0)
+      names.push_back(user.home.volume);
+  }
+  if (names.empty() || !places_named(*answers, *users, name).empty()) names = {name};
+  std::vector<VolumePlace> places;
+  for (const std::string& volume : names) {
+    auto place = choose_place(*answers, *users, scope, volume, true);
+    if (!place) return std::move(place).error();
+    places.push_back(*std::move(place));
+  }
+  return places;
+}
+
+Result<void> check_local(const VolumePlace& place) {
+  if (place.row.driver.empty()) return {};
+  return Error{Errc::invalid_argument,
+               fmt::format("the plug-in {} has the files of the volume {}; use `cluster volumes "
+                           "snapshot`, or a backup with a command",
+                           place.row.driver, place.row.name)};
+}
+
+Result<std::unique_ptr<ExecRun>> start_at(Client& client, const AgentRecord& agent,
+                                          wire::ExecKind kind, std::vector<std::string> arguments,
+                                          const ExecFiles& files) {
+  std::signal(SIGPIPE, SIG_IGN);
+  wire::TaskRow no_task;
+  no_task.agent_endpoint = agent.endpoint;
+  return ExecRun::start(client, no_task, {.kind = kind, .arguments = std::move(arguments)}, files);
+}
+
+Result<void> remove_at(Client& client, const AgentRecord& agent, const std::string& volume) {
+  const auto removed = admin::expect<wire::Done>(
+      client.wait(client.admin().ask_at(agent.endpoint, wire::RemoveVolume{volume}, measuring_max),
+                  measuring_max));
+  return removed ? Result<void>() : removed.error();
+}
+
+}  // namespace cluster::app

@@ -1,0 +1,28 @@
+// Brings the copy of a persistent volume up to date with the machine's rsync, for moves and
+// snapshots. Tasks may write to the volume meanwhile, except during the last copy.
+//
+// rsync skips files whose size and time have not changed. That would miss a write within the same
+// tick of the clock, and writes to mapped pages that are dirty already. So the sender syncs its
+// disk first, after which each write sets a new time, and the receiver distrusts the times of files
+// that are younger than that.
+//
+// Problems are written to stderr. The functions return exit codes.
+#pragma once
+
+#include <string>
+#include <vector>
+
+// Writes a file that the sender needs, and returns its path; empty, with errno: there is no room
+// for it. The caller removes it.
+std::string write_sender_settings();
+
+// The two ends of a copy. Each talks to the other by stdin and stdout.
+int serve_volume(const std::string& settings, const std::string& volume, bool is_last);
+int fetch_volume(const std::string& copy, bool is_last);
+
+// Copies volumes on this machine. `paths` has each volume, and then what it is copied to.
+int begin_copies(const std::string& settings, const std::vector<std::string>& paths);
+// Completes them while the tasks with these run directories stand still. The caller must let them
+// go on if this is interrupted.
+int finish_copies(const std::string& settings, const std::vector<std::string>& paths,
+                  const std::vector<std::string>& runs);

@@ -1,0 +1,227 @@
+#include "agentlib/volumes/volume_copies.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "agentlib/preparation/volumes.hpp"
+#include "agentlib/process/task_directory.hpp"
+#include "agentlib/volumes/arrival_files.hpp"
+#include "agentlib/volumes/volume_names.hpp"
+#include "base/random.hpp"
+#include "base/task/spec_rules.hpp"
+
+namespace cluster::agentlib {
+namespace {
+
+// Keeps `hold` as long as the entry's other holds.
+void add_hold(TaskEntry& entry, VolumeHold hold) {
+  entry.hold = std::make_shared<std::pair<VolumeHold, VolumeHold>>(entry.hold, std::move(hold));
+}
+
+Error busy_volume(const std::string& volume) {
+  return {Errc::already_exists, "another copy of the volume " + volume + " is under way"};
+}
+
+}  // namespace
+
+bool is_volume_copy(wire::ExecKind kind) {
+  using Kind = wire::ExecKind;
+  return kind == Kind::read_volume || kind == Kind::write_volume || kind == Kind::serve_volume ||
+         kind == Kind::copy_volume || kind == Kind::create_volume;
+}
+
+VolumeCopies::VolumeCopies(runtime::Host& host, TaskCommands& commands, TaskMonitor& monitor,
+                           VolumeCopyOptions options)
+    : host_(host),
+      commands_(commands),
+      monitor_(monitor),
+      options_(std::move(options)),
+      arrivals_(host, *this) {}
+
+VolumeCopies::~VolumeCopies() = default;
+
+std::string VolumeCopies::path_of(const std::string& volume) const {
+  return options_.directory + "/volumes" + (volume.empty() ? "" : "/" + volume);
+}
+
+bool VolumeCopies::exists(const std::string& volume) const {
+  return ::access(path_of(volume).c_str(), F_OK) == 0;
+}
+
+void VolumeCopies::prepare(const wire::StartExec& start, OnReady on_ready) {
+  using Kind = wire::ExecKind;
+  if (start.kind == Kind::copy_volume) return prepare_local_copies(start, std::move(on_ready));
+  if (start.arguments.empty() || !rules::is_id(start.arguments[0])) {
+    return on_ready(Error{Errc::invalid_argument, "name a volume"});
+  }
+  const std::string& volume = start.arguments[0];
+  const std::string option = start.arguments.size() > 1 ? start.arguments[1] : "";
+  if (exists(volume) == (start.kind == Kind::create_volume)) {
+    return on_ready(
+        exists(volume)
+            ? Error{Errc::invalid_argument, "the agent has a volume " + volume + " already"}
+            : Error{Errc::not_found, "the agent has no directory " + path_of(volume)});
+  }
+  TaskEntry entry{
+      .session = start.session, .way = exec_read_volume, .arguments = {path_of(volume)}};
+  if (start.kind == Kind::serve_volume) {
+    entry.way = exec_serve_volume;
+    entry.is_check = true;
+    if (option != "alone") return on_ready(std::move(entry));
+    entry.arguments.emplace_back(last_copy_word);
+  } else if (start.kind != Kind::read_volume) {
+    entry.way = exec_write_volume;
+    entry.arguments.push_back(place_of_unfinished(path_of("")));
+  }
+  const bool ends_tasks = option == "force" && start.kind != Kind::serve_volume;
+  free_all({volume}, ends_tasks, std::move(entry), std::move(on_ready));
+}
+
+void VolumeCopies::prepare_local_copies(const wire::StartExec& start, OnReady on_ready) {
+  const std::vector<std::string>& words = start.arguments;
+  const std::string mode = words.empty() ? "" : words[0];
+  const bool may_replace = mode == "replace" || mode == "force";
+  const bool is_right = (may_replace || mode == "begin" || mode == "new") && words.size() >= 3 &&
+                        words.size() % 2 == 1 && std::ranges::all_of(words, rules::is_id);
+  if (!is_right) return on_ready(Error{Errc::invalid_argument, "name volumes, and their copies"});
+  TaskEntry entry{.session = start.session,
+                  .way = mode == "begin" ? exec_begin_copies : exec_finish_copies};
+  std::vector<std::string> replaced;
+  for (std::size_t i = 1; i < words.size(); i += 2) {
+    const std::string& from = words[i];
+    const std::string& to = words[i + 1];
+    if (!exists(from)) return on_ready(Error{Errc::not_found, "the agent has no volume " + from});
+    if (mode == "new" && exists(to)) {
+      return on_ready(Error{Errc::invalid_argument, "the agent has a volume " + to + " already"});
+    }
+    // No task may begin to use the volume while those that do stand still.
+    for (const std::string& name : {name_of_copying(to), mode == "begin" ? "" : from}) {
+      if (name.empty()) continue;
+      VolumeHold hold = options_.holds->take(name);
+      if (!hold) return on_ready(busy_volume(name));
+      add_hold(entry, std::move(hold));
+    }
+    entry.arguments.push_back(path_of(from));
+    entry.arguments.push_back(path_of(to));
+    if (mode == "begin") continue;
+    replaced.push_back(to);
+    for (const TaskKey& user : monitor_.users_of(from)) {
+      entry.variables.push_back(run_directory(options_.directory, user));
+    }
+  }
+  free_all(std::move(replaced), mode == "force", std::move(entry), std::move(on_ready));
+}
+
+void VolumeCopies::free_all(std::vector<std::string> volumes, bool ends_tasks, TaskEntry entry,
+                            OnReady on_ready) {
+  if (volumes.empty()) return on_ready(std::move(entry));
+  const std::string volume = std::move(volumes.back());
+  volumes.pop_back();
+  monitor_.free_volume(
+      volume, ends_tasks,
+      lifeline_.guard([this, volumes = std::move(volumes), ends_tasks, entry = std::move(entry),
+                       on_ready = std::move(on_ready)](Result<VolumeHold> hold) mutable {
+        if (!hold) return on_ready(std::move(hold).error());
+        add_hold(entry, *std::move(hold));
+        free_all(std::move(volumes), ends_tasks, std::move(entry), std::move(on_ready));
+      }));
+}
+
+void VolumeCopies::run_aside(std::function<Result<void>()> work, Done done) {
+  host_.post_background(
+      [&host = host_, work = std::move(work), done = lifeline_.guard(std::move(done))]() mutable {
+        Result<void> result = work();
+        work = nullptr;  // It may hold a volume.
+        host.post([done, result = std::move(result)]() mutable { done(std::move(result)); });
+      });
+}
+
+void VolumeCopies::read_note(const std::string& volume,
+                             std::function<void(Result<ArrivalNote>)> done) {
+  const auto note = std::make_shared<Result<ArrivalNote>>(ArrivalNote{});
+  run_aside(
+      [note, directory = path_of(""), volume] {
+        *note = read_arrival_note(directory, volume);
+        return Result<void>();
+      },
+      [note, done = std::move(done)](const Result<void>&) { done(*note); });
+}
+
+void VolumeCopies::write_note(const std::string& volume, ArrivalNote note, Done done) {
+  run_aside([directory = path_of(""), volume,
+             note] { return write_arrival_note(directory, volume, note); },
+            std::move(done));
+}
+
+void VolumeCopies::copy(const std::string& volume, const Endpoint& from, bool is_last, Done done) {
+  Transfer& transfer = transfers_[volume];
+  transfer.done = std::move(done);
+  const std::string name = name_of_incoming(volume);
+  TaskEntry own{.session = system_random(),
+                .way = exec_fetch_volume,
+                .arguments = {path_of(name)},
+                .is_check = true,
+                .hold = options_.holds->take(name)};
+  if (!own.hold) {  // The command of an earlier copy is still ending.
+    return host_.post(
+        lifeline_.guard([this, volume] { end_transfer(volume, busy_volume(volume)); }));
+  }
+  wire::StartExec other{
+      .session = system_random(), .kind = wire::ExecKind::serve_volume, .arguments = {volume}};
+  if (is_last) {
+    own.arguments.emplace_back(last_copy_word);
+    other.arguments.emplace_back("alone");
+  }
+  transfer.bridge = std::make_unique<ExecBridge>(
+      host_, commands_, options_.ask, std::move(own), from, std::move(other),
+      [this, volume](Result<void> result) { end_transfer(volume, std::move(result)); });
+}
+
+void VolumeCopies::cancel_copy(const std::string& volume) {
+  const auto found = transfers_.find(volume);
+  if (found == transfers_.end() || !found->second.bridge) return;
+  found->second.bridge.reset();
+  host_.post(lifeline_.guard([this, volume] {
+    end_transfer(volume, Error{Errc::cancelled, "it was cancelled"});
+  }));
+}
+
+void VolumeCopies::end_transfer(const std::string& volume, Result<void> result) {
+  const Done done = std::move(transfers_.extract(volume).mapped().done);
+  done(std::move(result));
+}
+
+void VolumeCopies::find_copy(const std::string& volume, Done done) {
+  run_aside(
+      [copy = path_of(name_of_incoming(volume))]() -> Result<void> {
+        if (::access(copy.c_str(), F_OK) == 0) return {};
+        return Error{Errc::not_found, "its copy was removed"};
+      },
+      std::move(done));
+}
+
+void VolumeCopies::take_copy(const std::string& volume, Done done) {
+  // If the request has come twice, the instance may run already.
+  std::vector<std::string> replaced;
+  if (exists(name_of_incoming(volume))) replaced.push_back(volume);
+  free_all(std::move(replaced), false, {},
+           [this, volume, done = std::move(done)](Result<TaskEntry> freed) {
+             run_aside(
+                 [directory = path_of(""), volume, freed = std::move(freed)] {
+                   return freed ? take_incoming(directory, volume) : freed.error();
+                 },
+                 done);
+           });
+}
+
+void VolumeCopies::remove_copy(const std::string& volume, Done done) {
+  run_aside(
+      [directory = path_of(""), volume, hold = options_.holds->take(name_of_incoming(volume))] {
+        return hold ? remove_incoming(directory, volume) : busy_volume(volume);
+      },
+      std::move(done));
+}
+
+}  // namespace cluster::agentlib

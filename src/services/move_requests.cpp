@@ -1,0 +1,149 @@
+#include "services/move_requests.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "services/changes.hpp"
+
+namespace cluster::services {
+namespace {
+
+Error refused_change(std::string why) { return {Errc::invalid_argument, std::move(why)}; }
+
+std::string title_of(const ServiceVolumes& volumes, std::uint32_t instance) {
+  return "instance " + std::to_string(instance) + " of service " + volumes.service;
+}
+
+const VolumeMove* move_under_way(const ServiceVolumes& volumes, std::uint32_t instance) {
+  const VolumeMove* move = find_move(volumes, instance);
+  return move != nullptr && move->step != MoveStep::failed ? move : nullptr;
+}
+
+// Returns why a volume must not be forgotten: an instance needs it now or when it starts again.
+std::string problem_of_forgetting(const ClusterState& state, const ServiceRecord& service,
+                                  const VolumeHome& home) {
+  for (const ServiceVersion& version : service.versions) {
+    const JobRecord* job = state.find(JobId(version.job));
+    if (job == nullptr) continue;
+    const std::vector<std::string> its = volumes_of(job->spec, home.instance);
+    const JobTasks& tasks = job->tasks.front();
+    const bool has_task =
+        home.instance < tasks.size() && tasks[home.instance].state == JobTask::State::launched;
+    const bool is_needed = home.instance < service.instances || has_task;
+    if (!is_needed || std::ranges::find(its, home.volume) == its.end()) continue;
+    const bool is_ordered = job->spec.stages.front().settings.ordered;
+    const std::string number = std::to_string(home.instance);
+    return "instance " + number + " of service " + service.name + " needs the volume " +
+           home.volume + "; stop it first with `cluster scale " + service.name + " " +
+           (is_ordered ? number : "0") + "`, or remove the service with `cluster kill " +
+           service.name + "`";
+  }
+  return {};
+}
+
+Result<void> forget_volume(const ClusterState& state, const ServiceRecord* service,
+                           const VolumeHome& home, ServiceVolumes& volumes) {
+  if (service != nullptr) {
+    std::string problem = problem_of_forgetting(state, *service, home);
+    if (!problem.empty()) return refused_change(std::move(problem));
+    if (move_under_way(volumes, home.instance) != nullptr) {
+      return refused_change("the volume " + home.volume +
+                            " is being moved; `cluster volumes move --cancel` stops that");
+    }
+  }
+  std::erase(volumes.homes, home);
+  std::erase_if(volumes.moves,
+                [&](const VolumeMove& one) { return one.instance == home.instance; });
+  return {};
+}
+
+bool has_numbered_instances(const ClusterState& state, const ServiceRecord& service) {
+  return std::ranges::any_of(service.versions, [&](const ServiceVersion& version) {
+    const JobRecord* job = state.find(JobId(version.job));
+    return job != nullptr && job->spec.stages.front().settings.ordered;
+  });
+}
+
+Result<void> begin_move(const ClusterState& state, const ServiceRecord* service,
+                        const VolumeHome& wanted, ServiceVolumes& volumes) {
+  if (service == nullptr || service->is_stopping || !has_numbered_instances(state, *service)) {
+    return refused_change(
+        "only instances of a deployed service with ordered = true move with their volumes; "
+        "`cluster volumes copy --to AGENT` copies any volume");
+  }
+  const std::string title = title_of(volumes, wanted.instance);
+  const AgentId home = home_agent(volumes, wanted.instance);
+  if (home.empty()) return Error{Errc::not_found, title + " has no volumes yet"};
+  if (const VolumeMove* move = move_under_way(volumes, wanted.instance)) {
+    if (wanted.agent.empty() || wanted.agent == move->to) return {};  // The request came twice.
+    return refused_change(title +
+                          " is being moved already; `cluster volumes move --cancel` stops that");
+  }
+  if (wanted.agent == home.value()) {
+    return refused_change("agent " + wanted.agent + " has the volumes of " + title + " already");
+  }
+  if (!wanted.agent.empty() && state.find(AgentId(wanted.agent)) == nullptr) {
+    return Error{Errc::not_found, "no agent " + wanted.agent + " is known"};
+  }
+  set_move(volumes, new_move(state, volumes, wanted.instance, wanted.agent));
+  return {};
+}
+
+Result<void> cancel_move(std::uint32_t instance, ServiceVolumes& volumes) {
+  const VolumeMove* known = find_move(volumes, instance);
+  if (known == nullptr) return refused_change(title_of(volumes, instance) + " is not being moved");
+  if (known->step == MoveStep::failed) return {};
+  VolumeMove move = *known;
+  move.step = MoveStep::failed;
+  move.problem = "it was cancelled";
+  set_move(volumes, std::move(move));
+  return {};
+}
+
+}  // namespace
+
+bool changes_volumes(wire::ServiceAction action) {
+  using Action = wire::ServiceAction;
+  return action == Action::forget_volume || action == Action::move_volumes ||
+         action == Action::cancel_move;
+}
+
+Result<ServiceVolumes> change_volumes(const ClusterState& state,
+                                      const wire::ChangeServiceRequest& change) {
+  const DocumentRecord* document = state.documents().get(document_of_volumes(change.name));
+  if (document == nullptr) return Error{Errc::not_found, "no volumes of service " + change.name};
+  auto volumes = parse_service_volumes(document->value.view());
+  if (!volumes || !volumes->newer.empty()) {
+    return Error{Errc::unsupported, "a newer version manages the volumes of service " +
+                                        change.name + "; start all masters with it"};
+  }
+  const auto known = find_service(state, change.name);
+  if (!known && known.error().code != Errc::not_found) return known.error();
+  const ServiceRecord* service = known ? &known->record : nullptr;
+  Result<void> done;
+  if (change.action == wire::ServiceAction::move_volumes) {
+    done = begin_move(state, service, change.volume, *volumes);
+  } else if (change.action == wire::ServiceAction::cancel_move) {
+    done = cancel_move(change.volume.instance, *volumes);
+  } else {
+    done = forget_volume(state, service, change.volume, *volumes);
+  }
+  if (!done) return std::move(done).error();
+  return volumes;
+}
+
+AgentId home_agent(const ServiceVolumes& volumes, std::uint32_t instance) {
+  const auto home = std::ranges::find(volumes.homes, instance, &VolumeHome::instance);
+  return home == volumes.homes.end() ? AgentId() : AgentId(home->agent);
+}
+
+// The position in the log is higher than that of every earlier move, also of a removed service.
+VolumeMove new_move(const ClusterState& state, const ServiceVolumes& volumes,
+                    std::uint32_t instance, std::string to) {
+  return {.instance = instance,
+          .number = state.applied().value(),
+          .from = home_agent(volumes, instance).value(),
+          .to = std::move(to)};
+}
+
+}  // namespace cluster::services

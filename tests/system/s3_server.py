@@ -1,0 +1,87 @@
+"""A server on loopback with as much of S3 as backups use. It has one bucket, `backups`."""
+import hashlib
+import http.server
+import threading
+import urllib.parse
+
+KEY_ID = "test-key"
+TIME = "2026-01-01T00:00:00.000Z"
+
+
+def tag_of(data):
+    return f'"{hashlib.md5(data).hexdigest()}"'
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
+    def log_message(self, *_):
+        pass
+
+    def answer(self, body=b"", status=200, tag=None):
+        body = body.encode() if isinstance(body, str) else body
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.send_header("Last-Modified", "Thu, 01 Jan 2026 00:00:00 GMT")
+        if tag:
+            self.send_header("ETag", tag)
+        self.end_headers()
+        if self.command != "HEAD":
+            self.wfile.write(body)
+
+    def refuse(self, status, code):
+        self.answer(f"<Error><Code>{code}</Code><Message>{code}</Message></Error>", status)
+
+    def serve(self):
+        url = urllib.parse.urlsplit(self.path)
+        query = dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
+        bucket, _, key = urllib.parse.unquote(url.path)[1:].partition("/")
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        objects, parts = self.server.objects, self.server.parts
+        if KEY_ID not in self.headers.get("Authorization", "") + query.get("X-Amz-Credential", ""):
+            return self.refuse(403, "InvalidAccessKeyId")
+        if bucket != "backups":
+            return self.refuse(404, "NoSuchBucket")
+        if not key:
+            rows = "".join(f"<Contents><Key>{name}</Key><Size>{len(data)}</Size><LastModified>{TIME}</LastModified>"
+                           "</Contents>" for name, data in sorted(objects.items())
+                           if name.startswith(query.get("prefix", "")))
+            return self.answer(f"<ListBucketResult><IsTruncated>false</IsTruncated>{rows}</ListBucketResult>")
+        if "uploads" in query:
+            parts[key] = {}
+            return self.answer("<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>")
+        if "partNumber" in query:
+            parts[key][int(query["partNumber"])] = body
+            return self.answer(tag=tag_of(body))
+        if self.command == "POST":
+            objects[key] = b"".join(data for _, data in sorted(parts.pop(key).items()))
+            return self.answer("<CompleteMultipartUploadResult></CompleteMultipartUploadResult>")
+        if source := self.headers.get("X-Amz-Copy-Source"):
+            objects[key] = objects[urllib.parse.unquote(source).lstrip("/").partition("/")[2]]
+            return self.answer(f"<CopyObjectResult><ETag>{tag_of(objects[key])}</ETag></CopyObjectResult>")
+        if self.command == "PUT":
+            objects[key] = body
+            return self.answer(tag=tag_of(body))
+        if self.command == "DELETE":
+            objects.pop(key, None)
+            return self.answer(status=204)
+        if key not in objects:
+            return self.refuse(404, "NoSuchKey")
+        return self.answer(objects[key], tag=tag_of(objects[key]))
+
+    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = serve
+
+
+class S3Server(http.server.ThreadingHTTPServer):
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.objects, self.parts = {}, {}
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def variables(self):
+        return {"AWS_ACCESS_KEY_ID": KEY_ID, "AWS_SECRET_ACCESS_KEY": "test-secret",
+                "AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.server_port}"}
+
+    def close(self):
+        self.shutdown()
+        self.server_close()
