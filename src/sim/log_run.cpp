@@ -494,6 +494,7 @@ LogRunResult run_log(const LogRunOptions& options) {
     case WorkloadKind::log:
     case WorkloadKind::keys: return LogRun(options).run();
     case WorkloadKind::tasks: return run_tasks(options);
+    case WorkloadKind::volumes:
     case WorkloadKind::services: return run_services(options);
     case WorkloadKind::schedules: return run_schedules(options);
   }
@@ -507,6 +508,7 @@ std::string_view to_string(WorkloadKind kind) {
     case WorkloadKind::tasks: return "tasks";
     case WorkloadKind::services: return "services";
     case WorkloadKind::schedules: return "schedules";
+    case WorkloadKind::volumes: return "volumes";
   }
   return "";
 }

@@ -23,6 +23,7 @@ enum class WorkloadKind : std::uint8_t {
   tasks,
   services,   // Masters and agents with services that operators change.
   schedules,  // Masters and agents with schedules, for some days.
+  volumes,    // Masters and agents with an ordered service, whose volumes move.
 };
 
 // Histories from this seed on may have more kinds of faults: wall clocks that are wrong and jump,
@@ -59,11 +60,11 @@ struct LogRunResult {
 
 LogRunResult run_log(const LogRunOptions&);
 
-inline constexpr WorkloadKind all_workloads[] = {WorkloadKind::log, WorkloadKind::keys,
-                                                 WorkloadKind::tasks, WorkloadKind::services,
-                                                 WorkloadKind::schedules};
+inline constexpr WorkloadKind all_workloads[] = {WorkloadKind::log,       WorkloadKind::keys,
+                                                 WorkloadKind::tasks,     WorkloadKind::services,
+                                                 WorkloadKind::schedules, WorkloadKind::volumes};
 
-// Returns "log", "keys", "tasks", "services" or "schedules", and the workload with this name.
+// Returns "log", "keys", "tasks", "services" and so on, and the workload with such a name.
 std::string_view to_string(WorkloadKind);
 std::optional<WorkloadKind> parse_workload(std::string_view name);
 

@@ -1,5 +1,5 @@
 // Services under seeded faults. The seed of a failure can be run alone:
-// cluster sim --workload services --seeds N
+// cluster sim --workload services --seeds N, or --workload volumes
 #include <fstream>
 #include <sstream>
 #include <string>
@@ -10,12 +10,14 @@
 using namespace cluster;
 using namespace cluster::sim;
 
-TEST_CASE("deployments end and leave enough instances, whatever fails in 40 seeds",
-          "[sim][services]") {
+namespace {
+
+// Runs the seeds that have ever failed, and the first ones. Returns the paths that they took.
+Coverage run_service_seeds(WorkloadKind kind, std::uint64_t count) {
   Coverage paths;
-  const auto run = [&paths](std::uint64_t seed) {
-    INFO("seed " << seed << ": cluster sim --workload services --seeds " << seed);
-    const LogRunResult result = run_log({.seed = seed, .workload = WorkloadKind::services});
+  const auto run = [&](std::uint64_t seed) {
+    INFO("seed " << seed << ": cluster sim --workload " << to_string(kind) << " --seeds " << seed);
+    const LogRunResult result = run_log({.seed = seed, .workload = kind});
     CHECK(result.violation == "");
     paths.add(result.coverage);
   };
@@ -24,14 +26,34 @@ TEST_CASE("deployments end and leave enough instances, whatever fails in 40 seed
     std::istringstream words(line);
     std::string workload;
     std::uint64_t seed = 0;
-    if (words >> workload >> seed && workload == "services") run(seed);
+    if (words >> workload >> seed && workload == to_string(kind)) run(seed);
   }
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) run(seed);
+  for (std::uint64_t seed = 1; seed <= count; ++seed) run(seed);
+  return paths;
+}
+
+}  // namespace
+
+TEST_CASE("deployments end and leave enough instances, whatever fails in 40 seeds",
+          "[sim][services]") {
+  const Coverage paths = run_service_seeds(WorkloadKind::services, 40);
   for (const char* path :
        {"a deployment was succeeded", "a deployment was rolled_back", "a deployment was paused",
         "a deployment was waiting", "a leading master crashed", "a machine failed",
         "an agent crashed", "an agent was drained", "an instance was stopped",
         "a service was scaled by its rules"}) {
+    INFO(path);
+    CHECK(paths.of(path) > 0);
+  }
+}
+
+TEST_CASE("a volume has one writer, and an instance returns to its data, in 100 seeds",
+          "[sim][volumes]") {
+  const Coverage paths = run_service_seeds(WorkloadKind::volumes, 100);
+  for (const char* path :
+       {"a volume has moved", "a move was failed", "an instance returned to its data",
+        "an instance began anew after its agent was gone", "a late request was refused",
+        "a partition", "an agent was drained", "a leading master crashed"}) {
     INFO(path);
     CHECK(paths.of(path) > 0);
   }

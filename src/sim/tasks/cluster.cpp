@@ -129,9 +129,12 @@ void TaskCluster::lead(SimMaster& master, bool is_leading) {
   if (!is_leading) return;
   master.jobs =
       std::make_unique<jobs::JobScheduler>(*master.host, master.registry->state(), *master.driver);
+  services::ServiceSurroundings surroundings{.http = options_.http};
+  if (options_.ask_agent)
+    surroundings.ask_agent = std::bind_front(options_.ask_agent, std::cref(master));
   master.services = std::make_unique<services::ServiceManager>(
-      *master.host, master.registry->state(), *master.driver,
-      services::ServiceSurroundings{.http = options_.http}, options_.services);
+      *master.host, master.registry->state(), *master.driver, std::move(surroundings),
+      options_.services);
   if (options_.http) {
     master.scaling = std::make_unique<services::ScalingManager>(
         *master.host, master.registry->state(), *master.driver, options_.http);

@@ -30,6 +30,8 @@
 
 namespace cluster::sim {
 
+struct SimMaster;
+
 struct TaskClusterOptions {
   std::size_t masters = 3;
   std::size_t agents = 3;
@@ -53,6 +55,10 @@ struct TaskClusterOptions {
   Duration offer_timeout{};
   services::ServiceTuning services{};
   services::HttpClient http{};  // The leading master uses it.
+  // The leading master asks agents with it to copy volumes.
+  std::function<void(const SimMaster&, const services::VolumeRequest&,
+                     services::ServiceSurroundings::OnProgress)>
+      ask_agent{};
   // Called after a master has applied an entry.
   std::function<void(Position, const std::vector<ClusterEvent>&, const ClusterState&)> on_entry{};
 };

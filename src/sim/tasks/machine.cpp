@@ -29,6 +29,7 @@ void TaskMachine::start(const TaskKey& key, TaskPlan plan, std::uint32_t restart
                                   .restarts = restarts,
                                   .plan = std::move(plan),
                                   .started_at = world_.now()});
+  if (on_process) on_process(key, true);
   end_later(key, runs, exit);
 }
 
@@ -48,6 +49,7 @@ void TaskMachine::end_later(const TaskKey& key, Duration after, TaskExit exit) {
     found->second.end = agentlib::TaskEnd{
         .exit = exit, .reason = {}, .message = {}, .data = found->second.plan.result};
     checker_.on_process_ended(key, exit);
+    if (on_process) on_process(key, false);
     if (on_end) on_end(key);
   });
 }
@@ -66,6 +68,7 @@ void TaskMachine::fail() {
     if (!run.is_running) continue;
     run.is_running = false;
     checker_.on_process_ended(key, std::nullopt);
+    if (on_process) on_process(key, false);
   }
 }
 

@@ -65,6 +65,8 @@ class TaskMachine {
 
   // The agent's launcher sets this to be told when a task's process has ended.
   std::function<void(const TaskKey&)> on_end;
+  // A checker sets this to be told when a task's process starts, and when it ends for any reason.
+  std::function<void(const TaskKey&, bool is_running)> on_process;
   // These problems prevent or impede running tasks on this machine.
   std::vector<agentlib::AgentProblem> problems;
 

@@ -7,7 +7,7 @@
 namespace cluster::sim {
 
 LogRunResult run_tasks(const LogRunOptions&);
-// The same for services, which operators change meanwhile (service_run.cpp).
+// The same for services, which operators change meanwhile, and for volumes (service_run.cpp).
 LogRunResult run_services(const LogRunOptions&);
 
 }  // namespace cluster::sim

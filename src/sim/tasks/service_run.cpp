@@ -1,10 +1,12 @@
 // One simulated history of services: operators change them while agents, masters and disks fail.
 #include <initializer_list>
+#include <optional>
 
 #include "sim/tasks/faults.hpp"
 #include "sim/tasks/run.hpp"
 #include "sim/tasks/services.hpp"
 #include "sim/tasks/timed_sink.hpp"
+#include "sim/volumes/users.hpp"
 
 namespace cluster::sim {
 namespace {
@@ -69,7 +71,7 @@ class ServiceRun {
         world_(options.seed),
         sink_(world_, options.log_sink),
         cluster_(world_, network_, cluster_options()),
-        users_(world_, cluster_, coverage_, behaviour_, plan_.has_volumes),
+        users_(make_users()),
         faults_(world_, network_, cluster_, nullptr, {}, coverage_, plan_.faults) {
     network_.faults = plan_.network;
   }
@@ -108,6 +110,13 @@ class ServiceRun {
   }
 
  private:
+  bool is_of_volumes() const { return options_.workload == WorkloadKind::volumes; }
+
+  ServiceWorkload& make_users() {
+    if (is_of_volumes()) return volumes_.emplace(world_, network_, cluster_, coverage_);
+    return services_.emplace(world_, cluster_, coverage_, plan_.has_volumes);
+  }
+
   TaskClusterOptions cluster_options() {
     TaskClusterOptions options;
     options.masters = plan_.masters;
@@ -117,20 +126,27 @@ class ServiceRun {
     options.features = {{"unreachable_max"}, {"volumes"}, {"volumes.shared"}};
     if (plan_.faults.snapshot != Duration{}) options.snapshots.after_entries = 20;
     options.logger = loggers_of(options_, sink_);
-    options.plan = [this](const TaskKey& key, const Bytes&, std::uint32_t) {
-      // The id of a task begins with that of its job: "web.3.main.0.1".
-      const std::string& id = key.task.value();
-      const auto known = behaviour_.find(JobId(id.substr(0, id.find(".main."))));
-      return known == behaviour_.end() ? TaskPlan() : known->second;
+    options.plan = [this](const TaskKey& key, const Bytes& spec, std::uint32_t) {
+      return users_.plan(key, spec);
     };
     options.services = {.approval_interval = milliseconds(500),
                         .healthy_for = milliseconds(100),
                         .drain_max = seconds(3),
                         .balance_after = seconds(1),
-                        .move_max = seconds(3)};
+                        .move_max = seconds(3),
+                        .copy_short = milliseconds(200),
+                        .copy_trouble_max = seconds(3),
+                        .move_pause = milliseconds(300)};
+    if (is_of_volumes()) {
+      options.agents = 4;
+      options.features = VolumeUsers::features();
+      options.ask_agent = [this](const SimMaster& from, const auto& request, auto done) {
+        volumes_->disks().ask(from, request, std::move(done));
+      };
+    }
     options.http = [this](const services::HttpRequest& question, auto done) {
       world_.after(milliseconds(world_.random().below(50)),
-                   [this, question, done = std::move(done)] { done(users_.answer(question)); });
+                   [this, question, done = std::move(done)] { done(services_->answer(question)); });
     };
     options.on_entry = [this](Position at, const std::vector<ClusterEvent>& events,
                               const ClusterState& state) { users_.on_entry(at, events, state); };
@@ -164,9 +180,10 @@ class ServiceRun {
   Network network_{world_};
   TimedSink sink_;
   Coverage coverage_;
-  ServiceBehaviour behaviour_;
   TaskCluster cluster_;
-  ServiceUsers users_;
+  std::optional<ServiceUsers> services_;
+  std::optional<VolumeUsers> volumes_;
+  ServiceWorkload& users_;  // One of the two.
   TaskFaults faults_;
   std::uint64_t fingerprint_ = 0;
 };

@@ -45,14 +45,16 @@ bool is_spread_over_zones(const StageSpec& stage) {
 
 }  // namespace
 
-ServiceUsers::ServiceUsers(World& world, TaskCluster& cluster, Coverage& coverage,
-                           ServiceBehaviour& behaviour, bool has_volumes)
-    : world_(world),
-      cluster_(cluster),
-      coverage_(coverage),
-      behaviour_(behaviour),
-      has_volumes_(has_volumes) {
+ServiceUsers::ServiceUsers(World& world, TaskCluster& cluster, Coverage& coverage, bool has_volumes)
+    : world_(world), cluster_(cluster), coverage_(coverage), has_volumes_(has_volumes) {
   act();
+}
+
+TaskPlan ServiceUsers::plan(const TaskKey& key, const Bytes&) {
+  // The id of a task begins with that of its job: "web.3.main.0.1".
+  const std::string& id = key.task.value();
+  const auto known = behaviour_.find(JobId(id.substr(0, id.find(".main."))));
+  return known == behaviour_.end() ? TaskPlan() : known->second;
 }
 
 void ServiceUsers::act() {

@@ -18,29 +18,24 @@
 
 #include "services/changes.hpp"
 #include "sim/coverage.hpp"
-#include "sim/tasks/cluster.hpp"
-#include "sim/workload.hpp"
+#include "sim/tasks/service_workload.hpp"
 
 namespace cluster::sim {
 
-// How the instances of each version behave, by job: plain versions run until they are stopped.
-using ServiceBehaviour = std::map<JobId, TaskPlan>;
-
-class ServiceUsers final : public Workload {
+class ServiceUsers final : public ServiceWorkload {
  public:
-  // `behaviour` is also read by the machines. `has_volumes`: some versions have persistent ones.
-  ServiceUsers(World&, TaskCluster&, Coverage&, ServiceBehaviour& behaviour, bool has_volumes);
+  // `has_volumes`: some versions have persistent ones.
+  ServiceUsers(World&, TaskCluster&, Coverage&, bool has_volumes);
 
   // Answers the leading master's requests: to approval URLs, and for the load that scales services.
   Result<services::HttpAnswer> answer(const services::HttpRequest&);
-  // A master has applied an entry.
-  void on_entry(Position, const std::vector<ClusterEvent>&, const ClusterState&);
+  TaskPlan plan(const TaskKey&, const Bytes& spec) override;
+  void on_entry(Position, const std::vector<ClusterEvent>&, const ClusterState&) override;
 
   void stop() override {
     is_stopped_ = true;
   }  // From now on, operators only bring things to an end.
-  void remove() { is_removing_ = true; }
-  bool is_settled() override { return check().empty(); }
+  void remove() override { is_removing_ = true; }
   std::string check() override;
   std::size_t operations() const override { return proposals_; }
 
@@ -77,7 +72,8 @@ class ServiceUsers final : public Workload {
   World& world_;
   TaskCluster& cluster_;
   Coverage& coverage_;
-  ServiceBehaviour& behaviour_;
+  // How the instances of each version behave, by job: plain versions run until they are stopped.
+  std::map<JobId, TaskPlan> behaviour_;
   const bool has_volumes_;
   std::map<std::string, Service> services_;
   Position newest_;

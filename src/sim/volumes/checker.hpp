@@ -1,0 +1,55 @@
+// Checks what tasks of an ordered service find in their volumes, each time that one starts:
+//
+//   - One writer: no other process has the volume. An external one is the same on all machines.
+//   - An instance returns to its data: it finds the last write of its predecessor, also on another
+//     machine. It begins anew only if its agent was declared gone, or `volume_lost` allows it.
+//
+// Each task writes when it starts and at its very end, so a copy from its lifetime is out of date.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "model/service_volumes.hpp"
+#include "sim/volumes/disks.hpp"
+
+namespace cluster::sim {
+
+class VolumeChecker {
+ public:
+  VolumeChecker(TaskCluster&, VolumeDisks&, Coverage&, std::string service, bool may_lose_volumes);
+
+  void on_spec(const TaskKey&, const TaskSpec&);  // Before the task's process starts.
+  // Call it once for each entry, in their order.
+  void on_entry(const std::vector<ClusterEvent>&, const ClusterState&);
+  bool uses(const TaskKey&, const std::string& volume) const;
+
+ private:
+  struct Task {
+    std::uint32_t instance = 0;
+    std::uint32_t life = 0;  // How often its instance had begun anew before its launch.
+    std::vector<VolumeMount> volumes;
+    const SimAgent* runs_on = nullptr;
+  };
+
+  void on_volumes(const ClusterState&);
+  void on_process(const SimAgent&, const TaskKey&, bool is_running);
+  void check_start(const SimAgent&, const TaskKey&, const Task&, const VolumeMount&);
+
+  TaskCluster& cluster_;
+  VolumeDisks& disks_;
+  Coverage& coverage_;
+  const std::string service_;
+  const bool may_lose_volumes_;
+  ServiceVolumes known_;
+  std::map<std::uint32_t, std::uint32_t> lives_;  // By instance.
+  std::map<TaskKey, Task> tasks_;
+  // The last write to each volume in each life of its instance.
+  std::map<std::pair<std::string, std::uint32_t>, VolumeStamp> written_;
+  VolumeStamp last_stamp_ = 0;
+};
+
+}  // namespace cluster::sim

@@ -1,0 +1,176 @@
+#include "sim/volumes/disks.hpp"
+
+#include <set>
+#include <utility>
+
+namespace cluster::sim {
+
+using agentlib::ArrivalNote;
+
+class VolumeDisks::Receiver final : public agentlib::ArrivalDisk {
+ public:
+  Receiver(VolumeDisks& all, SimAgent& agent)
+      : host(*agent.host),
+        arrivals(host, *this),
+        all_(all),
+        agent_(agent),
+        own_(all.directories_[agent.disk.identity.agent]) {}
+
+  Process& host;
+  agentlib::VolumeArrivals arrivals;
+
+ private:
+  // The process may die before the work, and between it and `done`.
+  void later(std::chrono::milliseconds most, std::function<Result<void>()> work, Done done) {
+    const auto after = [this](Duration wait, std::function<void()> step) {
+      all_.world_.after(
+          between(all_.world_.random(), Duration(1), wait),
+          [&process = host, step = lifeline_.guard(std::move(step))] { process.post(step); });
+    };
+    after(most, [after, work = std::move(work), done = std::move(done)] {
+      after(std::chrono::milliseconds(5), [result = work(), done] { done(result); });
+    });
+  }
+  void change(std::function<Result<void>()> work, Done done) {
+    later(
+        std::chrono::milliseconds(10),
+        [this, work = std::move(work)]() -> Result<void> {
+          if (agent_.disk.is_full) return Error{Errc::disk_full, "the disk is full"};
+          return work();
+        },
+        std::move(done));
+  }
+
+  void read_note(const std::string& volume,
+                 std::function<void(Result<ArrivalNote>)> done) override {
+    later(
+        std::chrono::milliseconds(1), [] { return Result<void>(); },
+        [this, volume, done = std::move(done)](const Result<void>&) { done(own_.notes[volume]); });
+  }
+  void write_note(const std::string& volume, ArrivalNote note, Done done) override {
+    change([this, volume, note] { return own_.notes[volume] = note, Result<void>(); },
+           std::move(done));
+  }
+  void copy(const std::string& volume, const Endpoint& from, bool is_last, Done done) override {
+    cancelled_.erase(volume);
+    own_.copies[volume] = ~VolumeStamp{0};  // Until its end, a copy is a mixture.
+    later(
+        std::chrono::milliseconds(is_last ? 50 : 400),
+        [this, volume, from, is_last]() -> Result<void> {
+          if (cancelled_.contains(volume)) return Error{Errc::cancelled, "it was cancelled"};
+          const SimAgent* source = all_.find_reachable(from, agent_.process.id);
+          if (source == nullptr) return Error{Errc::unreachable, "the other agent does not answer"};
+          const auto& volumes = all_.directories_[source->disk.identity.agent].volumes;
+          if (!volumes.contains(volume)) return Error{Errc::not_found, "there is no such volume"};
+          if (is_last && all_.is_used_(*source, volume)) {
+            all_.coverage_.count("a last copy was refused, because a task used the volume");
+            return Error{Errc::permission, "a task uses the volume"};
+          }
+          own_.copies[volume] = volumes.at(volume);
+          return {};
+        },
+        std::move(done));
+  }
+  void cancel_copy(const std::string& volume) override { cancelled_.insert(volume); }
+  void find_copy(const std::string& volume, Done done) override {
+    change(
+        [this, volume]() -> Result<void> {
+          if (own_.copies.contains(volume)) return {};
+          return Error{Errc::not_found, "there is no copy"};
+        },
+        std::move(done));
+  }
+  void take_copy(const std::string& volume, Done done) override {
+    change(
+        [this, volume]() -> Result<void> {
+          if (!own_.copies.contains(volume)) {
+            all_.coverage_.count("a copy was adopted twice");
+            return own_.volumes.contains(volume) ? Result<void>()
+                                                 : Error{Errc::not_found, "there is no copy"};
+          }
+          if (all_.is_used_(agent_, volume))
+            return Error{Errc::permission, "a task uses the volume"};
+          own_.volumes[volume] = own_.copies.extract(volume).mapped();
+          return {};
+        },
+        std::move(done));
+  }
+  void remove_copy(const std::string& volume, Done done) override {
+    change([this, volume] { return own_.copies.erase(volume), Result<void>(); }, std::move(done));
+  }
+
+  VolumeDisks& all_;
+  SimAgent& agent_;
+  Directory& own_;
+  std::set<std::string> cancelled_;
+  runtime::Lifeline lifeline_;
+};
+
+VolumeDisks::VolumeDisks(World& world, Network& network, TaskCluster& cluster, Coverage& coverage,
+                         IsUsed is_used)
+    : world_(world),
+      network_(network),
+      cluster_(cluster),
+      coverage_(coverage),
+      is_used_(std::move(is_used)) {}
+
+VolumeDisks::~VolumeDisks() = default;
+
+VolumeStamp& VolumeDisks::volume(const SimAgent& agent, const std::string& name) {
+  return directories_[agent.disk.identity.agent].volumes[name];
+}
+
+SimAgent* VolumeDisks::find_reachable(const Endpoint& at, ProcessId from) {
+  for (SimAgent& agent : cluster_.agents()) {
+    const ProcessId to = agent.process.id;
+    const bool is_cut = network_.is_cut(from, to) || network_.is_cut(to, from);
+    if (agent.name == at.host && agent.is_up && !is_cut) return &agent;
+  }
+  return nullptr;
+}
+
+VolumeDisks::Receiver& VolumeDisks::receiver_of(SimAgent& agent) {
+  std::unique_ptr<Receiver>& receiver = receivers_[&agent];
+  if (!receiver || &receiver->host != agent.host)
+    receiver = std::make_unique<Receiver>(*this, agent);
+  return *receiver;
+}
+
+Duration VolumeDisks::delay() {
+  Random& random = world_.random();
+  const bool is_late = has_faults_ && random.chance(1, 15);
+  return between(random, Duration(1), std::chrono::milliseconds(is_late ? 3000 : 5));
+}
+
+void VolumeDisks::ask(const SimMaster& master, const services::VolumeRequest& request,
+                      services::ServiceSurroundings::OnProgress done) {
+  using Answer = Result<wire::VolumeProgress>;
+  const auto respond = [this, &host = *master.host,
+                        open = std::make_shared<decltype(done)>(std::move(done))](Duration after,
+                                                                                  Answer answer) {
+    world_.after(after, [&host, open, answer = std::move(answer)] {
+      host.post([open, answer] {
+        if (*open) std::exchange(*open, nullptr)(answer);
+      });
+    });
+  };
+  respond(std::chrono::seconds(1), Error{Errc::timed_out, "the agent does not answer"});
+  const int times = has_faults_ && world_.random().chance(1, 4) ? 2 : 1;
+  for (int i = 0; i < times; ++i) {
+    world_.after(delay(), [this, request, respond, from = master.process.id] {
+      SimAgent* agent = find_reachable(request.endpoint, from);
+      if (agent == nullptr)
+        return respond({}, Error{Errc::unreachable, "the agent cannot be reached"});
+      agent->host->post([this, agent, change = request.change, respond]() mutable {
+        change.wait = std::chrono::milliseconds(200);
+        receiver_of(*agent).arrivals.serve(change, [this, respond](Answer answer) {
+          if (!answer && answer.error().code == Errc::cancelled)
+            coverage_.count("a late request was refused");
+          respond(delay(), std::move(answer));
+        });
+      });
+    });
+  }
+}
+
+}  // namespace cluster::sim

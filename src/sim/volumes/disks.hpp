@@ -1,0 +1,57 @@
+// The volumes on the disks of simulated agents, and the leader's requests to move them. Agents
+// answer with the code of real ones (agentlib/volumes/arrivals.hpp). Requests may be lost, doubled
+// and late.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "agentlib/volumes/arrivals.hpp"
+#include "sim/coverage.hpp"
+#include "sim/tasks/cluster.hpp"
+
+namespace cluster::sim {
+
+// Stands for all contents of a volume: the number of the last write to it. 0: it is empty.
+using VolumeStamp = std::uint64_t;
+
+class VolumeDisks {
+ public:
+  // True if a task that is open at this agent uses the volume.
+  using IsUsed = std::function<bool(const SimAgent&, const std::string& volume)>;
+
+  VolumeDisks(World&, Network&, TaskCluster&, Coverage&, IsUsed);
+  ~VolumeDisks();
+
+  // The volume in the agent's present directory, which is created if it is missing.
+  VolumeStamp& volume(const SimAgent&, const std::string& name);
+  void ask(const SimMaster&, const services::VolumeRequest&,
+           services::ServiceSurroundings::OnProgress);
+  void end_faults() { has_faults_ = false; }
+
+ private:
+  struct Directory {
+    std::map<std::string, VolumeStamp> volumes;
+    std::map<std::string, VolumeStamp> copies;
+    std::map<std::string, agentlib::ArrivalNote> notes;
+  };
+  class Receiver;  // One for each process of an agent.
+
+  SimAgent* find_reachable(const Endpoint&, ProcessId from);
+  Receiver& receiver_of(SimAgent&);
+  Duration delay();
+
+  World& world_;
+  Network& network_;
+  TaskCluster& cluster_;
+  Coverage& coverage_;
+  const IsUsed is_used_;
+  bool has_faults_ = true;
+  std::map<AgentId, Directory> directories_;
+  std::map<const SimAgent*, std::unique_ptr<Receiver>> receivers_;
+};
+
+}  // namespace cluster::sim
