@@ -229,6 +229,12 @@ interface Instance {
   ports: { name: string; port: number; protocol: string; service_port: number }[];
   ready: boolean;
   index?: number;
+  allow_from?: string[];
+}
+interface Traffic {
+  agents: number;
+  answered: number;
+  services: { name: string; connections: number; errors: number; allow_from: string[] }[];
 }
 interface ServiceSettings {
   deployment?: Record<string, unknown>;

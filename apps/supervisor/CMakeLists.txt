@@ -4,6 +4,7 @@ add_executable(cluster_supervisor main.cpp supervisor.cpp member.cpp container.c
   launch_report.cpp network_link.cpp new_namespaces.cpp serve.cpp shared_spaces.cpp
   output_copier.cpp task_process.cpp task_user.cpp
   exec.cpp network_check.cpp task_input.cpp task_namespaces.cpp terminal.cpp volume_archive.cpp
+  user_network.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/file_records.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/file_stream.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/input_socket.cpp
@@ -15,6 +16,9 @@ add_executable(cluster_supervisor main.cpp supervisor.cpp member.cpp container.c
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/plan.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/run_tool.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/files/whole_file.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/guard/guard.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/guard/guard_records.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/guard/guard_rules.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/output_parts.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/process_mark.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/reserved_file.cpp

@@ -8,6 +8,7 @@
 #include <ctime>
 
 #include "agentlib/container/network_plugins.hpp"
+#include "agentlib/guard/guard.hpp"
 #include "agentlib/process/run_files.hpp"
 
 using namespace cluster::agentlib;
@@ -30,10 +31,21 @@ bool NetworkLink::connect(pid_t process, const std::string& run_directory, std::
   if (plan_.plugins.empty()) return true;
   network_ = ::open(("/proc/" + std::to_string(process) + "/ns/net").c_str(), O_RDONLY | O_CLOEXEC);
   const std::string began_at = milliseconds_now();
-  if (network_ < 0 || !add_network(plan_, path(), result_, why)) return false;
+  if (network_ < 0) return false;
+  if (is_user_network(plan_)) {
+    why = user_network_.connect(plan_.plugins.front(), process, run_directory);
+    if (!why.empty()) return false;
+    result_ = UserNetwork::result;
+  } else if (!add_network(plan_, path(), result_, why)) {
+    return false;
+  }
   int error = write_file(run_directory, network_file, result_, {});
   if (error == 0) {
     error = write_file(run_directory, network_times_file, began_at + " " + milliseconds_now(), {});
+  }
+  if (error == 0) {
+    why = TaskGuard(run_directory).enter_network(network_);
+    if (!why.empty()) error = EPERM;
   }
   errno = error;
   return error == 0;
@@ -43,6 +55,7 @@ std::string NetworkLink::address() const { return address_in(result_); }
 
 void NetworkLink::disconnect() {
   if (network_ < 0) return;
+  user_network_.disconnect();
   remove_network(plan_, path(), result_);
   ::close(network_);
   network_ = -1;

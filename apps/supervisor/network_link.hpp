@@ -7,6 +7,7 @@
 #include <string>
 
 #include "agentlib/container/plan.hpp"
+#include "user_network.hpp"
 
 class NetworkLink {
  public:
@@ -27,4 +28,5 @@ class NetworkLink {
   const cluster::agentlib::ContainerPlan& plan_;
   std::string result_;  // Holds the plugins' answer.
   int network_ = -1;    // Keeps the network namespace until the plugins have cleaned up.
+  UserNetwork user_network_;
 };

@@ -153,6 +153,7 @@ int Supervisor::supervise() {
     if (is_busy()) on_signal(next_signal());
   }
   kill_strays();
+  guard_.leave();
   for (Member& member : members_) member.finish();
   shared_.disconnect();
   if (result_->kind != ExitRecord::Kind::launch_failed) result_->memory = out_of_memory();
@@ -168,6 +169,11 @@ int Supervisor::supervise() {
 // Starts programs until an init container or the command runs, or a client must connect first.
 void Supervisor::start_next() {
   if (next_ == members_.begin() && !result_) {
+    if (const std::string problem = guard_.enter(order_.cgroups); !problem.empty()) {
+      return end({.kind = ExitRecord::Kind::launch_failed,
+                  .message = "allow_from: " + problem,
+                  .agent_problem = "agent"});
+    }
     if (std::string problem; !shared_.make(order_, run_, problem)) {
       const int error = errno;
       return end({.kind = ExitRecord::Kind::launch_failed,
@@ -185,6 +191,7 @@ void Supervisor::start_next() {
       failed->message = member.title() + failed->message;
       return end(*std::move(failed));
     }
+    guard_.enter(order_.cgroups);
     const std::string mark = encode(mark_of(member.process()));
     if (is_command) {
       input_.task_started();

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/guard/guard.hpp"
 #include "agentlib/process/reserved_file.hpp"
 #include "agentlib/process/run_files.hpp"
 #include "member.hpp"
@@ -63,6 +64,7 @@ class Supervisor {
   std::list<Member> members_;  // In the order of their start; the last is the task's command.
   std::list<Member>::iterator next_;
   TaskInput input_;
+  cluster::agentlib::TaskGuard guard_{run_};
   std::int64_t input_until_ = 0;  // When to give up waiting for a client; 0: nobody waits.
   std::optional<cluster::agentlib::ExitRecord> result_;  // Set once the task is to end.
   std::int64_t kill_at_ = 0;  // When to kill what has not ended after `result_` was set.

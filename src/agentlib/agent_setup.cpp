@@ -6,6 +6,7 @@
 
 #include "agentlib/container/host_features.hpp"
 #include "agentlib/files/subprocess.hpp"
+#include "agentlib/guard/guard_setup.hpp"
 #include "agentlib/limits/machine_watch.hpp"
 #include "base/random.hpp"
 #include "base/task/spec_rules.hpp"
@@ -171,8 +172,10 @@ Resources resources_of(const AgentOptions& options, const Gpus& gpus) {
 AgentSupport find_support(const AgentOptions& options, const std::string& supervisor,
                           const Cgroups* cgroups) {
   if (options.launcher) return support_of_launcher(*options.launcher);
-  const HostSupport host = find_host_support(
+  HostSupport host = find_host_support(
       {.directory = options.directory, .supervisor = supervisor, .cgroups = cgroups});
+  host.features.push_back(
+      {"allow_from", open_guard(options.directory, options.cgroup_root, cgroups != nullptr)});
   AgentSupport support;
   for (const std::string& need : all_needs()) {
     const auto known = std::find_if(host.features.begin(), host.features.end(),

@@ -343,6 +343,9 @@ std::string problem_of_applied(const JobSpec& job, std::uint32_t format) {
   std::uint64_t in_arrays = 0;
   for (std::size_t i = 0; i < job.stages.size(); ++i) {
     if (auto problem = problem_of_stage(job.stages[i], i, format); !problem.empty()) return problem;
+    if (job.kind != JobKind::service && !job.stages[i].settings.allow_from.empty()) {
+      return "allow_from is only for kind = \"service\"";
+    }
     if (job.id.value().size() + job.stages[i].name.size() > job_and_stage_length_max) {
       return "the job's id and the name of stage \"" + job.stages[i].name +
              "\" have over 200 characters together; shorten one, since tasks are named after both";

@@ -7,6 +7,7 @@
 
 #include "agentlib/agent_parts.hpp"
 #include "agentlib/container/service_names.hpp"
+#include "agentlib/guard/guard_setup.hpp"
 #include "agentlib/templates/service_files.hpp"
 #include "forming/note_file.hpp"
 #include "net/tls/secret_keys.hpp"
@@ -160,6 +161,10 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
   }
   auto block = service_block();
   if (!block) return std::move(block).error();
+  // Simulated machines and other launchers have no addresses to give.
+  const bool has_services = options.service_addresses != "none" && !with.masters.empty() &&
+                            !with.launcher && outer.disks() == nullptr;
+  if (outer.disks() == nullptr) agentlib::expect_guard_news(with.directory, has_services);
   auto started = Agent::start(runtime, with);
   if (!started) return std::move(started).error();
   if (options.service_addresses == "none") {
@@ -172,9 +177,6 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
   }
   runtime::run_on_node(outer, [&] {
     agent = std::make_shared<Agent>(*std::move(started));
-    // Simulated machines and other launchers have no addresses to give.
-    const bool has_services = options.service_addresses != "none" && !with.masters.empty() &&
-                              !with.launcher && outer.disks() == nullptr;
     if (has_services) {
       const auto attribute = [&with](const char* name) {
         const auto found = with.attributes.find(name);

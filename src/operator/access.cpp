@@ -303,6 +303,12 @@ std::string audit_text(const wire::ChangeServiceRequest& change) {
     case Action::cancel: return "cancel the deployment of " + name;
     case Action::restart: return "restart " + name;
     case Action::forget_volume: return "forget volume " + change.volume.volume + " of " + name;
+    case Action::move_volumes:
+      return "move instance " + std::to_string(change.volume.instance) + " of " + name +
+             (change.volume.agent.empty() ? "" : " to agent " + change.volume.agent);
+    case Action::cancel_move:
+      return "cancel the move of instance " + std::to_string(change.volume.instance) + " of " +
+             name;
     case Action::remove: break;
   }
   return "remove service " + name;

@@ -54,6 +54,11 @@ std::optional<std::uint32_t> AddressBook::find(const std::string& service) const
   return is_its ? std::optional(known->second) : std::nullopt;
 }
 
+const std::string* AddressBook::name_at(std::uint32_t address) const {
+  const auto known = services_.find(address);
+  return known == services_.end() ? nullptr : &known->second;
+}
+
 std::optional<std::uint32_t> AddressBook::assign(const std::string& service) {
   const std::string key = lower_case(service);
   if (const auto known = addresses_.find(key); known != addresses_.end()) {

@@ -33,6 +33,7 @@ class AddressBook {
 
   const AddressBlock& block() const { return block_; }
   std::optional<std::uint32_t> find(const std::string& service) const;
+  const std::string* name_at(std::uint32_t address) const;  // nullptr: no service has it.
   // Returns the service's address, and chooses one if it has none. Returns nothing if all are
   // taken. Names of hosts have no case, so "db" takes over the address of "DB".
   std::optional<std::uint32_t> assign(const std::string& service);

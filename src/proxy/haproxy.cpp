@@ -174,6 +174,10 @@ std::set<std::string> Haproxy::places() const {
   return places;
 }
 
+Result<std::string> Haproxy::statistics() const {
+  return ask(control_socket, "show stat -1 3 -1");  // Without single servers.
+}
+
 void Haproxy::stop() {
   const auto processes = ask(master_socket, "show proc");
   if (!processes) return;

@@ -26,6 +26,8 @@ class Haproxy {
   Result<void> command(std::string_view commands);
   // Returns where the last valid configuration listens: "127.64.0.1:5432".
   std::set<std::string> places() const;
+  // Returns the counters of its sections, as a table with commas.
+  Result<std::string> statistics() const;
   // Ends it with its connections.
   void stop();
 

@@ -1,5 +1,7 @@
 #include "proxy/haproxy_plan.hpp"
 
+#include "agentlib/guard/guard_records.hpp"
+
 namespace cluster::proxy {
 namespace {
 
@@ -29,16 +31,18 @@ const std::string_view tcp_defaults = R"(defaults
   timeout server-fin 30s
 )";
 
-std::string global_section(int connections_max, bool is_root, const std::string& id) {
+std::string global_section(int connections_max, bool is_root, const std::string& id,
+                           unsigned group) {
   return "global\n  maxconn " + std::to_string(connections_max) +
-         "\n  no strict-limits\n  noreuseport\n" + (is_root ? "  uid 65534\n  gid 65534\n" : "") +
+         "\n  no strict-limits\n  noreuseport\n" +
+         (is_root ? "  uid 65534\n  gid " + std::to_string(group) + "\n" : "") +
          "  stats socket unix@control.sock mode 600 level admin\n  description " + id + "\n";
 }
 
 std::string HaproxyPlan::configure(const std::vector<Listener>& listeners,
                                    const HaproxyOptions& options) {
-  std::string text = global_section(8000, options.is_root, options.id) + std::string(tcp_defaults) +
-                     "frontend mark\n  bind " + options.mark +
+  std::string text = global_section(8000, options.is_root, options.id, agentlib::proxy_group) +
+                     std::string(tcp_defaults) + "frontend mark\n  bind " + options.mark +
                      "\n  tcp-request connection reject\n";
   slots_ = {};
   places_.clear();

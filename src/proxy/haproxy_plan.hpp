@@ -30,8 +30,9 @@ struct HaproxyOptions {
 };
 
 // Returns the beginning of a configuration that `Haproxy` can manage. `is_root`: the workers become
-// an ordinary user. `id` is shown by "show info", to tell configurations apart.
-std::string global_section(int connections_max, bool is_root, const std::string& id);
+// an ordinary user, with `group`. `id` is shown by "show info", to tell configurations apart.
+std::string global_section(int connections_max, bool is_root, const std::string& id,
+                           unsigned group = 65534);
 
 // The settings of sections that pass on any connections.
 extern const std::string_view tcp_defaults;

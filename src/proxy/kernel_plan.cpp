@@ -124,6 +124,10 @@ std::string KernelPlan::configure() {
   const std::string is_led = "ct original ip daddr " + block + " ip daddr ";
   const std::string find_service = "    ip daddr . meta l4proto . th dport vmap @services\n";
   const std::string find_proxy = "    dnat ip to ip daddr . meta l4proto . th dport map @proxied\n";
+  const auto counters = [](const std::string& set) {
+    return "  set " + set + " { type ipv4_addr; size 65535; flags dynamic; counter; }\n";
+  };
+  const auto count = [](const std::string& set) { return "    add @" + set + " { ip daddr }\n"; };
   // These come before the machine's other rules, which would take the addresses for the machine's
   // own. An instance must not see the service's address as that of its client. Each protocol has
   // targets of its own: nft 1.0 adds no chain later that uses a map whose values are declared with
@@ -133,10 +137,12 @@ std::string KernelPlan::configure() {
       " : verdict; }\n  map tcp-targets { " + key +
       " . numgen random mod 1 : ip daddr . tcp dport; }\n  map udp-targets { " + key +
       " . numgen random mod 1 : ip daddr . udp dport; }\n  map proxied { " + key +
-      " : ip daddr . tcp dport; }\n  chain refuse {\n    meta l4proto { tcp, udp } dnat to " +
+      " : ip daddr . tcp dport; }\n" + counters(connections_set) + counters(refusals_set) +
+      "  chain refuse {\n" + count(refusals_set) + "    meta l4proto { tcp, udp } dnat to " +
       ipv4_text(AddressBook::mark_of(block_)) + ":" + refused_port +
-      "\n  }\n  chain from-here {\n" + find_service + find_proxy +
-      "    goto refuse\n  }\n  chain from-networks {\n" + find_proxy + find_service +
+      "\n  }\n  chain from-here {\n" + count(connections_set) + find_service + find_proxy +
+      "    goto refuse\n  }\n  chain from-networks {\n" + count(connections_set) + find_proxy +
+      find_service +
       "    goto refuse\n  }\n"
       "  chain output {\n    type nat hook output priority -101;\n    ip daddr " +
       block +

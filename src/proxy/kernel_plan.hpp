@@ -43,6 +43,10 @@ class KernelPlan {
   std::string configure();
 
   static std::string table_of(const AddressBlock&);
+  // These sets of the table count for each address of a service its connections, and those of them
+  // that were refused because there was no instance.
+  static constexpr const char* connections_set = "connections";
+  static constexpr const char* refusals_set = "refusals";
 
  private:
   using Port = std::pair<std::uint16_t, bool>;  // With `is_udp`.

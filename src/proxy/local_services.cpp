@@ -92,11 +92,14 @@ LocalServices::LocalServices(const LocalServicesOptions& options, Logger logger)
       wanted_(options.addresses),
       logger_(logger.with_part("services")),
       is_root_(::geteuid() == 0),
+      guard_(directory_),
+      traffic_(directory_),
       routes_({.direct_of = [this](const auto& row,
                                    const auto& port) { return direct_place(row, port); },
                .is_here = [this](const std::string& address) { return is_here(address); },
                .rack = options.rack,
-               .zone = options.zone}),
+               .zone = options.zone,
+               .is_vouched = guard_.is_possible()}),
       haproxy_(services_directory(directory_)),
       is_kernel_able_(is_root_) {
   const auto lines = agentlib::read_file(service_names_file(directory_));
@@ -225,6 +228,7 @@ std::optional<std::uint32_t> LocalServices::address_of(const std::string& servic
   }
   if (address) {
     has_told_names_ = false;
+    guard_.forget_addresses();
   } else {
     refused_.insert(lower_case(service));
     complain("a service has no address on this machine", service,
@@ -318,6 +322,7 @@ Result<void> LocalServices::lead(std::set<std::string> services) {
       changed.push_back(std::move(listener));
     }
   }
+  tell_guard();  // Before anything leads clients to new instances.
   // HAProxy must listen before the kernel leads clients there.
   if (auto done = tell_haproxy(changed); !done) return done;
   if (!kernel_) return {};
@@ -391,7 +396,21 @@ bool LocalServices::has_lost_block() const {
   return !haproxy_.is_running() && why_not_free(mark, mark_port) == EADDRINUSE;
 }
 
+// Returns false if it wants to be called again.
+bool LocalServices::tell_guard() {
+  const std::string problem = guard_.tell(book_ ? &*book_ : nullptr);
+  if (!problem.empty()) complain("the rules of allow_from are not up to date", "all", problem);
+  return problem.empty() && !guard_.has_rules();
+}
+
 bool LocalServices::apply(const wire::InstanceRows& instances) {
+  guard_.update(instances);
+  const bool has_routes = apply_routes(instances);
+  if (book_ && is_configured_) traffic_.measure(*book_, haproxy_, kernel_.has_value());
+  return tell_guard() && has_routes;
+}
+
+bool LocalServices::apply_routes(const wire::InstanceRows& instances) {
   const std::set<std::string> changed = routes_.update(instances);
   std::error_code error;
   std::filesystem::create_directories(services_directory(directory_), error);
@@ -433,6 +452,8 @@ bool LocalServices::apply(const wire::InstanceRows& instances) {
 
 void remove_local_services(const std::string& agent_directory) {
   Haproxy(services_directory(agent_directory)).stop();
+  agentlib::close_guard(agent_directory);
+  static_cast<void>(agentlib::set_service_traffic(agent_directory, ""));
   const auto lines = agentlib::read_file(service_names_file(agent_directory));
   const auto book = lines ? AddressBook::parse(*lines) : std::nullopt;
   if (book) give_back(agent_directory, book->block());

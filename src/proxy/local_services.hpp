@@ -20,10 +20,12 @@
 #include "cluster/logger.hpp"
 #include "cluster/result.hpp"
 #include "proxy/address_book.hpp"
+#include "proxy/client_guard.hpp"
 #include "proxy/haproxy.hpp"
 #include "proxy/haproxy_plan.hpp"
 #include "proxy/kernel_plan.hpp"
 #include "proxy/routes.hpp"
+#include "proxy/traffic_meter.hpp"
 
 namespace cluster::proxy {
 
@@ -47,6 +49,8 @@ class LocalServices {
   void store_problems();
 
  private:
+  bool apply_routes(const wire::InstanceRows&);
+  bool tell_guard();
   bool is_here(const std::string& address);
   // Returns where the kernel reaches a port of an instance; none: it cannot, or nobody knows where.
   std::optional<Target> direct_place(const wire::InstanceRow&, const wire::InstancePort&);
@@ -73,6 +77,8 @@ class LocalServices {
   const Logger logger_;
   const bool is_root_;
   std::map<std::string, bool> is_here_;  // Addresses of machines.
+  ClientGuard guard_;
+  TrafficMeter traffic_;
   RouteTable routes_;
   std::set<std::string> refused_;  // Services to try again: a port was not free, or no address.
 

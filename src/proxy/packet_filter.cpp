@@ -1,6 +1,7 @@
 #include "proxy/packet_filter.hpp"
 
 #include <arpa/inet.h>
+#include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netlink.h>
@@ -28,7 +29,8 @@ constexpr std::uint16_t type_of(int message) {
 }
 
 // Returns the attributes of the kernel's answer; none: it refuses the question.
-std::optional<std::string> ask_kernel(int question, int answer, std::string_view table) {
+std::optional<std::string> ask_kernel(int question, int answer, std::string_view table,
+                                      char family = NFPROTO_IPV4) {
   const agentlib::OwnedFile socket(
       ::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
   const timeval timeout{.tv_sec = 1, .tv_usec = 0};
@@ -50,7 +52,7 @@ std::optional<std::string> ask_kernel(int question, int answer, std::string_view
   head.nlmsg_type = type_of(question);
   head.nlmsg_flags = NLM_F_REQUEST;
   std::memcpy(message, &head, sizeof head);
-  message[NLMSG_HDRLEN] = AF_INET;  // The first member of nfgenmsg.
+  message[NLMSG_HDRLEN] = family;  // The first member of nfgenmsg.
   if (::send(socket.get(), message, size, 0) != static_cast<ssize_t>(size)) return {};
 
   const ssize_t count = ::recv(socket.get(), message, sizeof message, 0);
@@ -75,6 +77,10 @@ std::uint32_t packet_rules_version() {
 
 bool has_packet_table(const std::string& name) {
   return ask_kernel(NFT_MSG_GETTABLE, NFT_MSG_NEWTABLE, name).has_value();
+}
+
+bool has_inet_table(const std::string& name) {
+  return ask_kernel(NFT_MSG_GETTABLE, NFT_MSG_NEWTABLE, name, NFPROTO_INET).has_value();
 }
 
 Result<void> change_packet_rules(const std::string& directory, const std::string& commands) {

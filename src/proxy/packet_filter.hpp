@@ -16,6 +16,8 @@ std::uint32_t packet_rules_version();
 
 // True if there is a table with this name for IPv4.
 bool has_packet_table(const std::string& name);
+// The same for a table of the family `inet`.
+bool has_inet_table(const std::string& name);
 
 // Carries out commands of nft, all or none. `directory` gets a file with them.
 Result<void> change_packet_rules(const std::string& directory, const std::string& commands);

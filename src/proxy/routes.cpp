@@ -64,6 +64,7 @@ std::vector<Route> routes_of(const std::string& name, bool is_service,
       std::vector<Instance>& found = ports[{port.service_port, is_udp}];
       // Members of a database find each other before they are ready.
       if ((is_service && !row->is_ready) || !is_address(row->address)) continue;
+      if (!row->allow_from.empty() && !vantage.is_vouched) continue;
       found.push_back({.distance = distance_to(*row, vantage),
                        .target = {.address = row->address, .port = port.port},
                        .direct = vantage.direct_of ? vantage.direct_of(*row, port) : std::nullopt});

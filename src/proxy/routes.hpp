@@ -41,6 +41,7 @@ struct Vantage {
   std::function<bool(const std::string& address)> is_here{};  // The address is this machine's.
   std::string rack{};  // The attributes of its agent; empty: it has none.
   std::string zone{};
+  bool is_vouched = true;  // False: instances with `allow_from` refuse all its clients.
 };
 
 // The routes of all services that have a name for clients and a port that stays. A service without

@@ -459,6 +459,8 @@ Result<ChangedService> change(const ClusterState& state, const ServiceRecord& kn
                          State::succeeded);
     }
     case Action::remove: service.is_stopping = true; break;
+    case Action::move_volumes:
+    case Action::cancel_move:
     case Action::forget_volume: return wrong("a service's volumes are not in its record");
   }
   if (!done) return std::move(done).error();

@@ -229,6 +229,42 @@ class EndTest(unittest.TestCase):
             until(lambda: not os.path.exists(f"{cluster.directory}/agent-1/services/instances"), 30,
                   "templates do not name instances of long ago")
 
+    def test_agents_of_one_machine_carry_out_allow_from_together(self) -> None:
+        cluster = Cluster("--agents", "2")
+        self.addCleanup(cluster.remove)
+        features = cluster("agents", "--features", check=True).stdout.splitlines()
+        if not all(any(name in line and "yes" in line.split() for line in features)
+                   for name in ("allow_from", "network.bridge")):
+            self.skipTest("needs agents of root")
+        path = f"{cluster.base}/db.toml"
+        with open(path, "w", encoding="utf-8") as file:
+            file.write('allow_from = ["shop"]' + DB.replace("instances = 2", "instances = 1"))
+        cluster("deploy", "--wait", path, check=True, timeout=120)
+        ask = ("import socket; to = socket.create_connection(('db', 5432), 10); "
+               "to.sendall(b'?\\n'); print(to.recv(100).decode())")
+        tables = []
+        for number, agent in enumerate(cluster.json("agents"), 1):
+            directory = f"{cluster.directory}/agent-{number}"
+            until(lambda at=directory: os.path.exists(f"{at}/services/hosts"), 30, "db has an address")
+            tables.append(f"cluster-guard-{os.stat(directory).st_dev}-{os.stat(directory).st_ino}")
+            for mode in ("host", "bridge"):  # The second kind reaches 127.0.0.1 through HAProxy.
+                settings = ("--set", f'network={{ mode = "{mode}", names = true }}',
+                            "--set", f'placement=[{{ attribute = "agent", value = "{agent["id"]}" }}]')
+                with self.subTest(agent=number, mode=mode):
+                    allowed = cluster("run", "--name", "shop", *settings, "--", "python3", "-c", ask)
+                    self.assertIn("db.1.", allowed.stdout, allowed.stderr)
+                    other = cluster("run", "--name", "other", *settings, "--", "python3", "-c", ask)
+                    self.assertIn("ConnectionRefusedError", other.stderr)
+
+        def present() -> list[str]:
+            listed = subprocess.check_output([str(NFT), "list", "tables"], text=True).split()
+            return [table for table in tables if table in listed]
+
+        self.assertEqual(present(), tables)
+        cluster.kill("agent-1")
+        cluster("down", check=True, timeout=60)
+        self.assertEqual(present(), [])
+
     def test_nothing_is_left(self) -> None:
         cluster, block, address = self.deploy()
 

@@ -299,6 +299,19 @@ class Data:
             for number in range(2)
         ]
 
+    def traffic(self) -> Row:
+        """The second service allows the third, which depends on it, and the fourth allows the first."""
+        names = [one["name"] for one in self.service_details[:4]]
+        counts = [(120_345, 0, []), (8_211, 17, names[2:3]), (1, 0, names[1:2]), (0, 0, [*names[:1], HOSTILE])]
+        return {
+            "agents": 10_000,
+            "answered": 200,
+            "services": [
+                {"name": name, "connections": connections, "errors": errors, "allow_from": allowed}
+                for name, (connections, errors, allowed) in zip(names, counts)
+            ],
+        }
+
     def services_summary(self) -> Row:
         """The numbers and the worst services of the overview."""
 

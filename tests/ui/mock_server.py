@@ -238,6 +238,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 return self.service(key)
             case ["services", key, "instances"]:
                 return {"cursor": "1", "instances": data.instances_of(self.service(key))}
+            case ["traffic"]:
+                return data.traffic()
             case ["why", key]:
                 return {
                     "summary": f"{key} waits for a place",

@@ -150,6 +150,13 @@ class Pages(unittest.TestCase):
         self.page.see("The deployment of checkout goes on.")
         self.assertEqual(self.page.errors(), [])
 
+    def test_the_graph_of_services_shows_connections_and_errors(self) -> None:
+        self.open("services")
+        self.page.see("120,345 connections")
+        self.page.see("17 failed of 8,211")
+        self.page.see("on 200 of 10,000 agents")
+        self.assertEqual(self.page.errors(), [])
+
     def test_a_failed_version_is_deployed_again_only_with_a_warning(self) -> None:
         self.open("services", "search")
         self.page.click_text("Try again")

@@ -42,6 +42,7 @@ function rowOf(service, { task, hostname, address, ports, ready, index }) {
  */
 export function reachOf({ name, exposed }, instances) {
   const places = placesOf(name, instances);
+  const allowed = [...new Set(instances.flatMap((one) => one.allow_from ?? []))].join(", ");
   return section(
     "How clients reach it",
     facts([
@@ -51,6 +52,12 @@ export function reachOf({ name, exposed }, instances) {
           (instances.length > 0 ? "not by its name: its ports have no number" : "no instance runs"),
       ],
       ["People outside", exposed.length > 0 ? exposed.join(", ") : "not at all"],
+      [
+        "Refused",
+        allowed === ""
+          ? "nobody"
+          : `everybody but its own instances and the tasks of ${allowed} on agents of root (allow_from)`,
+      ],
     ]),
     instances.length === 0
       ? null

@@ -1,4 +1,5 @@
-// Shows which services people outside the cluster reach, and which ones those need.
+// Shows which services people outside the cluster reach, which ones those need, and how many
+// connections they get.
 import { h } from "../core/dom.js";
 import { count } from "../core/format.js";
 import { to } from "../core/router.js";
@@ -23,17 +24,52 @@ const stateOf = (service) => {
 /** @param {Node} [service] */
 const rankOf = (service) => STATES.indexOf(service ? stateOf(service) : "running");
 
-/** @param {Node[]} services */
-export function serviceGraph(services) {
+/** @param {Traffic["services"][number]} [traffic] */
+function trafficOf(traffic) {
+  if (!traffic || traffic.connections + traffic.errors === 0) return null;
+  const { connections, errors } = traffic;
+  const text = `${count(connections)} connection${connections === 1 ? "" : "s"}`;
+  return h(
+    "small",
+    { title: `${text}, ${count(errors)} failed` },
+    errors > 0 ? h("b", { class: "errors" }, `${count(errors)} failed`) : null,
+    errors > 0 ? ` of ${count(connections)}` : text,
+  );
+}
+
+/** @param {Traffic | null} traffic */
+function legendOf(traffic) {
+  const lines = "Lines lead from clients to services, as depends_on and allow_from name them.";
+  if (!traffic) return lines;
+  const { agents, answered } = traffic;
+  const where = answered < agents ? ` on ${count(answered)} of ${count(agents)} agents` : "";
+  return `${lines} Connections are those that tasks${where} opened by name in the last five minutes.`;
+}
+
+/** @param {Node[]} services @param {Traffic | null} traffic */
+export function serviceGraph(services, traffic) {
+  const counted = new Map(traffic?.services.map((one) => [one.name, one]));
+  const names = new Set(services.map(({ name }) => name));
   /** @type {Map<string, string[]>} */
   const clients = new Map();
-  for (const { name, depends_on: needs } of services) {
-    for (const one of needs) clients.set(one, [...(clients.get(one) ?? []), name]);
+  const linked = new Set(counted.keys());
+  /** @type {(from: string, goal: string) => boolean} */
+  const leadsTo = (from, goal) => {
+    const seen = new Set([goal]);
+    for (const one of seen) for (const client of clients.get(one) ?? []) seen.add(client);
+    return seen.has(from);
+  };
+  /** @param {string} client @param {string} service */
+  const link = (client, service) => {
+    clients.set(service, [...new Set([...(clients.get(service) ?? []), client])]);
+    linked.add(client).add(service);
+  };
+  for (const { name, depends_on: needs } of services) for (const one of needs) link(name, one);
+  for (const { name, allow_from: allowed } of counted.values()) {
+    // Services may allow each other, and the layout has no place for circles.
+    for (const one of allowed) if (names.has(one) && !leadsTo(name, one)) link(one, name);
   }
-  const shown = services.filter(
-    ({ name, exposed, depends_on: needs }) =>
-      exposed.length + needs.length > 0 || clients.has(name),
-  );
+  const shown = services.filter(({ name, exposed }) => exposed.length > 0 || linked.has(name));
   if (shown.length === 0) return null;
   const hasEntrance = shown.some(({ exposed }) => exposed.length > 0);
   /** @type {{name: string, after: string[], service?: Node}[]} */
@@ -66,6 +102,7 @@ export function serviceGraph(services) {
         },
         h("span", { class: "name" }, others > 0 ? `${name} and ${count(others)} others` : name),
         h("small", null, text),
+        trafficOf(counted.get(name)),
       ),
     );
   };
@@ -74,7 +111,7 @@ export function serviceGraph(services) {
     "Who uses whom",
     h(
       "div",
-      { class: "graph" },
+      { class: "graph services" },
       h(
         "div",
         { class: "sheet", style: { width: `${size[0]}px`, height: `${size[1]}px` } },
@@ -86,6 +123,6 @@ export function serviceGraph(services) {
         h("ol", { "aria-label": "Services" }, places.map(draw)),
       ),
     ),
-    h("small", null, "Lines lead to the services that a job file names in depends_on."),
+    h("small", null, legendOf(traffic)),
   );
 }

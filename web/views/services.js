@@ -85,6 +85,8 @@ export function servicesView(page) {
   });
   /** @type {import("../core/watch.js").Watch<List<ServiceRow>>} */
   const all = page.watch("services?fields=name,instances,counts,exposed,depends_on&limit=1000");
+  /** @type {import("../core/watch.js").Watch<Traffic>} */
+  const traffic = page.watch("traffic");
   return {
     title: () => "Services",
     render: () => [
@@ -93,7 +95,7 @@ export function servicesView(page) {
         actions: h("a", { class: "button primary", href: to`deploy` }, "Deploy a service"),
       }),
       services.render(),
-      all.data ? serviceGraph(all.data.rows) : null,
+      all.data ? serviceGraph(all.data.rows, traffic.data) : null,
     ],
     changed: () => services.changed(),
   };

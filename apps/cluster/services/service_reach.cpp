@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <set>
 #include <utility>
 
+#include "base/task/task_needs.hpp"
 #include "job_finder.hpp"
 #include "operator/queries/reach.hpp"
 #include "tasks/agent_questions.hpp"
@@ -18,9 +20,14 @@ constexpr Duration names_patience = std::chrono::seconds(3);
 
 // Tasks that want to reach a service.
 struct ServiceClient {
+  std::string name{};  // As `allow_from` knows them.
   TaskSettings settings{};
   std::set<AgentId> agents{};  // Where they run.
 };
+
+std::string client_name_of(const JobSpec& job) {
+  return job.name.empty() ? job.id.value() : job.name;
+}
 
 Result<ServiceClient> find_service_client(Client& client, const std::string& name) {
   auto tasks = client.ask<wire::TaskRows>(wire::GetTasks{.ended = false, .limit = 100'000});
@@ -28,6 +35,7 @@ Result<ServiceClient> find_service_client(Client& client, const std::string& nam
   ServiceClient found;
   if (const auto whole = find_whole_job(client, name)) {
     const JobSpec& job = whole->spec;
+    found.name = client_name_of(job);
     found.settings = job.stages.front().settings;
     for (const wire::TaskRow& row : tasks->rows) {
       if (row.job && row.job->job == job.id && !row.agent.empty()) found.agents.insert(row.agent);
@@ -40,6 +48,7 @@ Result<ServiceClient> find_service_client(Client& client, const std::string& nam
   }
   auto answer = client.ask<wire::JobAnswer>(wire::GetJob{.job = task->job->job});
   if (!answer) return std::move(answer).error();
+  found.name = client_name_of(answer->job.spec);
   found.settings = answer->job.spec.stages.at(task->job->stage).settings;
   found.agents.insert(task->agent);
   return found;
@@ -66,6 +75,7 @@ Result<operators::ReachFacts> find_reach(Client& client, const std::string& name
     return Error{Errc::invalid_argument, name + " is a batch, which has no clients"};
   }
   facts.network = spec.stages.front().settings.network;
+  facts.allow_from = spec.stages.front().settings.allow_from;
   auto instances = client.ask<wire::InstanceRows>(wire::GetInstances{.service = name});
   if (!instances) return std::move(instances).error();
   facts.instances = std::move(instances->rows);
@@ -77,9 +87,11 @@ void add_names(Client& client, const std::set<AgentId>& where, operators::ReachF
   auto rows = client.ask<wire::AgentRows>(wire::GetAgents{});
   if (!rows) return;
   std::vector<AgentRecord> agents;
+  std::map<AgentId, std::vector<AgentFeature>> features;
   for (wire::AgentRow& row : rows->rows) {
     const bool is_meant = where.empty() || where.contains(row.record.id);
     if (row.connected && is_meant && agents.size() < agents_asked_max) {
+      features[row.record.id] = std::move(row.features);
       agents.push_back(std::move(row.record));
     }
   }
@@ -87,8 +99,12 @@ void add_names(Client& client, const std::set<AgentId>& where, operators::ReachF
   for (auto& [agent, answer] : ask_each<wire::NameRows>(
            client, std::move(agents), wire::GetNames{facts.service}, names_patience)) {
     if (!answer) continue;
-    facts.agents.push_back(
-        {.agent = agent.id.value(), .hostname = agent.hostname, .rows = std::move(answer->rows)});
+    // Only root can run tasks as other users.
+    facts.agents.push_back({.agent = agent.id.value(),
+                            .hostname = agent.hostname,
+                            .rows = std::move(answer->rows),
+                            .is_root = unmet_need({"user"}, features[agent.id]).empty(),
+                            .why_no_allow_from = unmet_need({"allow_from"}, features[agent.id])});
   }
 }
 
@@ -108,6 +124,11 @@ Result<wire::Explanation> explain_reach(Client& client, const std::string& from,
   auto tasks = find_service_client(client, from);
   if (!tasks) return std::move(tasks).error();
   if (!tasks->agents.empty()) add_names(client, tasks->agents, *facts);
+  if (const std::string why = operators::why_not_allowed(tasks->name, *facts); !why.empty()) {
+    return wire::Explanation{.summary = service + " refuses " + from + ": " + why,
+                             .reasons = operators::describe_reach(*facts),
+                             .changes = {}};
+  }
   std::string why = operators::why_without_name(tasks->settings, *facts);
   const bool has_ready = std::ranges::any_of(facts->instances, &wire::InstanceRow::is_ready);
   if (why.empty() && !has_ready) why = "no instance is ready";

@@ -85,8 +85,11 @@ std::string why_no_controller(const HostQuery& question, const char* controller)
   return std::string("the agent's cgroup has no controller ") + controller;
 }
 
-std::string why_no_bridge() {
-  if (::geteuid() != 0) return "the agent does not run as root";
+std::string why_no_bridge(const std::string& why_no_own_network) {
+  if (::geteuid() != 0) {
+    const auto plugins = user_network_plugins({.mode = NetworkMode::bridge}, {});
+    return plugins ? why_no_own_network : plugins.error().context;
+  }
   auto plugins = network_plugins({.mode = NetworkMode::bridge}, {});
   if (!plugins) return plugins.error().context;
   for (const char* program : {"/usr/sbin/iptables", "/sbin/iptables"}) {
@@ -133,9 +136,10 @@ HostSupport find_host_support(const HostQuery& question) {
   add("read_only", why_without(read_only));
   TaskSettings lonely;
   lonely.network.mode = NetworkMode::none;
-  add("network.none", why_without(lonely));
+  const std::string why_no_own_network = why_without(lonely);
+  add("network.none", why_no_own_network);
   add("network.host", {});
-  add("network.bridge", why_no_bridge());
+  add("network.bridge", why_no_bridge(why_no_own_network));
   add("network.cni", why_no_cni());
   TaskSettings limited;
   limited.limits["core"] = {};

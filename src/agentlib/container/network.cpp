@@ -7,6 +7,8 @@
 #include <filesystem>
 #include <sstream>
 
+#include "agentlib/container/network_plugins.hpp"
+#include "agentlib/files/subprocess.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "base/task/task_ports.hpp"
 
@@ -160,6 +162,25 @@ Result<std::vector<NetworkPlugin>> network_plugins(const NetworkSettings& networ
     plugins.push_back({.program = std::move(program), .config = std::move(config)});
   }
   return plugins;
+}
+
+Result<std::vector<NetworkPlugin>> user_network_plugins(const NetworkSettings& network,
+                                                        const Resources& resources) {
+  const auto lacks = [](const std::string& what) {
+    return Error{Errc::unsupported, "network: the agent does not run as root, and " + what};
+  };
+  if (network.mode != NetworkMode::bridge) return lacks("only root can use networks of CNI");
+  NetworkPlugin plugin{.program = find_program(user_network_program)};
+  if (plugin.program.empty()) return lacks("slirp4netns is not installed (package slirp4netns)");
+  if (::access("/dev/net/tun", R_OK | W_OK) != 0) return lacks("it may not open /dev/net/tun");
+  const std::vector<std::uint64_t> ports = first_ports(resources, network.ports.size());
+  for (std::size_t i = 0; i < ports.size(); ++i) {
+    const PortMapping& port = network.ports[i];
+    plugin.config += R"({"execute": "add_hostfwd", "arguments": {"proto": ")" + port.protocol +
+                     R"(", "host_port": )" + std::to_string(ports[i]) + R"(, "guest_port": )" +
+                     std::to_string(port.port == 0 ? ports[i] : port.port) + "}}\n";
+  }
+  return std::vector{std::move(plugin)};
 }
 
 std::string plugin_path() {

@@ -19,6 +19,11 @@ inline constexpr const char* cni_config_directory = "/etc/cni/net.d";
 Result<std::vector<NetworkPlugin>> network_plugins(const NetworkSettings& network,
                                                    const Resources& resources);
 
+// Returns the plugin for the mode `bridge` on an agent that is not root. Fails with `unsupported`
+// if this machine lacks something for it.
+Result<std::vector<NetworkPlugin>> user_network_plugins(const NetworkSettings& network,
+                                                        const Resources& resources);
+
 // Returns the directories with plugins, separated by ':': those of the agent's variable CNI_PATH,
 // and the usual ones.
 std::string plugin_path();

@@ -112,6 +112,11 @@ bool takes_result_to_remove(const std::string& config) {
 
 }  // namespace
 
+bool is_user_network(const ContainerPlan& plan) {
+  return !plan.plugins.empty() &&
+         plan.plugins.front().program.ends_with(std::string("/") + user_network_program);
+}
+
 bool add_network(const ContainerPlan& plan, const std::string& path, std::string& result,
                  std::string& why) {
   BridgeLock lock(plan, LOCK_SH);
@@ -136,6 +141,7 @@ bool add_network(const ContainerPlan& plan, const std::string& path, std::string
 }
 
 void remove_network(const ContainerPlan& plan, const std::string& path, const std::string& result) {
+  if (is_user_network(plan)) return;
   std::string ignored;
   for (auto plugin = plan.plugins.rbegin(); plugin != plan.plugins.rend(); ++plugin) {
     const bool has_result = takes_result_to_remove(plugin->config);

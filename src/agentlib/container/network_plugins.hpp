@@ -11,6 +11,12 @@ namespace cluster::agentlib {
 
 // The bridge of the mode `bridge`. It exists while tasks use it.
 inline constexpr const char* task_bridge = "cluster0";
+inline constexpr const char* task_subnet = "10.87.0.0/16";
+
+// Without root, this program is the only plugin of the mode `bridge`. It is none of CNI, and its
+// configuration has a request for its socket on each line.
+inline constexpr const char* user_network_program = "slirp4netns";
+bool is_user_network(const ContainerPlan& plan);
 
 // A file in the run directory: what the plugins answered, as JSON.
 inline constexpr const char* network_file = "network";

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <set>
+#include <sstream>
 #include <string_view>
 #include <system_error>
 #include <vector>
@@ -20,6 +21,7 @@ namespace {
 constexpr const char* names_directory = "/services";
 constexpr const char* names_name = "hosts";
 constexpr const char* problems_name = "problems";
+constexpr const char* traffic_name = "traffic";
 
 std::vector<std::string> entries_of(const std::string& directory) {
   std::vector<std::string> entries;
@@ -63,6 +65,23 @@ void for_each_entry(std::string_view lines, Use use) {
   }
 }
 
+int store_if_changed(const std::string& agent_directory, const char* name,
+                     const std::string& lines) {
+  const std::string directory = agent_directory + names_directory;
+  if (read_file(directory + "/" + name).value_or(std::string()) == lines) return 0;
+  std::error_code error;
+  std::filesystem::create_directories(directory, error);
+  return error ? error.value() : write_file(directory, name, lines, {});
+}
+
+std::vector<wire::NameRow> traffic_rows(const std::string& file) {
+  std::vector<wire::NameRow> rows;
+  std::istringstream lines(read_file(file).value_or(std::string()));
+  wire::NameRow row{.service = {}, .address = {}, .problem = {}, .client = "*"};
+  while (lines >> row.service >> row.requests >> row.errors) rows.push_back(row);
+  return rows;
+}
+
 }  // namespace
 
 std::string service_names_file(const std::string& agent_directory) {
@@ -103,16 +122,17 @@ int set_service_names(const std::string& agent_directory, const std::string& lin
 }
 
 int set_name_problems(const std::string& agent_directory, const std::string& lines) {
-  const std::string directory = agent_directory + names_directory;
-  if (read_file(directory + "/" + problems_name).value_or(std::string()) == lines) return 0;
-  std::error_code error;
-  std::filesystem::create_directories(directory, error);
-  return error ? error.value() : write_file(directory, problems_name, lines, {});
+  return store_if_changed(agent_directory, problems_name, lines);
+}
+
+int set_service_traffic(const std::string& agent_directory, const std::string& lines) {
+  return store_if_changed(agent_directory, traffic_name, lines);
 }
 
 std::vector<wire::NameRow> names_of_service(const std::string& agent_directory,
                                             const std::string& service) {
   const std::string directory = agent_directory + names_directory + "/";
+  if (service == "*") return traffic_rows(directory + traffic_name);
   const auto is_meant = [&](std::string_view name) {
     return name == service || (name.starts_with(service + "-") && name.ends_with("." + service));
   };

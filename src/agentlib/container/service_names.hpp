@@ -28,7 +28,12 @@ int set_service_names(const std::string& agent_directory, const std::string& lin
 // errno.
 int set_name_problems(const std::string& agent_directory, const std::string& lines);
 
-// Says how clients on this machine reach the service and its instances. Reads files.
+// Stores the connections that tasks have opened lately, in lines "SERVICE CONNECTIONS ERRORS".
+// Returns 0 or an errno.
+int set_service_traffic(const std::string& agent_directory, const std::string& lines);
+
+// Says how clients on this machine reach the service and its instances. For the service "*", it
+// returns the traffic of all instead, with the client "*". Reads files.
 std::vector<wire::NameRow> names_of_service(const std::string& agent_directory,
                                             const std::string& service);
 

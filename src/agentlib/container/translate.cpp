@@ -114,8 +114,8 @@ class Translator {
 
   Result<void> set_network() {
     if (!has_private_network(settings_.network)) return {};
-    if (!is_root_) return refuse("network: this agent does not run as root");
-    auto plugins = network_plugins(settings_.network, request_.spec.resources);
+    const auto find = is_root_ ? network_plugins : user_network_plugins;
+    auto plugins = find(settings_.network, request_.spec.resources);
     if (!plugins) return std::move(plugins).error();
     plan_.plugins = *std::move(plugins);
     plan_.plugin_path = plugin_path();

@@ -2,6 +2,7 @@
 #include <filesystem>
 
 #include "agentlib/container/translate.hpp"
+#include "agentlib/guard/guard_setup.hpp"
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
@@ -14,7 +15,7 @@ Result<void> ProcessLauncher::limit(const TaskKey& key, Run& run, const TaskSpec
   order.cgroups.clear();  // An order of an earlier agent has the groups of that time.
   order.agent_cgroups.clear();
   order.oom_file.clear();
-  if (!options_.cgroups) return {};
+  if (!options_.cgroups) return describe_to_guard(options_.directory, key, spec, order);
   auto cgroup = options_.cgroups->make(cgroup_name(key), limits_of(spec));
   if (!cgroup) return std::move(cgroup).error();
   run.cgroup = std::move(*cgroup);
@@ -25,7 +26,7 @@ Result<void> ProcessLauncher::limit(const TaskKey& key, Run& run, const TaskSpec
     order.agent_cgroups.push_back(std::filesystem::path(root).parent_path().string());
   }
   order.oom_file = run.cgroup.oom_file;
-  return {};
+  return describe_to_guard(options_.directory, key, spec, order);
 }
 
 // Sets the limits again: they are lost when the group of the agent's service stops passing on

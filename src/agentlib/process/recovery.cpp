@@ -11,6 +11,7 @@
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/translate.hpp"
+#include "agentlib/guard/guard_setup.hpp"
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
@@ -93,6 +94,7 @@ void ProcessLauncher::recover(const TaskRow& row) {
     run.starts_later = starts_later(*order);
   }
   if (auto spec = wire::decode_task_spec(row.spec.view())) {
+    if (order) describe_earlier_task(options_.directory, row.key, *spec, *order);
     run.is_of_job = spec->job.has_value();
     run.disk_bytes_max = disk_limit_of(*spec);
     run.volumes = volumes_with_sizes(*spec, options_.directory + "/volumes");

@@ -17,6 +17,7 @@
 #include "agentlib/container/network_plugins.hpp"
 #include "agentlib/container/packet_rules.hpp"
 #include "agentlib/files/owned_file.hpp"
+#include "agentlib/guard/guard.hpp"
 #include "agentlib/process/references.hpp"
 #include "agentlib/process/task_result.hpp"
 #include "base/text/lower_case.hpp"
@@ -323,7 +324,8 @@ void kill_leftovers(const std::string& run_directory, const std::string& sandbox
     // Plugins that still connect the network are in the supervisor's session.
     kill_all_of({started, has_plugins ? supervisor : std::nullopt}, variable, cgroup);
   }
-  if (!has_plugins) return;
+  TaskGuard(run_directory).leave();
+  if (!has_plugins || is_user_network(*order->container)) return;
   const std::string result = read_file(run_directory + "/" + network_file).value_or("");
   remove_network(*order->container, {}, result);
   remove_packet_rules(network_name(*order->container), order->container->network_id);

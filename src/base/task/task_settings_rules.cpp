@@ -204,6 +204,22 @@ std::string problem_of_network(const NetworkSettings& network) {
   return {};
 }
 
+std::string problem_of_allow_from(const TaskSettings& settings) {
+  constexpr std::size_t names_max = 1000;
+  if (settings.allow_from.empty()) return {};
+  if (settings.allow_from.size() > names_max) return "allow_from has more than 1000 names";
+  for (const std::string& name : settings.allow_from) {
+    if (rules::is_id(name)) continue;
+    return "allow_from has " + quoted_setting(name) + "; write names of services and jobs";
+  }
+  if (settings.network.mode == NetworkMode::cni) {
+    return "allow_from is set, but the agent does not see the connections of a CNI network; use "
+           "the mode \"bridge\" or \"host\"";
+  }
+  if (!settings.network.ports.empty()) return {};
+  return "allow_from is set, but there is no port to connect to; list them in network.ports";
+}
+
 std::string problem_of_volume(const std::string& place, const VolumeMount& volume) {
   std::string problem = problem_of_absolute_path(place + ".target", volume.target);
   if (!problem.empty()) return problem;
@@ -282,6 +298,7 @@ std::string problem_of(const TaskSettings& settings) {
   check([&] { return problem_of_capabilities("drop_capabilities", settings.drop_capabilities); });
   check([&] { return problem_of_limits(settings); });
   check([&] { return problem_of_network(settings.network); });
+  check([&] { return problem_of_allow_from(settings); });
   check([&] { return problem_of_items("volumes", settings.volumes, problem_of_volume); });
   check([&] { return problem_of_items("downloads", settings.downloads, problem_of_download); });
   check([&] { return problem_of_items("checks", settings.checks, problem_of_check); });

@@ -72,6 +72,7 @@ WebApi::WebApi(const MasterParts& parts, WebSettings settings, std::function<Lea
       sessions_(parts, settings_.sessions,
                 [this] { return origins_of(leader_().others, settings_.sessions.is_secure); }),
       files_(parts),
+      traffic_(parts),
       events_(parts),
       history_(parts) {}
 
@@ -151,6 +152,7 @@ void WebApi::serve_get(WebCall call) {
     auto answer = check_access(call, parts_.registry.state());
     return answer ? call.respond(*std::move(answer)) : call.refuse(answer.error());
   }
+  if (call.is({"traffic"})) return traffic_.respond(call);
   if (call.is({"services"}) || call.is({"services", "*"})) return serve_services(call);
   if (call.path.size() == 1 && is_list(call.path[0])) {
     const bool is_of_tasks = call.path[0] == "tasks";

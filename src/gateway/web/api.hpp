@@ -18,6 +18,7 @@
 #include "gateway/web/event_stream.hpp"
 #include "gateway/web/history.hpp"
 #include "gateway/web/login/sessions.hpp"
+#include "gateway/web/service_traffic.hpp"
 #include "gateway/web/task_files.hpp"
 #include "operator/queries/queries.hpp"
 
@@ -59,6 +60,7 @@ class WebApi {
   const std::function<LeaderNews()> leader_;
   Sessions sessions_;
   TaskFiles files_;
+  ServiceTraffic traffic_;
   EventStreams events_;
   MetricsHistory history_;
 };

@@ -22,7 +22,7 @@ std::optional<wire::AdminBody> native_request(const WebCall& call) {
   if (name == "tasks" || name == "demand") return wire::GetTasks{};
   if (name == "frameworks") return wire::GetFrameworks{};
   if (name == "jobs") return wire::GetJobs{};
-  if (name == "services") return wire::GetServices{};
+  if (name == "services" || name == "traffic") return wire::GetServices{};
   if (name == "schedules") return wire::GetSchedules{};
   if (name == "roles") return wire::GetRoles{};
   if (name == "reservations") return wire::GetBookings{};

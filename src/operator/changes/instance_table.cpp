@@ -4,6 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "operator/queries/client_machines.hpp"
+
 namespace cluster::operators {
 namespace {
 
@@ -14,6 +16,10 @@ constexpr std::size_t empty_groups_max = 10'000;
 void InstanceTable::mark(const JobId& id) {
   if (!is_listed_) return;
   const JobRecord* job = state_.find(id);
+  if (job != nullptr && is_client(*job)) {
+    const std::set<std::string>& groups = allowing_.at(group_of(*job));
+    marked_.insert(groups.begin(), groups.end());
+  }
   if (job != nullptr && job->spec.kind == JobKind::service) {
     const std::string& group = group_of(*job);
     if (group_of_job_.emplace(id, group).second) jobs_[group].insert(id);
@@ -38,14 +44,33 @@ void InstanceTable::mark(const AgentId& agent) {
   }
 }
 
-void InstanceTable::list(const std::string& group, const InstanceSources& sources) {
+void InstanceTable::note_clients(const std::string& group,
+                                 const std::vector<const JobRecord*>& jobs) {
+  if (const auto last = clients_of_.extract(group)) {
+    for (const std::string& name : last.mapped()) {
+      allowing_[name].erase(group);
+      if (allowing_[name].empty()) allowing_.erase(name);
+    }
+  }
+  for (const JobRecord* job : jobs) {
+    if (job->state != JobState::active) continue;
+    for (const std::string& name : allowed_clients_of(*job)) {
+      allowing_[name].insert(group);
+      clients_of_[group].insert(name);
+    }
+  }
+}
+
+void InstanceTable::list(const std::string& group, const InstanceSources& sources,
+                         ClientMachines& clients) {
   std::vector<const JobRecord*> jobs;
   if (const auto known = jobs_.find(group); known != jobs_.end()) {
     for (const JobId& id : known->second) {
       if (const JobRecord* job = state_.find(id)) jobs.push_back(job);
     }
   }
-  InstanceList found = list_group(sources, jobs);
+  note_clients(group, jobs);
+  InstanceList found = list_group(sources, jobs, clients);
   if (found.is_complete) {
     incomplete_.erase(group);
   } else {
@@ -72,7 +97,8 @@ void InstanceTable::refresh(const InstanceSources& sources) {
   } else if (marked_.empty()) {
     return;
   }
-  for (const std::string& group : std::exchange(marked_, {})) list(group, sources);
+  ClientMachines clients(sources);
+  for (const std::string& group : std::exchange(marked_, {})) list(group, sources, clients);
   if (empty_ > empty_groups_max) forget_empty_groups();
   cursor_ = std::to_string(term_) + "-" + std::to_string(revision_) + "-" + cursor_of(digest_);
 }

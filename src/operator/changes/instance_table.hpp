@@ -28,6 +28,8 @@ class InstanceTable {
   void mark(const JobId&);
   void mark(const AgentId&);
   void mark(const std::string& group) { marked_.insert(group); }
+  // True if instances accept connections from the machines of this job's tasks.
+  bool is_client(const JobRecord& job) const { return allowing_.contains(group_of(job)); }
 
   // Lists again what was marked. The first call lists everything.
   void refresh(const InstanceSources&);
@@ -46,7 +48,8 @@ class InstanceTable {
     std::uint64_t revision = 0;  // It changed last at this one.
     registry::Digest digest{};
   };
-  void list(const std::string& group, const InstanceSources&);
+  void list(const std::string& group, const InstanceSources&, ClientMachines&);
+  void note_clients(const std::string& group, const std::vector<const JobRecord*>&);
   void forget_empty_groups();
 
   const ClusterState& state_;
@@ -64,6 +67,9 @@ class InstanceTable {
   // The jobs of kind `service`, and the group of each.
   std::map<std::string, std::set<JobId>> jobs_;
   std::map<JobId, std::string> group_of_job_;
+  // The groups whose `allow_from` has a name, and the names of each such group.
+  std::map<std::string, std::set<std::string>> allowing_;
+  std::map<std::string, std::set<std::string>> clients_of_;
 };
 
 }  // namespace cluster::operators

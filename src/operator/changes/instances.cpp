@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/random.hpp"
+#include "base/task/task_needs.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -80,13 +81,18 @@ void Instances::answer_due() {
   master_.act(lifeline_.guard([this](master::Timestamp at, master::Core* core, master::Effects&) {
     if (is_sending_ || core == nullptr || !waits_) return;
     std::vector<InstanceAnswer> answers = waits_->answer_due(
-        at.now, {.state = registry_.state(),
-                 .status_of = [core](const TaskRecord& task) { return core->status_of(task); },
-                 .has_reported =
-                     [core](const AgentId& agent) {
-                       return static_cast<bool>(core->parts().agents.session_of(agent));
-                     },
-                 .address_of = [&](const AgentRecord& agent) { return address_of(*core, agent); }});
+        at.now,
+        {.state = registry_.state(),
+         .status_of = [core](const TaskRecord& task) { return core->status_of(task); },
+         .has_reported =
+             [core](const AgentId& agent) {
+               return static_cast<bool>(core->parts().agents.session_of(agent));
+             },
+         .address_of = [&](const AgentRecord& agent) { return address_of(*core, agent); },
+         .limits_clients =
+             [core](const AgentId& agent) {
+               return unmet_need({"allow_from"}, core->parts().agents.features(agent)).empty();
+             }});
     const Time now = host_.now();
     waits_->rest(now + (now - at.now) * share);
     std::size_t rows = 0;

@@ -54,6 +54,7 @@ std::string json_of(const wire::InstanceRows& instances) {
                     {"ports", std::move(ports)},
                     {"ready", row.is_ready}});
     if (row.index) list.back()["index"] = *row.index;
+    if (!row.allow_from.empty()) list.back()["allow_from"] = row.allow_from;
   }
   return list.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

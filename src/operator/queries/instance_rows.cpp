@@ -10,6 +10,7 @@
 
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_fields.hpp"
+#include "operator/queries/client_machines.hpp"
 #include "registry/common/row_hash.hpp"
 #include "registry/state/access_objects.hpp"
 #include "services/changes.hpp"
@@ -81,6 +82,8 @@ registry::Digest digest_of(const wire::InstanceRows& instances) {
     if (!row.network.empty()) {
       hash.add(row.group).add(row.network).add(row.is_near).add(row.rack).add(row.zone);
     }
+    for (const std::string& name : row.allow_from) hash.add(name);
+    for (const std::string& machine : row.client_machines) hash.add(true).add(machine);
     for (const wire::InstancePort& port : row.ports) {
       hash.add(port.name).add(std::uint64_t{port.port}).add(port.protocol);
       hash.add(std::uint64_t{port.service_port});
@@ -94,8 +97,9 @@ registry::Digest digest_of(const wire::InstanceRows& instances) {
 class Lister {
  public:
   Lister(const InstanceSources& sources, const wire::GetInstances& request,
-         const registry::CallerRights& rights)
+         const registry::CallerRights& rights, ClientMachines& clients)
       : sources_(sources),
+        clients_(clients),
         state_(sources.state),
         wanted_(request.service),
         addressed_(request.addressed),
@@ -195,7 +199,8 @@ class Lister {
     const TaskSettings& settings = job.spec.stages.front().settings;
     const bool has_address = std::ranges::any_of(
         settings.network.ports, [](const PortMapping& port) { return service_port_of(port) != 0; });
-    if (addressed_ && !has_address) return;
+    if (addressed_ && !has_address && settings.allow_from.empty()) return;
+    const std::size_t first = list_.rows.rows.size();
     for (const JobTask& task : job.tasks.front()) {
       if (task.state != JobTask::State::launched || !is_wanted(task)) continue;
       const TaskRecord* record = state_.find(TaskKey{jobs_framework(), task.task});
@@ -218,12 +223,18 @@ class Lister {
                                  .is_ready = is_silent || services::is_ready(status, settings),
                                  .index = settings.ordered && record->job
                                               ? std::optional(record->job->index)
-                                              : std::nullopt});
+                                              : std::nullopt,
+                                 .allow_from = settings.allow_from});
       if (has_details_) add_details(list_.rows.rows.back(), job, agent);
     }
+    if (!has_details_ || settings.allow_from.empty() || first == list_.rows.rows.size()) return;
+    const ClientMachines::Found machines = clients_.of(job);
+    list_.rows.rows[first].client_machines = {machines.addresses.begin(), machines.addresses.end()};
+    list_.is_complete = list_.is_complete && machines.is_complete;
   }
 
   const InstanceSources& sources_;
+  ClientMachines& clients_;
   const ClusterState& state_;
   const std::string& wanted_;
   const bool addressed_;
@@ -239,7 +250,8 @@ class Lister {
 
 InstanceList list_instances(const InstanceSources& sources, const wire::GetInstances& request,
                             const registry::CallerRights& rights) {
-  return Lister(sources, request, rights).list();
+  ClientMachines clients(sources);
+  return Lister(sources, request, rights, clients).list();
 }
 
 std::string cursor_of(const registry::Digest& digest) {
@@ -253,10 +265,11 @@ const std::string& group_of(const JobRecord& job) {
   return job.spec.name.empty() ? job.spec.id.value() : job.spec.name;
 }
 
-InstanceList list_group(const InstanceSources& sources, const std::vector<const JobRecord*>& jobs) {
+InstanceList list_group(const InstanceSources& sources, const std::vector<const JobRecord*>& jobs,
+                        ClientMachines& clients) {
   const registry::CallerRights everything = registry::CallerRights::everything();
   const wire::GetInstances request{.addressed = true, .changes = true};
-  return Lister(sources, request, everything).list(jobs);
+  return Lister(sources, request, everything, clients).list(jobs);
 }
 
 }  // namespace cluster::operators

@@ -22,7 +22,11 @@ struct InstanceSources {
   std::function<bool(const AgentId&)> has_reported;
   // Returns the address at which others reach the agent's machine.
   std::function<std::string(const AgentRecord&)> address_of;
+  // True if the agent has said that it carries out `allow_from`.
+  std::function<bool(const AgentId&)> limits_clients{};
 };
+
+class ClientMachines;
 
 struct InstanceList {
   // The cursor depends only on the rows, so it stays valid when another master leads.
@@ -51,8 +55,10 @@ InstanceList list_instances(const InstanceSources&, const wire::GetInstances&,
 // Returns the group of a job's instances: names in the list depend on the other jobs of a group,
 // and on no others.
 const std::string& group_of(const JobRecord&);
-// Lists the instances of jobs that are all those of their groups, for requests for `changes`.
-InstanceList list_group(const InstanceSources&, const std::vector<const JobRecord*>&);
+// Lists the instances of jobs that are all those of their groups, for requests for `changes`. Only
+// the first instance of each job has its `client_machines`.
+InstanceList list_group(const InstanceSources&, const std::vector<const JobRecord*>&,
+                        ClientMachines&);
 
 // Show the instances: as a table for people, and as JSON for programs.
 Listing list_of(const wire::InstanceRows&);

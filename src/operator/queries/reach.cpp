@@ -67,6 +67,23 @@ std::map<std::string, std::vector<std::string>> names_missing_at(const ReachFact
   return problems;
 }
 
+void describe_allow_from(const ReachFacts& facts, std::vector<std::string>& lines) {
+  if (facts.allow_from.empty()) return;
+  lines.push_back("allow_from refuses everybody but its own instances and the tasks of " +
+                  first_names(facts.allow_from, places_named_max));
+  std::map<std::string, std::vector<std::string>> unable;
+  for (const NamesOfAgent& agent : facts.agents) {
+    if (!agent.why_no_allow_from.empty()) unable[agent.why_no_allow_from].push_back(agent.hostname);
+  }
+  for (const auto& [why, hosts] : unable) {
+    lines.push_back("it refuses all tasks of the agent on " + first_names(hosts, hosts_named_max) +
+                    ", because " + why);
+  }
+  if (facts.expose) {
+    lines.push_back("it refuses `cluster ingress`, unless that runs as one of these services");
+  }
+}
+
 }  // namespace
 
 std::vector<std::string> outside_places(const ExposeSettings& expose) {
@@ -95,6 +112,7 @@ std::vector<std::string> describe_reach(const ReachFacts& facts) {
     lines.push_back("people outside the cluster reach it through `cluster ingress` at " +
                     first_names(outside_places(*facts.expose), places_named_max));
   }
+  describe_allow_from(facts, lines);
   for (std::size_t i = 0; i < facts.instances.size() && i < places_named_max; ++i) {
     lines.push_back(text_of_instance(facts.instances[i]));
   }
@@ -123,11 +141,24 @@ std::string why_without_name(const TaskSettings& client, const ReachFacts& facts
   for (const NamesOfAgent& agent : facts.agents) {
     for (const wire::NameRow& row : agent.rows) {
       if (!row.problem.empty()) return row.problem + " (" + agent.hostname + ")";
-      if (is_private && row.address.starts_with("127.")) {
+      if (is_private && agent.is_root && row.address.starts_with("127.")) {
         return "it has a network of its own, where the service's address on " + agent.hostname +
                ", " + row.address + ", leads to the task itself";
       }
     }
+  }
+  return {};
+}
+
+std::string why_not_allowed(const std::string& client, const ReachFacts& facts) {
+  if (facts.allow_from.empty()) return {};
+  if (client != facts.service && std::ranges::count(facts.allow_from, client) == 0) {
+    return "its allow_from has only " + first_names(facts.allow_from, places_named_max);
+  }
+  for (const NamesOfAgent& agent : facts.agents) {
+    if (agent.why_no_allow_from.empty()) continue;
+    return "its allow_from refuses all tasks of the agent on " + agent.hostname + ", because " +
+           agent.why_no_allow_from;
   }
   return {};
 }

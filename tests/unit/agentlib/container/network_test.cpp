@@ -84,6 +84,10 @@ std::string ask_server(bool kills_supervisor) {
 }  // namespace
 
 TEST_CASE("a task with a private network is reachable at its mapped port", "[container]") {
+  if (::geteuid() != 0) {
+    WARN("skipped: only root can use the bridge");
+    return;
+  }
   OpenDirectory directory;
   const HostSupport support =
       find_host_support({.directory = directory.path(), .supervisor = CLUSTER_TEST_SUPERVISOR});

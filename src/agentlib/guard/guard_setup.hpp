@@ -1,0 +1,30 @@
+// The agent's own part in `allow_from`: it finds out whether the machine can carry it out, and
+// describes each task to guard.hpp.
+#pragma once
+
+#include <string>
+
+#include "agentlib/process/run_files.hpp"
+#include "cluster/result.hpp"
+#include "cluster/task.hpp"
+#include "model/records.hpp"
+
+namespace cluster::agentlib {
+
+// Says whether somebody will tell the next agent of this directory about services (src/proxy).
+// Without that, no client on another machine would reach its instances.
+void expect_guard_news(const std::string& agent_directory, bool is_expected);
+
+// Returns why the agent cannot carry out `allow_from`; empty: it can. Call it when the agent has
+// its cgroups, whose common one has the name `cgroup_root`.
+std::string open_guard(const std::string& agent_directory, const std::string& cgroup_root,
+                       bool has_cgroups);
+
+// Describes a task whose order has its cgroups, and may add one to them.
+Result<void> describe_to_guard(const std::string& agent_directory, const TaskKey&, const TaskSpec&,
+                               LaunchOrder&);
+// Does that for a task of an earlier agent, if that one has not.
+void describe_earlier_task(const std::string& agent_directory, const TaskKey&, const TaskSpec&,
+                           LaunchOrder);
+
+}  // namespace cluster::agentlib

@@ -1,0 +1,50 @@
+#include "proxy/traffic_meter.hpp"
+
+#include <optional>
+
+#include "agentlib/container/run_tool.hpp"
+#include "agentlib/container/service_names.hpp"
+#include "agentlib/files/subprocess.hpp"
+#include "proxy/kernel_plan.hpp"
+
+namespace cluster::proxy {
+namespace {
+
+constexpr std::chrono::seconds measuring_pause{9};  // A little less than that of `InstanceWorker`.
+
+std::optional<TrafficByName> kernel_traffic(const AddressBook& book) {
+  TrafficByName traffic;
+  for (const auto& [set, member] : {std::pair(KernelPlan::connections_set, &Traffic::connections),
+                                    std::pair(KernelPlan::refusals_set, &Traffic::errors)}) {
+    std::string listing;
+    const agentlib::Tool nft{
+        .program = agentlib::find_program("nft"),
+        .arguments = {"list", "set", "ip", KernelPlan::table_of(book.block()), set}};
+    if (!agentlib::run_tool(nft, listing)) return {};
+    for (const auto& [address, count] : read_kernel_counters(listing)) {
+      if (const std::string* name = book.name_at(address)) traffic[*name].*member = count;
+    }
+  }
+  return traffic;
+}
+
+}  // namespace
+
+void TrafficMeter::measure(const AddressBook& book, const Haproxy& haproxy, bool has_kernel) {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < next_) return;
+  next_ = now + measuring_pause;
+  if (auto traffic = has_kernel ? kernel_traffic(book) : std::nullopt) {
+    counts_.add(now, "kernel", *std::move(traffic));
+  }
+  if (const auto table = haproxy.statistics()) {
+    TrafficByName traffic = read_haproxy_counters(*table);
+    if (has_kernel) {
+      for (auto& [name, one] : traffic) one.connections = 0;
+    }
+    counts_.add(now, "haproxy", std::move(traffic));
+  }
+  static_cast<void>(agentlib::set_service_traffic(directory_, counts_.lines(now)));
+}
+
+}  // namespace cluster::proxy
