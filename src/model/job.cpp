@@ -303,6 +303,9 @@ std::string problem_of(const JobSpec& job) {
   for (const StageSpec& stage : job.stages) {
     if (auto problem = problem_of_task_sizes(stage); !problem.empty()) return problem;
     std::string problem = problem_of(stage.settings);
+    if (problem.empty() && job.kind != JobKind::service && !stage.settings.allow_from.empty()) {
+      problem = "allow_from is only for kind = \"service\"";
+    }
     if (problem.empty()) problem = problem_of_check_ports(stage.settings, stage.resources);
     if (problem.empty()) problem = problem_of_volume_sizes(stage.settings, stage.resources);
     if (problem.empty()) problem = problem_of_executor(stages, stage);
@@ -343,9 +346,6 @@ std::string problem_of_applied(const JobSpec& job, std::uint32_t format) {
   std::uint64_t in_arrays = 0;
   for (std::size_t i = 0; i < job.stages.size(); ++i) {
     if (auto problem = problem_of_stage(job.stages[i], i, format); !problem.empty()) return problem;
-    if (job.kind != JobKind::service && !job.stages[i].settings.allow_from.empty()) {
-      return "allow_from is only for kind = \"service\"";
-    }
     if (job.id.value().size() + job.stages[i].name.size() > job_and_stage_length_max) {
       return "the job's id and the name of stage \"" + job.stages[i].name +
              "\" have over 200 characters together; shorten one, since tasks are named after both";
