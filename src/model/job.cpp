@@ -303,6 +303,9 @@ std::string problem_of(const JobSpec& job) {
   for (const StageSpec& stage : job.stages) {
     if (auto problem = problem_of_task_sizes(stage); !problem.empty()) return problem;
     std::string problem = problem_of(stage.settings);
+    if (problem.empty() && job.kind != JobKind::service && !stage.settings.allow_from.empty()) {
+      problem = "allow_from is only for kind = \"service\"";
+    }
     if (problem.empty()) problem = problem_of_check_ports(stage.settings, stage.resources);
     if (problem.empty()) problem = problem_of_volume_sizes(stage.settings, stage.resources);
     if (problem.empty()) problem = problem_of_executor(stages, stage);
