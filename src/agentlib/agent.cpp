@@ -12,6 +12,7 @@
 #include "agentlib/admin_service.hpp"
 #include "agentlib/agent_parts.hpp"
 #include "agentlib/agent_setup.hpp"
+#include "agentlib/csi/csi_launcher.hpp"
 #include "agentlib/driver.hpp"
 #include "agentlib/executor/executor_sockets.hpp"
 #include "agentlib/extensions/gpu_launcher.hpp"
@@ -50,12 +51,14 @@ std::unique_ptr<Launcher> make_launcher(runtime::Host& host, const AgentOptions&
                                         const std::shared_ptr<GpuPool>& gpus) {
   const bool hides_devices =
       options.launcher || (of_processes.cgroups && of_processes.cgroups->has("devices"));
+  const std::shared_ptr<ExternalVolumes> external = of_processes.files.volumes.external;
   std::unique_ptr<Launcher> launcher;
   if (options.launcher) {
     launcher = std::make_unique<HostLauncher>(host, options);
   } else {
     launcher = std::make_unique<ProcessLauncher>(host, std::move(of_processes));
   }
+  if (external) launcher = std::make_unique<CsiLauncher>(host, std::move(launcher), external);
   if (!gpus->gpus().all.empty()) {
     launcher = std::make_unique<GpuLauncher>(
         host, std::move(launcher), gpus,
@@ -82,6 +85,8 @@ struct Agent::Impl {
   void stop_listening();
   std::unique_ptr<TaskMonitor> make_monitor(const AgentOptions& options);
   AskAgent make_asker() const;
+  void watch_plugins();
+  void tell_external_volumes(const Identity& identity);
   CoreOptions core_options(const AgentOptions& options) const;
   void request_stop(bool kill_tasks);
   void report(const TaskStatus& status);
@@ -98,6 +103,7 @@ struct Agent::Impl {
   std::vector<AgentFeature> features;
   std::atomic<bool> is_registered{false};
   const std::shared_ptr<VolumeHolds> volume_holds = std::make_shared<VolumeHolds>();
+  std::shared_ptr<ExternalVolumes> external_volumes;  // Null if there is no plug-in and no volume.
 
   // These are used only on the node thread.
   std::shared_ptr<Checkpoint> checkpoint;
@@ -150,6 +156,12 @@ Result<void> Agent::Impl::open(AgentOptions options, OpenedCheckpoint opened,
   }
   AgentSupport support = find_support(options, supervisor, limits.cgroups.get());
   features = std::move(support.features);
+  auto external = std::make_shared<ExternalVolumes>(directory, options.csi_plugins, logger);
+  if (!external->is_unused()) {
+    features = external->plugins().with_features(std::move(features));
+    support.files.volumes.external = external_volumes = std::move(external);
+  }
+  tell_external_volumes(opened.saved.identity);
   for (const AgentFeature& feature : features) {
     if (feature.missing.empty()) continue;
     logger.debug("not supported", "feature", feature.name, "why", feature.missing);
@@ -205,6 +217,7 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
               [this](bool is_now) {
                 is_registered = is_now;
                 gate->on_registration(is_now);
+                tell_external_volumes(driver->core().identity());
               },
           .on_failed = [this](const Error& error) { report_failure(error); },
           .on_stopped =
@@ -228,6 +241,7 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
       });
   sockets = std::make_unique<ExecutorSockets>(host, directory, *driver);
   driver->report_again();
+  watch_plugins();
   monitor = make_monitor(options);
   admin = std::make_unique<AdminService>(
       host, *gate, *commands, *monitor, options.directory,
@@ -253,6 +267,7 @@ std::unique_ptr<TaskMonitor> Agent::Impl::make_monitor(const AgentOptions& optio
       MonitorOptions{.directory = options.directory,
                      .total = resources,
                      .holds = volume_holds,
+                     .external = external_volumes,
                      .offers_unused = options.offer_unused,
                      .estimate_unused = options.estimate_unused},
       TaskMonitor::Hooks{
@@ -267,6 +282,20 @@ std::unique_ptr<TaskMonitor> Agent::Impl::make_monitor(const AgentOptions& optio
           .evict = [this](const TaskKey& key, const std::string& why,
                           bool is_urgent) { driver->evict(key, why, is_urgent); },
           .set_total = [this](const Resources& total) { driver->set_total(total); }});
+}
+
+void Agent::Impl::watch_plugins() {
+  if (!external_volumes) return;
+  const auto tell = lifeline->guard(
+      [this] { driver->set_features(external_volumes->plugins().with_features(features)); });
+  external_volumes->plugins().watch([&to = host, tell] { to.post(tell); });
+}
+
+// The volumes of an agent that serves no cluster are its own.
+void Agent::Impl::tell_external_volumes(const Identity& identity) {
+  if (!external_volumes) return;
+  external_volumes->set_standing(
+      identity.cluster ? std::to_string(identity.cluster.value()) : id.value(), is_registered);
 }
 
 // Tasks that are prepared use it on their own threads.

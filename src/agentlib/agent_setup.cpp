@@ -8,6 +8,7 @@
 #include "agentlib/files/subprocess.hpp"
 #include "agentlib/limits/machine_watch.hpp"
 #include "base/random.hpp"
+#include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::agentlib {
@@ -52,6 +53,7 @@ std::string why_missing(const std::string& need, const AgentOptions& options,
                         const HostSupport& host) {
   if (need == "image") return why_no_images(options, host);
   if (need == "network.names") return why_no_service_names(host);
+  if (need == need_of_plugins) return "the agent was started without --csi-plugin";
   if (is_of_scheduler(need)) {
     return "the scheduler of jobs and services does this, for all agents";
   }
@@ -112,6 +114,17 @@ Result<void> check_options(const AgentOptions& options) {
     if (path.starts_with('/')) continue;
     return Error{Errc::invalid_argument,
                  "a path that tasks may use must begin with /, unlike \"" + path + "\""};
+  }
+  for (const std::string& path : options.csi_plugins) {
+    constexpr std::size_t socket_path_max = 107;
+    if (path.starts_with('/') && path.size() <= socket_path_max) continue;
+    return Error{Errc::invalid_argument,
+                 "the socket of a CSI plug-in is a path that begins with / and has at most 107 "
+                 "bytes, unlike \"" +
+                     path + "\""};
+  }
+  if (options.launcher && !options.csi_plugins.empty()) {
+    return Error{Errc::invalid_argument, "an agent with a launcher of its own has no CSI plug-ins"};
   }
   return {};
 }

@@ -52,6 +52,7 @@ class AgentCore {
   void on_evict(const Timestamp&, const TaskKey&, std::string why, Effects&, bool is_urgent = true);
   // The agent offers these resources from now on.
   void on_total(Resources total, Effects&);
+  void on_features(std::vector<AgentFeature> features, Effects&);  // The same for its features.
   void on_time(const Timestamp&, Effects&);
   // Receives the complete list of problems that the launcher has found with this machine.
   void on_problems(std::vector<AgentProblem>, Effects&);
@@ -136,6 +137,7 @@ class AgentCore {
   Time full_until_ = time_never;        // When to try the checkpoint again.
   // The problems that the master knows from the registration.
   std::vector<AgentProblem> registered_with_;
+  bool has_new_features_ = false;  // They have changed since the last request to register.
   bool hears_problems_ = false;
   bool hears_executors_ = false;
   bool hears_access_ = false;

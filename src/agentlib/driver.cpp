@@ -91,6 +91,11 @@ void AgentDriver::set_total(const Resources& total) {
   feed([&](const Timestamp&, Effects& effects) { core_.on_total(total, effects); });
 }
 
+void AgentDriver::set_features(const std::vector<AgentFeature>& features) {
+  options_.features = features;  // For the core that follows a full disk.
+  feed([&](const Timestamp&, Effects& effects) { core_.on_features(features, effects); });
+}
+
 bool AgentDriver::ask(const wire::AccessQuery& question) {
   bool is_asked = false;
   feed([&](const Timestamp&, Effects& effects) {

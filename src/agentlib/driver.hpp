@@ -62,6 +62,7 @@ class AgentDriver final : public runtime::SessionHandler,
   // These are for TaskMonitor.
   void evict(const TaskKey&, const std::string& why, bool is_urgent);
   void set_total(const Resources&);
+  void set_features(const std::vector<AgentFeature>&);  // When a CSI plug-in has answered.
   // Asks the master about somebody's rights. Returns false if there is none that knows the
   // question.
   bool ask(const wire::AccessQuery& question);
@@ -125,7 +126,7 @@ class AgentDriver final : public runtime::SessionHandler,
   Prober& prober_;
   Logger logger_;
   Observers observers_;
-  const CoreOptions options_;
+  CoreOptions options_;
   std::shared_ptr<Checkpoint> checkpoint_;
   AgentCore core_;
   std::unique_ptr<Committer> committer_;

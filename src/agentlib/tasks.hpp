@@ -64,6 +64,7 @@ class Tasks {
                       Effects&, Told&);
   // Returns why this executor may not send anything now.
   Result<void> check_sender(const TaskKey& executor) const;
+  void set_features(std::vector<AgentFeature> features) { features_ = std::move(features); }
   // Sets what ${agent.NAME} stands for in the environment of executors.
   void set_variable(const std::string& name, std::string value) {
     variables_[name] = std::move(value);

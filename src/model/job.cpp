@@ -6,6 +6,7 @@
 #include <map>
 
 #include "base/task/array_numbers.hpp"
+#include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_disk.hpp"
 #include "base/task/task_ports.hpp"
@@ -307,6 +308,7 @@ std::string problem_of(const JobSpec& job) {
     if (problem.empty()) problem = problem_of_volume_sizes(stage.settings, stage.resources);
     if (problem.empty()) problem = problem_of_executor(stages, stage);
     if (problem.empty() && stage.settings.ordered) problem = problem_of_ordered_stage(job, stage);
+    if (problem.empty()) problem = problem_of_external_writers(stage.settings, stage.instances);
     if (problem.empty()) problem = problem_of_restarts(job, stage);
     if (problem.empty()) problem = problem_of_batch_stage(job, stages, stage);
     if (!problem.empty()) return "stage \"" + stage.name + "\": " + problem;

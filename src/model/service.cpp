@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/metrics/prometheus.hpp"
+#include "base/task/external_volumes.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/duration_form.hpp"
@@ -182,6 +183,10 @@ std::string problem_of_ordered(const ServiceSettings& settings, const StageSpec&
            std::to_string(instances_with_homes_max);
   }
   for (const VolumeMount& volume : stage.settings.volumes) {
+    if (has_one_writer(volume) && settings.volume_lost != waits_for_volumes) {
+      return "volume_lost is set, but an instance would take its external volume from a machine "
+             "that may still write to it; leave it out, and use `cluster agents gone`";
+    }
     // The name on agents has those of the service and the instance too.
     constexpr std::size_t length_max = 50;
     const bool is_right =

@@ -146,6 +146,9 @@ struct WebTransfers::Transfer {
     }
     return set(CURLOPT_PROTOCOLS_STR, "http,https") &&
            set(CURLOPT_REDIR_PROTOCOLS_STR, "http,https") &&
+           set_text(CURLOPT_UNIX_SOCKET_PATH, request.unix_socket) &&
+           (!request.is_http2 ||
+            set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE})) &&
            set_text(CURLOPT_CAINFO, request.authorities_file) &&
            set_text(CURLOPT_CAPATH, request.authorities_directory);
   }

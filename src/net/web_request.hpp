@@ -43,6 +43,9 @@ struct WebRequest {
   std::string password{};
   std::string bearer{};  // A token for Bearer authentication.
 
+  std::string unix_socket{};  // Connects to this path instead of the URL's host.
+  // Speaks HTTP/2 without asking first. The trailers of the answer follow its headers.
+  bool is_http2 = false;
   bool uses_proxies = true;  // Reads the environment: "https_proxy", "no_proxy" and the like.
   int redirects_max = 0;     // 0: a redirect is an answer like any other.
   bool checks_certificate = true;

@@ -31,6 +31,7 @@ struct AgentCommand {
   std::string registry_auth_file;
   std::vector<std::string> insecure_registries;
   std::vector<std::string> host_paths;
+  std::vector<std::string> csi_plugins;
   std::uint64_t image_bytes_max = AgentOptions{}.image_bytes_max;
   std::uint64_t download_bytes_max = AgentOptions{}.download_bytes_max;
   bool no_cgroups = false;
@@ -52,7 +53,8 @@ Result<AgentOptions> agent_of(const AgentCommand& command) {
                      .host_paths = command.host_paths,
                      .image_bytes_max = command.image_bytes_max,
                      .download_bytes_max = command.download_bytes_max,
-                     .offer_unused = command.offer_unused};
+                     .offer_unused = command.offer_unused,
+                     .csi_plugins = command.csi_plugins};
   for (const std::string& attribute : command.attributes) {
     const std::size_t equals = attribute.find('=');
     if (equals == 0 || equals == std::string::npos) {
@@ -128,6 +130,10 @@ void add_agent_files(CliCommand command, AgentCommand& options) {
   command
       .option("--host-path", options.host_paths,
               "A directory or file of this machine that tasks may use; may be repeated")
+      .under(group);
+  command
+      .option("--csi-plugin", options.csi_plugins,
+              "The Unix socket of a CSI plug-in, which provides volumes; may be repeated")
       .under(group);
   command
       .size("--image-cache", options.image_bytes_max,

@@ -7,9 +7,11 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <utility>
 
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/files/disk_use.hpp"
+#include "agentlib/preparation/volume_health.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::agentlib {
@@ -32,7 +34,16 @@ std::vector<wire::VolumeRow> list_volumes(const std::string& directory, const Vo
                     .used_at = WallTime(std::chrono::milliseconds(
                         info.st_mtim.tv_sec * 1000 + info.st_mtim.tv_nsec / 1'000'000)),
                     .tasks = use.tasks,
-                    .bytes_max = use.bytes_max});
+                    .bytes_max = use.bytes_max,
+                    .problem = problem_of_volume_disk(directory, name)});
+  }
+  for (const std::string& name : remembered_volumes(directory)) {
+    std::string problem = why_volume_is_missing(directory, name);
+    if (problem.empty()) continue;
+    const auto used = uses.find(name);
+    rows.push_back({.name = name,
+                    .tasks = used == uses.end() ? 0 : used->second.tasks,
+                    .problem = std::move(problem)});
   }
   std::ranges::sort(rows, {}, &wire::VolumeRow::name);
   return rows;
@@ -47,9 +58,11 @@ Result<void> remove_volume(const std::string& directory, const std::string& name
   remove_tree(doomed);                                 // Left by an earlier attempt.
   if (std::rename((directory + "/" + name).c_str(), doomed.c_str()) != 0) {
     const int code = errno;
+    if (code == ENOENT && forget_volume(directory, name)) return {};
     if (code == ENOENT) return Error{Errc::not_found, "this agent has no volume " + name};
     return Error{Errc::storage, "cannot remove the volume " + name + ": " + std::strerror(code)};
   }
+  forget_volume(directory, name);
   if (remove_tree(doomed)) return {};
   return Error{Errc::storage, "some files of the volume " + name + " are left in " + doomed};
 }

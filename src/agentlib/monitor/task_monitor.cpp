@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agentlib/csi/external_volumes.hpp"
 #include "agentlib/files/worker.hpp"
 #include "agentlib/monitor/persistent_volumes.hpp"
 #include "agentlib/monitor/unused_resources.hpp"
@@ -73,7 +74,9 @@ TaskMonitor::TaskMonitor(runtime::Host& host, MonitorOptions options, Hooks hook
   alarm_->set(host_.now() + options_.estimate_interval);
 }
 
-TaskMonitor::~TaskMonitor() = default;
+TaskMonitor::~TaskMonitor() {
+  if (options_.external) options_.external->close();  // Its callers are joined next.
+}
 
 void TaskMonitor::measure(OnMeasured on_measured) {
   waiting_.push_back(std::move(on_measured));
@@ -147,6 +150,9 @@ bool TaskMonitor::serve(const wire::AdminBody& request, Answer answer) {
     list_volumes_for(std::move(answer));
   } else if (const auto* remove = std::get_if<wire::RemoveVolume>(&request)) {
     remove_volume_for(remove->name, std::move(answer));
+  } else if (const auto* change = std::get_if<wire::ChangeVolume>(&request);
+             change != nullptr && change->action == wire::VolumeAction::snapshot) {
+    snapshot_for(*change, std::move(answer));
   } else {
     return false;
   }
@@ -154,6 +160,16 @@ bool TaskMonitor::serve(const wire::AdminBody& request, Answer answer) {
 }
 
 void TaskMonitor::list_volumes_for(Answer answer) {
+  if (options_.external) {
+    answer = lifeline_.guard([this, whole = std::move(answer)](const Result<wire::AdminBody>& own) {
+      answer_later(
+          whole, [external = options_.external, all = std::get<wire::VolumeRows>(*own)]() mutable {
+            for (wire::VolumeRow& row : external->list()) all.rows.push_back(std::move(row));
+            std::ranges::sort(all.rows, {}, &wire::VolumeRow::name);
+            return wire::AdminBody(std::move(all));
+          });
+    });
+  }
   host_.post_background([&host = host_, directory = options_.directory + "/volumes",
                          uses = uses_of(hooks_.open_tasks()), answer = std::move(answer)] {
     host.post([answer, rows = list_volumes(directory, uses)] {
@@ -168,6 +184,12 @@ void TaskMonitor::remove_volume_for(const std::string& name, Answer answer) {
     return answer(in_use(name, used->second.tasks));
   }
   if (options_.holds->has(name)) return answer(held(name));
+  if (has_external(name)) {
+    return answer_later(std::move(answer), [external = options_.external, name] {
+      const auto removed = external->remove(name);
+      return removed ? Result<wire::AdminBody>(wire::Done{}) : removed.error();
+    });
+  }
   host_.post_background([&host = host_, directory = options_.directory + "/volumes", name,
                          answer = std::move(answer)] {
     auto removed = remove_volume(directory, name);
@@ -177,7 +199,32 @@ void TaskMonitor::remove_volume_for(const std::string& name, Answer answer) {
   });
 }
 
+void TaskMonitor::snapshot_for(const wire::ChangeVolume& request, Answer answer) {
+  if (!has_external(request.name)) {
+    return answer(Error{Errc::not_found, "this agent has no external volume " + request.name});
+  }
+  answer_later(std::move(answer), [external = options_.external, request] {
+    const auto taken = external->snapshot(request.name, request.other, request.wait);
+    return taken ? Result<wire::AdminBody>(*taken) : taken.error();
+  });
+}
+
+bool TaskMonitor::has_external(const std::string& volume) const {
+  return options_.external && options_.external->has(volume);
+}
+
+void TaskMonitor::answer_later(Answer answer, std::function<Result<wire::AdminBody>()> work) {
+  plugin_callers_.start([&host = host_, answer = std::move(answer), work = std::move(work)] {
+    host.post([answer, result = work()] { answer(result); });
+  });
+}
+
 void TaskMonitor::free_volume(const std::string& name, bool ends_tasks, OnFree on_free) {
+  if (has_external(name)) {
+    return on_free(Error{Errc::unsupported, "the volume " + name +
+                                                " is external, so the agent does not copy its "
+                                                "files; use `cluster volumes snapshot`"});
+  }
   std::vector<TaskKey> users;
   for (const OpenTask& task : hooks_.open_tasks()) {
     const std::vector<VolumeMount> volumes = volumes_of_task(task);

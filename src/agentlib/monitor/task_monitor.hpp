@@ -10,6 +10,7 @@
 #include <thread>
 #include <vector>
 
+#include "agentlib/files/workers.hpp"
 #include "agentlib/monitor/eviction.hpp"
 #include "agentlib/monitor/usage_reader.hpp"
 #include "agentlib/preparation/volume_holds.hpp"
@@ -20,10 +21,13 @@
 
 namespace cluster::agentlib {
 
+class ExternalVolumes;
+
 struct MonitorOptions {
   std::string directory;  // The agent's.
   Resources total;        // The agent offers these in any case.
   std::shared_ptr<VolumeHolds> holds = std::make_shared<VolumeHolds>();  // Never null.
+  std::shared_ptr<ExternalVolumes> external{};                           // Null: there are none.
   bool offers_unused = false;
   UnusedEstimator estimate_unused{};  // Empty: UnusedResources.
   Duration estimate_interval = std::chrono::seconds(5);
@@ -74,6 +78,10 @@ class TaskMonitor {
   void offer(const Resources& unused);
   void list_volumes_for(Answer answer);
   void remove_volume_for(const std::string& name, Answer answer);
+  void snapshot_for(const wire::ChangeVolume& request, Answer answer);
+  bool has_external(const std::string& volume) const;
+  // Answers with the result of work that waits for a CSI plug-in.
+  void answer_later(Answer answer, std::function<Result<wire::AdminBody>()> work);
   void look_at_volumes();
 
   runtime::Host& host_;
@@ -91,6 +99,7 @@ class TaskMonitor {
   UsageReader reader_;  // Used by `worker_` while `is_measuring_`.
   UnusedEstimator estimate_;
   runtime::Lifeline lifeline_;
+  Workers plugin_callers_;
   std::jthread worker_;  // The last member, because it uses the others.
 };
 

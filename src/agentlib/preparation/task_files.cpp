@@ -8,6 +8,7 @@
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/translate.hpp"
+#include "agentlib/csi/external_volumes.hpp"
 #include "agentlib/files/copy_layers.hpp"
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/limits/machine_watch.hpp"
@@ -15,6 +16,7 @@
 #include "agentlib/process/record_fields.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "agentlib/templates/template_files.hpp"
+#include "base/task/external_volumes.hpp"
 #include "base/task/task_disk.hpp"
 
 namespace cluster::agentlib {
@@ -25,6 +27,7 @@ constexpr std::chrono::minutes clean_pause{1};
 constexpr const char* copy_size_file = "image_size";
 // The stage in which files of earlier stages are copied, and the reason if that fails.
 constexpr const char* copied_files = "files";
+constexpr const char* attached_volumes = "volumes";  // The stage in which plug-ins do that.
 // The contents of a task's archives are limited by its disk resource, or else by this.
 constexpr std::uint64_t archive_bytes_max = std::uint64_t{100} << 30;
 
@@ -128,6 +131,11 @@ Result<PreparedTask> TaskFiles::prepare(PrepareRequest request, const PrepareCal
     stages.begin(copied_files);
     if (auto copied = copy_files(request, call); !copied) return std::move(copied).error();
   }
+  if (std::ranges::any_of(settings.volumes, is_external)) {
+    stages.begin(attached_volumes);
+    if (auto attached = attach_volumes(request, call); !attached)
+      return std::move(attached).error();
+  }
   stages.begin("sandbox");
   if (!settings.templates.empty()) {
     auto made = make_template_files(
@@ -169,6 +177,13 @@ Result<void> TaskFiles::copy_files(const PrepareRequest& request, const PrepareC
     }
   }
   return {};
+}
+
+Result<void> TaskFiles::attach_volumes(const PrepareRequest& request,
+                                       const PrepareCall& call) const {
+  const std::shared_ptr<ExternalVolumes>& external = options_.volumes.external;
+  if (!external) return Error{Errc::unsupported, "the agent was started without --csi-plugin"};
+  return external->attach(request.spec, request.is_restart, call);
 }
 
 Result<void> TaskFiles::prepare_containers(const PrepareRequest& request, PreparedTask& prepared,
@@ -315,7 +330,10 @@ TaskEnd end_of_failed_preparation(const Error& error, std::string_view stage) {
     case Errc::too_large:
     case Errc::corrupt:
       return {.reason = is_of_files ? copied_files : "launch_failed", .message = error.context};
-    default: return {.reason = is_of_files ? copied_files : "source", .message = error.context};
+    default:
+      // What a plug-in has refused for good, it would refuse again.
+      if (stage == attached_volumes) return {.reason = "launch_failed", .message = error.context};
+      return {.reason = is_of_files ? copied_files : "source", .message = error.context};
   }
 }
 
@@ -331,6 +349,7 @@ std::vector<DiskWatchPlace> volumes_with_sizes(const TaskSpec& spec, const std::
   std::vector<DiskWatchPlace> places;
   for (const VolumeMount& volume : spec.settings.volumes) {
     if (volume.kind != VolumeKind::persistent || volume.size_max == 0) continue;
+    if (is_external(volume)) continue;  // Its storage system keeps it to its size.
     places.push_back({.directories = {directory + "/" + volume.source},
                       .bytes_max = volume.size_max,
                       .volume = volume.source});

@@ -64,7 +64,7 @@ class TaskFiles {
 
   // False if `prepare` has nothing to do for such a task.
   static bool needs_preparation(const TaskSettings& settings);
-  // Measures its stages: "image", "downloads", "files", "sandbox".
+  // Measures its stages: "image", "downloads", "files", "volumes", "sandbox".
   Result<PreparedTask> prepare(PrepareRequest request, const PrepareCall& call,
                                LaunchStages& stages);
   // Keeps the images' layers for a task that an earlier agent started.
@@ -77,6 +77,7 @@ class TaskFiles {
   Result<void> get_images(const TaskSettings& settings, Images& images, const PrepareCall& call);
   // Copies what earlier stages have left.
   Result<void> copy_files(const PrepareRequest& request, const PrepareCall& call);
+  Result<void> attach_volumes(const PrepareRequest& request, const PrepareCall& call) const;
   // Waits for volumes whose files are being saved or replaced.
   Result<void> await_volumes(const TaskSettings& settings, const PrepareCall& call) const;
   // Prepares the root and the volumes of the task's own command, or of one of its containers.

@@ -11,10 +11,13 @@
 
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/remove_tree.hpp"
+#include "agentlib/csi/external_volumes.hpp"
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/copy_layers.hpp"
 #include "agentlib/files/host_file.hpp"
 #include "agentlib/files/layered_files.hpp"
+#include "agentlib/preparation/volume_health.hpp"
+#include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::agentlib {
@@ -54,6 +57,18 @@ Result<std::string> make_file_in(ConfinedDirectory& root, const std::string& san
                                 O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0644));
   if (!file) return system_error("create a place for it", errno);
   return resolve_in_sandbox(sandbox, plain);
+}
+
+// True for a file system that was just made, and for a new directory of root.
+bool is_unused_storage(const std::string& path) {
+  struct stat info {};
+  if (::stat(path.c_str(), &info) != 0 || info.st_uid != 0) return false;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(path, error), last; !error && at != last;
+       at.increment(error)) {
+    if (at->path().filename() != "lost+found") return false;
+  }
+  return !error;
 }
 
 class VolumePreparation {
@@ -121,7 +136,8 @@ class VolumePreparation {
   Result<std::string> find_source(const VolumeMount& volume) {
     switch (volume.kind) {
       case VolumeKind::host: return find_allowed(volume.source, options_.host_paths);
-      case VolumeKind::persistent: return find_persistent(volume.source, volume.target);
+      case VolumeKind::persistent:
+        return is_external(volume) ? find_external(volume) : find_healthy(volume);
       default: break;
     }
     auto plain = plain_path(volume.source);
@@ -130,6 +146,30 @@ class VolumePreparation {
     if (!directory) return std::move(directory).error();
     // A link in the sandbox must not lead the mount out of it.
     return resolve_in_sandbox(sandbox_, *plain);
+  }
+
+  Result<std::string> find_external(const VolumeMount& volume) {
+    std::string path = options_.external->mount_of(volume.source);
+    if (!volume.read_only && is_unused_storage(path)) prepared_.empty_external.push_back(path);
+    return path;
+  }
+
+  // A full disk keeps no task away, because the task may be the one that makes room.
+  Result<std::string> find_healthy(const VolumeMount& volume) {
+    const std::string& name = volume.source;
+    if (options_.external && options_.external->has(name)) {
+      return Error{Errc::invalid_argument,
+                   name + " is an external volume; give it its csi, or choose another name"};
+    }
+    std::string problem = why_volume_is_missing(options_.directory, name);
+    if (problem.empty() && !volume.read_only) {
+      problem = why_volume_is_read_only(options_.directory, name);
+    }
+    // The agent's other tasks can run, so this is no failure of its disk.
+    if (!problem.empty()) return Error{Errc::permission, std::move(problem)};
+    auto path = find_persistent(name, volume.target);
+    if (path) remember_volume(options_.directory, name);
+    return path;
   }
 
   Result<std::string> find_persistent(const std::string& name, const std::string& target) {
@@ -291,9 +331,13 @@ Result<std::vector<MountPlan>> share_memory(std::vector<MountPlan>& volumes,
 
 Result<void> give_volumes(const PreparedVolumes& volumes, const ContainerPlan& plan) {
   if (::geteuid() != 0 || !plan.sets_user) return {};
+  const auto give = [&](const std::string& path) {
+    return ::chown(path.c_str(), outside_id(plan.users, plan.user),
+                   outside_id(plan.groups, plan.group)) == 0;
+  };
+  for (const std::string& path : volumes.empty_external) give(path);
   for (const std::string& path : volumes.created) {
-    if (::chown(path.c_str(), outside_id(plan.users, plan.user),
-                outside_id(plan.groups, plan.group)) != 0) {
+    if (!give(path)) {
       return system_error("give the volume " + path + " to the task's user", errno);
     }
   }

@@ -18,20 +18,24 @@
 
 namespace cluster::agentlib {
 
+class ExternalVolumes;
+
 struct VolumeOptions {
   std::string directory;                  // Holds the persistent volumes; absolute.
   std::vector<std::string> host_paths{};  // Directories that tasks may mount.
   bool has_mounts = true;  // False: tasks without an image get links instead of mounts.
   std::shared_ptr<VolumeHolds> holds = std::make_shared<VolumeHolds>();  // Never null.
+  std::shared_ptr<ExternalVolumes> external{};                           // Null: there are none.
 };
 
 struct PreparedVolumes {
   std::vector<MountPlan> mounts{};
   std::vector<std::string> created{};  // New persistent volumes, which belong to the agent's user.
+  std::vector<std::string> empty_external{};  // These may be new. Their storage may keep its owner.
 };
 
-// A new persistent volume begins with the files that `image` has at its target. Errors name the
-// volume and say what to do.
+// The task's external volumes must be attached. Another new persistent volume begins with the files
+// that `image` has at its target. Errors name the volume and say what to do.
 Result<PreparedVolumes> prepare_volumes(const TaskSpec& task, const std::string& sandbox,
                                         const VolumeOptions& options, const Image* image = nullptr,
                                         const std::stop_token& cancel = {});

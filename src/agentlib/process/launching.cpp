@@ -6,6 +6,7 @@
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/worker.hpp"
+#include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/process/mesos_variables.hpp"
 #include "agentlib/process/nomad_variables.hpp"
 #include "agentlib/process/process_launcher.hpp"
@@ -65,6 +66,7 @@ void ProcessLauncher::begin(const TaskKey& key, Run& run, const Request& request
   run.is_of_job = spec->job.has_value();
   run.disk_bytes_max = disk_limit_of(*spec);
   run.volumes = volumes_with_sizes(*spec, options_.directory + "/volumes");
+  run.written_volumes = written_volumes(spec->settings);
   const std::string sandbox = sandbox_directory(options_.directory, key);
   const std::string directory = run_directory(options_.directory, key);
   const bool needs_files = TaskFiles::needs_preparation(spec->settings);

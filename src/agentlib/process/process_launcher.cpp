@@ -13,6 +13,7 @@
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/worker.hpp"
 #include "agentlib/health/task_policy.hpp"
+#include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "agentlib/process/task_result.hpp"
@@ -290,6 +291,7 @@ void ProcessLauncher::settle(const TaskKey& key, Run& run) {
         recorded->message = std::move(changed);
       }
     }
+    blame_volumes(run, *recorded);
     look_at_results(key, run, *recorded);
     return end(key, run, std::move(*recorded));
   }
@@ -314,6 +316,17 @@ void ProcessLauncher::look_at_results(const TaskKey& key, const Run& run, TaskEn
   std::string problem = check_stage_outputs(task_directory(options_.directory, key));
   if (problem.empty()) return;
   end = {.exit = end.exit, .reason = "outputs", .message = std::move(problem)};
+}
+
+// A program rarely says that it has failed because of a disk.
+void ProcessLauncher::blame_volumes(const Run& run, TaskEnd& end) const {
+  if (!end.exit || end.exit == TaskExit{} || !end.reason.empty() || run.was_told_to_end) return;
+  for (const std::string& name : run.written_volumes) {
+    const std::string problem = problem_of_volume_disk(options_.directory + "/volumes", name);
+    if (problem.empty()) continue;
+    end.message = describe(end) + "; volume " + name + ": " + problem;
+    return;
+  }
 }
 
 // True if the task's own command runs or has run.

@@ -102,7 +102,8 @@ class ProcessLauncher final : public Launcher {
     LaunchStages stages;
     std::uint64_t disk_bytes_max = 0;     // 0: no limit.
     std::vector<DiskWatchPlace> volumes;  // Only volumes with a size.
-    std::string disk_problem;             // Set when the task exceeded its limit.
+    std::vector<std::string> written_volumes;
+    std::string disk_problem;  // Set when the task exceeded its limit.
     TaskCgroup cgroup;
   };
 
@@ -151,6 +152,7 @@ class ProcessLauncher final : public Launcher {
   void attach(const TaskKey& key, Run& run, const ProcessMark& supervisor);
   void settle(const TaskKey& key, Run& run);
   void look_at_results(const TaskKey& key, const Run& run, TaskEnd& end) const;
+  void blame_volumes(const Run& run, TaskEnd& end) const;
   void tell_stages(const TaskKey& key, Run& run);
   void tell_start(const TaskKey& key, Run& run);
   bool has_started(const TaskKey& key, const Run& run) const;

@@ -11,6 +11,7 @@
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/translate.hpp"
+#include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
@@ -96,6 +97,7 @@ void ProcessLauncher::recover(const TaskRow& row) {
     run.is_of_job = spec->job.has_value();
     run.disk_bytes_max = disk_limit_of(*spec);
     run.volumes = volumes_with_sizes(*spec, options_.directory + "/volumes");
+    run.written_volumes = written_volumes(spec->settings);
   }
   run.was_told_to_end = row.kill_requested;
   if (read_end(directory)) return settle(row.key, run);

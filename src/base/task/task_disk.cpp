@@ -2,13 +2,15 @@
 
 #include <algorithm>
 
+#include "base/task/external_volumes.hpp"
+
 namespace cluster {
 
 std::uint64_t disk_of_volumes(const TaskSettings& settings) {
   constexpr std::uint64_t megabyte = 1 << 20;
   std::uint64_t sum = 0;
   for (const VolumeMount& volume : settings.volumes) {
-    if (volume.kind != VolumeKind::persistent) continue;
+    if (volume.kind != VolumeKind::persistent || is_external(volume)) continue;
     sum += volume.size_max / megabyte + (volume.size_max % megabyte == 0 ? 0 : 1);
   }
   return sum;

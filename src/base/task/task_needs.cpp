@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/task/external_volumes.hpp"
 #include "base/task/task_settings_fields.hpp"
 
 namespace cluster {
@@ -85,6 +86,10 @@ std::vector<std::string> needs_of(const TaskSettings& settings) {
   }
   for (const VolumeMount& volume : settings.volumes) {
     if (volume.shared) needs.insert(need_of_shared_volumes);
+    if (is_external(volume)) {
+      needs.emplace(need_of_plugins);
+      needs.insert(need_of_driver(volume.csi.driver));
+    }
     if (volume.kind == VolumeKind::persistent && volume.size_max > 0) {
       needs.insert(need_of_volume_sizes);
     }
@@ -107,6 +112,7 @@ const std::vector<std::string>& all_needs() {
                                 need_of_kept_archives,
                                 need_of_shared_volumes,
                                 need_of_volume_sizes,
+                                std::string(need_of_plugins),
                                 need_of_names,
                                 need_of_service_ports,
                                 need_of_near_instances};
@@ -124,6 +130,9 @@ std::string unmet_need(const std::vector<std::string>& needs,
                        const std::vector<AgentFeature>& features) {
   for (const std::string& need : needs) {
     const auto found = std::ranges::find(features, need, &AgentFeature::name);
+    if (found == features.end() && need.starts_with(need_of_driver(""))) {
+      return "it has no CSI plug-in " + need.substr(need_of_driver("").size());
+    }
     if (found == features.end()) return "it does not know " + need;
     if (!found->missing.empty()) return "it has no " + need + ": " + found->missing;
   }

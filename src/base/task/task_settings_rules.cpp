@@ -4,6 +4,7 @@
 #include <set>
 #include <type_traits>
 
+#include "base/task/external_volumes.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_settings_fields.hpp"
@@ -283,6 +284,7 @@ std::string problem_of(const TaskSettings& settings) {
   check([&] { return problem_of_limits(settings); });
   check([&] { return problem_of_network(settings.network); });
   check([&] { return problem_of_items("volumes", settings.volumes, problem_of_volume); });
+  check([&] { return problem_of_external_volumes(settings); });
   check([&] { return problem_of_items("downloads", settings.downloads, problem_of_download); });
   check([&] { return problem_of_items("checks", settings.checks, problem_of_check); });
   check([&] { return problem_of_containers(settings); });

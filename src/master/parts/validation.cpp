@@ -1,5 +1,6 @@
 #include "master/parts/validation.hpp"
 
+#include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_settings_json.hpp"
 #include "model/job.hpp"
@@ -70,6 +71,9 @@ std::string problem_of_launch(const TaskSpec& spec, const FrameworkId& framework
   if (!is_default(settings) && settings != without_job_settings(settings)) {
     return "a setting for stages of batches is set (when, run_if, array, inputs, running_max, "
            "keep_going, retry_on, retry_delay or stage_time_max), which only jobs can have";
+  }
+  if (!spec.job) {
+    if (auto problem = problem_of_external_writers(settings, 1); !problem.empty()) return problem;
   }
   if (spec.resources.empty()) return "a task needs resources, such as cpus:0.1;mem:32";
   if (!pool.contains(spec.resources)) {

@@ -137,9 +137,11 @@ TEST_CASE("each setting needs something that agents report", "[settings]") {
   Random random(2);
   for (int i = 0; i < 200; ++i) {
     const TaskSettings settings = test::random_settings(random);
-    const std::vector<std::string> needs = needs_of(settings);
+    std::vector<std::string> needs = needs_of(settings);
     INFO(to_json(settings));
     CHECK(needs.empty() == is_default(settings));
+    // Agents learn the names of their plug-ins while they run.
+    std::erase_if(needs, [](const std::string& need) { return need.starts_with("volumes.csi."); });
     CHECK(std::ranges::includes(known, needs));
   }
   CHECK(needs_of(parsed_settings(

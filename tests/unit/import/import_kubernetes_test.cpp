@@ -256,6 +256,38 @@ TEST_CASE("instances of a StatefulSet have volumes of their own", "[import]") {
   CHECK(problem_of_ordered(db.file("web").service, db.only()).empty());
 }
 
+TEST_CASE("a StorageClass makes the volumes of a StatefulSet external", "[import]") {
+  const std::string set =
+      workload("StatefulSet",
+               "volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: fast, "
+               "volumeMode: Filesystem, resources: {requests: {storage: 2Gi}}}}]",
+               "volumes: []", "volumeMounts: [{name: data, mountPath: /data}]");
+  const std::string head =
+      "\n---\napiVersion: storage.k8s.io/v1\nkind: StorageClass\n"
+      "metadata: {name: fast}\n";
+  const VolumeMount local{.kind = VolumeKind::persistent, .source = "data", .target = "/data"};
+
+  const Converted db = convert(set + head +
+                               "provisioner: disks.example.org\nmountOptions: [noatime]\n"
+                               "parameters: {type: ssd, csi.storage.k8s.io/fstype: xfs, "
+                               "csi.storage.k8s.io/provisioner-secret-name: login}\n");
+  VolumeMount external = local;
+  external.size_max = std::uint64_t{2} << 30;
+  external.csi = {.driver = "disks.example.org",
+                  .parameters = {{"type", "ssd"}},
+                  .file_system = "xfs",
+                  .mount_options = {"noatime"}};
+  CHECK(db.only().settings.volumes == std::vector{external});
+  CHECK(db.says("plug-ins get no secrets"));
+
+  const Converted unknown = convert(set);
+  CHECK(unknown.only().settings.volumes == std::vector{local});
+  CHECK(unknown.says("names a StorageClass that is in no file"));
+  const Converted built_in = convert(set + head + "provisioner: kubernetes.io/no-provisioner\n");
+  CHECK(built_in.only().settings.volumes == std::vector{local});
+  CHECK(built_in.says("is no CSI plug-in"));
+}
+
 TEST_CASE("other kinds of workloads are services", "[import]") {
   const Converted agent =
       convert(workload("DaemonSet", "minReadySeconds: 1", "volumes: []", "ports: []"));

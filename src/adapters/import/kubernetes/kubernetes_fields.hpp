@@ -103,6 +103,20 @@ inline constexpr FieldTable claim_fields{
       {without_effect, "resources", "volumes have no limit"},
       {unsupported, "storageClassName volumeName volumeMode selector dataSource dataSourceRef",
        "a volume is a directory of a machine"}}}};
+inline constexpr FieldTable claim_template_fields{
+    "volumeClaimTemplates",
+    {{{converted, "accessModes resources storageClassName volumeMode"},
+      {unsupported, "volumeName selector dataSource dataSourceRef volumeAttributesClassName",
+       "write csi.id or csi.snapshot (docs/storage.md)"}}}};
+inline constexpr FieldTable claim_resources_fields{
+    "resources of volumeClaimTemplates",
+    {{{converted, "requests"}, {without_effect, "limits", "a volume has one size"}}}};
+inline constexpr FieldTable storage_class_fields{
+    "StorageClass",
+    {{{converted, "apiVersion kind metadata provisioner parameters mountOptions"},
+      {without_effect, "reclaimPolicy volumeBindingMode allowVolumeExpansion",
+       "a volume is created with its first task, may grow, and stays until it is removed"},
+      {unsupported, "allowedTopologies", "write placement rules"}}}};
 
 inline constexpr FieldTable service_fields{
     "Service",
@@ -320,6 +334,9 @@ inline constexpr const FieldTable* all[] = {&list_fields,
                                             &metric_target_fields,
                                             &scale_target_fields,
                                             &claim_fields,
+                                            &claim_template_fields,
+                                            &claim_resources_fields,
+                                            &storage_class_fields,
                                             &service_fields,
                                             &service_port_fields,
                                             &ingress_fields,

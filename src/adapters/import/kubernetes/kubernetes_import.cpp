@@ -10,6 +10,7 @@
 #include "adapters/import/kubernetes/kubernetes_failures.hpp"
 #include "adapters/import/kubernetes/kubernetes_ingress.hpp"
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
+#include "adapters/import/kubernetes/kubernetes_storage.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::importing {
@@ -147,15 +148,14 @@ class WorkloadReader {
     in.each("volumeClaimTemplates", [&](const Json& item, const std::string& at) {
       FieldReader<object_fields> claim(item, at, findings_);
       skip_head(claim);
-      FieldReader<claim_fields> spec(claim, "spec");
-      spec.take("accessModes");
+      FieldReader<claim_template_fields> spec(claim, "spec");
+      VolumeMount volume = read_claim_template(spec, objects_);
       const Json its = item.is_object() ? item.value("metadata", Json()) : Json();
       const Json name = its.is_object() ? its.value("name", Json()) : Json();
       if (!name.is_string()) return claim.refuse("metadata", "has no name");
-      std::string source = job_name(name.get<std::string>());
-      std::ranges::replace(source, '.', '-');  // Each instance has one: "web.0.data".
-      pod_.volumes[name.get<std::string>()].mount = {.kind = VolumeKind::persistent,
-                                                     .source = std::move(source)};
+      volume.source = job_name(name.get<std::string>());
+      std::ranges::replace(volume.source, '.', '-');  // Each instance has one: "web.0.data".
+      pod_.volumes[name.get<std::string>()].mount = std::move(volume);
       stage_.settings.ordered = true;
     });
     if (!stage_.settings.ordered) {
@@ -249,7 +249,7 @@ class HelperReader {
 
   void read(const Object& object) {
     static const std::set<std::string, std::less<>> read_elsewhere = {"ConfigMap", "Secret",
-                                                                      "Ingress"};
+                                                                      "Ingress", "StorageClass"};
     if (read_elsewhere.contains(object.kind)) return;
     const std::string place = pointer(object.place, "kind");
     if (object.kind == "Service") {

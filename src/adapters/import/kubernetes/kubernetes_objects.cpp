@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/import/formats.hpp"
+#include "adapters/import/kubernetes/kubernetes_storage.hpp"
 #include "base/text/base64.hpp"
 
 namespace cluster::importing::kubernetes {
@@ -94,6 +95,8 @@ void Objects::add_values(const Object& object) {
     for (const char* field : {"data", "stringData"}) {
       for (const auto& value : in.ObjectReader::map(field)) keys[value.first];
     }
+  } else if (object.kind == "StorageClass") {
+    storage_classes_[object.name] = read_storage_class(object);
   } else if (object.kind == "PersistentVolumeClaim") {
     const Json* modes = value_at(*object.value, "spec/accessModes");
     shared_claims_[name] = modes != nullptr && modes->is_array() &&
@@ -152,6 +155,11 @@ std::string Objects::secret_name(const std::string& space, const std::string& na
 bool Objects::is_shared_claim(const std::string& space, const std::string& name) const {
   const auto found = shared_claims_.find(space + "/" + name);
   return found != shared_claims_.end() && found->second;
+}
+
+const ExternalVolume* Objects::storage_class(const std::string& name) const {
+  const auto found = storage_classes_.find(name);
+  return found == storage_classes_.end() ? nullptr : &found->second;
 }
 
 std::vector<std::size_t> Objects::select(const std::string& space, const Texts& selector) const {

@@ -60,6 +60,8 @@ class Objects {
                           const std::string& key) const;
   // True if several machines' pods may write to the volume of this claim.
   bool is_shared_claim(const std::string& space, const std::string& name) const;
+  // Null: it is in no file. One without a driver has no CSI plug-in.
+  const ExternalVolume* storage_class(const std::string& name) const;
 
   // Returns the workloads whose pods have all these labels.
   std::vector<std::size_t> select(const std::string& space, const Texts& selector) const;
@@ -76,6 +78,7 @@ class Objects {
   std::map<std::string, Texts> configs_;  // By "NAMESPACE/NAME".
   std::map<std::string, Texts> secrets_;
   std::map<std::string, bool> shared_claims_;
+  std::map<std::string, ExternalVolume> storage_classes_;  // They have no namespace.
   std::unordered_map<std::string, std::vector<std::size_t>> by_label_;
   bool has_namespaces_ = false;  // There are several, so names need them.
 };

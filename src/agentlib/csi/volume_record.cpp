@@ -1,0 +1,55 @@
+#include "agentlib/csi/volume_record.hpp"
+
+#include <utility>
+
+namespace cluster::agentlib {
+
+// A record is a message of Protocol Buffers, so later versions can add fields.
+std::string encode(const VolumeRecord& record) {
+  ProtoWriter out;
+  out.text(1, record.driver)
+      .text(2, record.id)
+      .number(3, record.is_given)
+      .map(4, record.context)
+      .number(5, record.bytes)
+      .number(6, record.needs_node_expansion)
+      .text(7, record.file_system);
+  for (const std::string& option : record.mount_options) {
+    out.message(8, ProtoWriter().text(1, option));
+  }
+  // The last field is never 0, so a record that was cut off lacks it.
+  return out.text(9, record.node)
+      .number(10, static_cast<std::uint64_t>(record.step))
+      .number(11, record.used_at_ms)
+      .number(12, static_cast<std::uint64_t>(record.access))
+      .bytes();
+}
+
+std::optional<VolumeRecord> decode_volume_record(std::string_view bytes) {
+  const auto in = ProtoMessage::parse(bytes);
+  if (!in) return std::nullopt;
+  auto context = in->map(4);
+  const auto options = in->messages(8);
+  const std::uint64_t step = in->number(10);
+  const std::uint64_t access = in->number(12);
+  const bool is_known = step <= static_cast<std::uint64_t>(AttachStep::published) &&
+                        (access == static_cast<std::uint64_t>(VolumeAccess::one_writer) ||
+                         access == static_cast<std::uint64_t>(VolumeAccess::readers) ||
+                         access == static_cast<std::uint64_t>(VolumeAccess::writers));
+  if (!context || !options || !is_known || in->text(1).empty()) return std::nullopt;
+  VolumeRecord record{.driver = std::string(in->text(1)),
+                      .id = std::string(in->text(2)),
+                      .is_given = in->number(3) != 0,
+                      .context = *std::move(context),
+                      .bytes = in->number(5),
+                      .needs_node_expansion = in->number(6) != 0,
+                      .access = static_cast<VolumeAccess>(access),
+                      .file_system = std::string(in->text(7)),
+                      .node = std::string(in->text(9)),
+                      .step = static_cast<AttachStep>(step),
+                      .used_at_ms = in->number(11)};
+  for (const ProtoMessage& option : *options) record.mount_options.emplace_back(option.text(1));
+  return record;
+}
+
+}  // namespace cluster::agentlib

@@ -1,0 +1,46 @@
+// What an agent stores about an external volume, in <agent's directory>/csi/<volume>/record.
+//
+// A step is stored before the plug-in is asked for it, and taken back after the plug-in has undone
+// it. So the next agent knows all that may have to be undone.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "agentlib/csi/protobuf.hpp"
+
+namespace cluster::agentlib {
+
+// The values are those of CSI's access modes.
+enum class VolumeAccess : std::uint8_t { one_writer = 1, readers = 3, writers = 5 };
+
+enum class AttachStep : std::uint8_t {
+  detached = 0,
+  attached = 1,   // ControllerPublishVolume
+  staged = 2,     // NodeStageVolume
+  published = 3,  // NodePublishVolume
+};
+
+struct VolumeRecord {
+  std::string driver{};
+  std::string id{};       // Empty: the plug-in has not created it yet.
+  bool is_given = false;  // A task has named the id, so the volume is not the cluster's to delete.
+  TextMap context{};      // The plug-in wants it back in later calls.
+  std::uint64_t bytes = 0;            // Its capacity; 0: not known.
+  bool needs_node_expansion = false;  // It has grown, and its file system has not.
+  VolumeAccess access = VolumeAccess::one_writer;
+  std::string file_system{};
+  std::vector<std::string> mount_options{};
+  std::string node{};  // The plug-in's id of the machine to which it is attached.
+  AttachStep step = AttachStep::detached;
+  std::uint64_t used_at_ms = 0;  // Since 1970.
+  friend bool operator==(const VolumeRecord&, const VolumeRecord&) = default;
+};
+
+std::string encode(const VolumeRecord& record);
+std::optional<VolumeRecord> decode_volume_record(std::string_view bytes);
+
+}  // namespace cluster::agentlib
