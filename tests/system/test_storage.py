@@ -60,13 +60,16 @@ class AgentsTest(unittest.TestCase):
         process.kill()
         process.wait()
 
-    def start_agent(self, name: str, *arguments: str) -> str:
-        """Returns the agent's id."""
+    def run_agent(self, name: str, *arguments: str) -> None:
         masters = ",".join(master["endpoint"] for master in self.cluster.json("masters"))
         self.start(name, PROGRAM, "agent", "--masters", masters, "--dir", f"{self.base}/{name}", "--insecure",
                    "--hostname", name, "--resources", "cpus:2;mem:1024;disk:100", "--no-cgroups", *arguments)
+
+    def start_agent(self, name: str, *arguments: str) -> str:
+        """Returns the agent's id once it is registered."""
+        self.run_agent(name, *arguments)
         return str(until(lambda: [row["id"] for row in self.cluster.json("agents")
-                                  if row["hostname"] == name and row["connected"]], 30, "the agent is there")[0])
+                                  if row["hostname"] == name and row["state"] == "registered"], 30, "the agent is there")[0])
 
     def write(self, text: str) -> str:
         with tempfile.NamedTemporaryFile("w", dir=self.base, suffix=".toml", delete=False) as file:
@@ -84,11 +87,11 @@ class AgentsTest(unittest.TestCase):
         """Returns the job's task when it has ended."""
         job = self.cluster.submit(f'name = "once"\nattempts = 1\ncpus = 0.1\nmem = 32\nshell = "{shell}"\n{volume}')
         until(lambda: self.cluster.job(job)["state"] in ("succeeded", "failed"), 60, "the job ends")
-        return dict(self.cluster.json("tasks", "--all", "--job", job)[0])
+        return dict(self.cluster.json("tasks", "--job", job)[0])
 
     def await_message(self, text: str) -> Row:
-        return dict(until(lambda: [task for task in self.cluster.json("tasks", "--all")
-                                   if text in (task["message"] or "")], 60, f"a task says {text!r}")[0])
+        return dict(until(lambda: [task for task in self.cluster.json("tasks")
+                                   if text in (task["why"] or "")], 60, f"a task says {text!r}")[0])
 
     def await_problem(self, text: str) -> None:
         until(lambda: any(text in (row["problem"] or "") for row in self.cluster.json("volumes")), 30,
@@ -183,7 +186,7 @@ class ExternalVolumesTest(AgentsTest):
         self.repair_call("NodeStageVolume")
         self.start_plugin("a")
         self.await_starts(["1"])
-        self.assertEqual(len(self.cluster.json("tasks", "--all")), 1)
+        self.assertEqual(len(self.cluster.json("tasks")), 1)
 
     def test_a_task_ends_only_when_its_volume_is_released_also_after_a_crash_of_the_agent(self) -> None:
         self.start_machine("a")
@@ -194,7 +197,7 @@ class ExternalVolumesTest(AgentsTest):
         self.cluster("restart", "db", check=True)
         until(lambda: self.calls("a").count("NodeUnstageVolume INTERNAL") > 2, 60, "the agent tries again")
         self.assertEqual(self.calls("a")[:5], ["CreateVolume"] + ATTACH + RELEASE[:1])
-        self.assertEqual([task["state"] for task in self.cluster.json("tasks", "--all")], ["killing"])
+        self.assertEqual([task["state"] for task in self.cluster.json("tasks")], ["killing"])
         self.await_problem("cannot end before it is released: NodeUnstageVolume: INTERNAL")
 
         self.kill("a")
@@ -212,7 +215,7 @@ class ExternalVolumesTest(AgentsTest):
         self.assertEqual(self.calls("a")[-3:], RELEASE)
         self.assertEqual(self.stored()["vol-1"]["nodes"], [])
 
-    def test_the_successor_of_a_lost_machine_takes_the_volume_from_it_and_expands_it(self) -> None:
+    def test_the_successor_of_a_lost_machine_takes_the_volume_from_it(self) -> None:
         lost = self.start_machine("a")
         self.deploy(service_text(volume_text()), "--wait")
         self.start_machine("b")
@@ -224,10 +227,33 @@ class ExternalVolumesTest(AgentsTest):
                                            "ControllerUnpublishVolume"] + ATTACH)
 
         # The lost agent returns. It cleans up, and leaves the volume where it is.
-        self.start("a", *self.processes["b"].args[:5], self.base + "/a", "--insecure", "--no-cgroups",  # type: ignore
-                   "--csi-plugin", self.base + "/a.sock")
+        self.run_agent("a", "--csi-plugin", self.base + "/a.sock")
         until(lambda: self.calls("a")[-3:] == RELEASE, 30, "the lost agent has released the volume")
         self.assertEqual(self.stored()["vol-1"]["nodes"], ["b"])
+
+    def test_a_task_that_restarts_in_place_takes_its_volume_from_nobody(self) -> None:
+        self.start_machine("a")
+        text = service_text(volume_text(), more='restart = { restarts_max = 5, delay = "100ms" }')
+        self.deploy(text.replace("exec sleep 100000", "until rm data/end 2>&-; do sleep 0.1; done; exit 1"), "--wait")
+        self.break_call("ControllerPublishVolume", "FAILED_PRECONDITION")
+        os.replace(self.write(""), self.storage + "/files/vol-1/end")
+        until(lambda: len(self.calls("a")) > 9, 30, "the agent tries again")
+        self.assertEqual(self.calls("a")[4:10], RELEASE + ["ControllerPublishVolume FAILED_PRECONDITION"] * 3)
+        self.repair_call("ControllerPublishVolume")
+        self.await_starts(["1", "1"])
+
+    def test_an_agent_without_its_plugin_says_why_a_task_does_not_end(self) -> None:
+        self.start_machine("a")
+        self.deploy(service_text(volume_text()), "--wait")
+        self.kill("a")
+        self.start_agent("a")
+        self.cluster("kill", "db", check=True)
+        self.await_problem("start the agent with --csi-plugin")
+        self.processes["a"].terminate()
+        self.assertEqual(self.processes.pop("a").wait(30), 0)
+        self.start_csi_agent("a")
+        until(lambda: not self.cluster.json("services"), 60, "the service is removed")
+        self.assertEqual(self.calls("a")[4:], RELEASE)
 
     def test_an_agent_that_does_not_know_a_volume_finds_it_although_it_is_to_grow(self) -> None:
         first = self.start_machine("a")
@@ -276,26 +302,29 @@ class ExternalVolumesTest(AgentsTest):
         self.assertEqual(self.stored()["vol-1"]["mount"],
                          {"file_system": "", "options": ["noatime", "sync"], "mode": 5, "read_only": False})
         reader = volume_text(more="read_only = true")
-        self.assertIn("in another way", self.run_job("true", reader)["message"])
+        self.assertIn("in another way", self.run_job("true", reader)["why"])
         self.remove_service()
         self.assertEqual(self.calls("a")[-1], "NodeUnpublishVolume")
 
         self.assertEqual(self.run_job("grep batch data/starts && ! touch data/new", reader)["state"], "finished")
         self.assertEqual(self.stored()["vol-1"]["mount"], {"file_system": "", "options": [], "mode": 3, "read_only": True})
         larger = volume_text(more='shared = true\nsize_max = "1GiB"')
-        self.assertIn("cannot expand volumes", self.run_job("true", larger)["message"])
+        self.assertIn("cannot expand volumes", self.run_job("true", larger)["why"])
 
     def test_refusals_end_the_task_with_their_reason(self) -> None:
         self.start_machine("a")
         shared = volume_text(more="shared = true")
         self.assertIn("volume data: CreateVolume: NOT_FOUND: there is no snapshot none",
-                      self.run_job("true", volume_text('snapshot = "none"', "shared = true"))["message"])
+                      self.run_job("true", volume_text('snapshot = "none"', "shared = true"))["why"])
         for method in ("ControllerPublishVolume", "ControllerUnpublishVolume"):
             self.break_call(method, "PERMISSION_DENIED")
-        self.assertIn("ControllerPublishVolume: PERMISSION_DENIED", self.run_job("true", shared)["message"])
-        self.assertIn("data is an external volume", self.run_job("true", 'volumes = ["data:/data"]')["message"])
+        self.assertIn("ControllerPublishVolume: PERMISSION_DENIED", self.run_job("true", shared)["why"])
+        self.break_call("ControllerPublishVolume", "NOT_FOUND")
+        self.assertIn("ControllerPublishVolume: NOT_FOUND", self.run_job("true", shared)["why"])
+        self.assertEqual(self.calls("a").count("CreateVolume"), 1)
+        self.assertIn("data is an external volume", self.run_job("true", 'volumes = ["data:/data"]')["why"])
         self.run_job("true", 'volumes = ["own:/data"]')
-        self.assertIn("on its own disk", self.run_job("true", shared.replace('"data"', '"own"'))["message"])
+        self.assertIn("on its own disk", self.run_job("true", shared.replace('"data"', '"own"'))["why"])
 
     def test_a_task_of_another_user_can_write_to_a_new_volume(self) -> None:
         os.chmod(self.cluster.base, 0o755)
@@ -344,14 +373,14 @@ class BrokenDiskTest(AgentsTest):
 
     def test_a_full_disk_is_named_and_a_task_can_make_room(self) -> None:
         task = self.run_job("head -c 5000000 /dev/zero > data/big", self.VOLUME)
-        self.assertIn("exited with code 1; volume data: its disk is full: 0 KiB", task["message"])
+        self.assertIn("exited with code 1; volume data: its disk is full: 0 KiB", task["why"])
         self.await_problem("its disk is full")
         self.assertEqual(self.run_job("rm data/big", self.VOLUME)["state"], "finished")
         self.assertFalse(self.cluster.json("volumes")[0]["problem"])
 
     def test_a_read_only_disk_keeps_only_writers_away(self) -> None:
         command("mount", "-o", "remount,ro", self.disk)
-        self.assertIn("its disk is read-only", self.run_job("true", self.VOLUME)["message"])
+        self.assertIn("its disk is read-only", self.run_job("true", self.VOLUME)["why"])
         self.await_problem("its disk is read-only")
         self.assertEqual(self.run_job("grep kept data/file", 'volumes = ["data:/data:ro"]')["state"], "finished")
 
@@ -359,7 +388,7 @@ class BrokenDiskTest(AgentsTest):
         away = self.base + "/away"
         os.mkdir(away)
         command("mount", "--move", self.disk, away)
-        self.assertIn("it is missing", self.run_job("true", self.VOLUME)["message"])
+        self.assertIn("it is missing", self.run_job("true", self.VOLUME)["why"])
         self.await_problem("it is missing")
         self.assertEqual(os.listdir(self.disk), [])
         command("mount", "--move", away, self.disk)

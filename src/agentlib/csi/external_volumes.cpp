@@ -213,21 +213,33 @@ std::vector<wire::VolumeRow> ExternalVolumes::list() {
                     .problem = volume.problem});
   }
   lock.unlock();
+  measure(rows);
+  return rows;
+}
+
+// Leaves out volumes on which somebody works, so that it waits for nobody.
+void ExternalVolumes::measure(std::vector<wire::VolumeRow>& rows) {
+  std::map<std::string, Result<CsiPlugin>> opened;
   for (wire::VolumeRow& row : rows) {
-    lock.lock();
+    std::unique_lock lock(mutex_);
     const Turn volume = take_free_turn(row.name);
     lock.unlock();
     if (!volume || volume->record.step != AttachStep::published || !row.problem.empty()) continue;
-    const auto plugin = plugins_.open(row.driver, closing_.get_token());
+    if (!opened.contains(row.driver)) {
+      opened.emplace(row.driver, plugins_.open(row.driver, closing_.get_token()));
+    }
+    Result<CsiPlugin>& plugin = opened.at(row.driver);
     if (plugin && !plugin->info().measures) continue;
-    const auto usage =
-        plugin ? plugin->measure(volume->record, VolumeSteps::places_in(directory_of(row.name)))
-               : plugin.error();
-    if (!usage) row.problem = usage.error().context;
-    if (usage) row.bytes = usage->bytes;
-    if (usage && usage->is_full) row.problem = "it is full; give it a larger size";
+    const MountPlaces places = VolumeSteps::places_in(directory_of(row.name));
+    const auto usage = plugin ? plugin->measure(volume->record, places) : plugin.error();
+    if (usage) {
+      row.bytes = usage->bytes;
+      if (usage->is_full) row.problem = "it is full; give it a larger size";
+      continue;
+    }
+    row.problem = usage.error().context;
+    if (is_temporary(usage.error())) plugin = usage.error();  // The list waits for it only once.
   }
-  return rows;
 }
 
 Result<void> ExternalVolumes::remove(const std::string& name) {
@@ -274,7 +286,7 @@ Result<wire::VolumeProgress> ExternalVolumes::snapshot(const std::string& name,
     if (!plugin->info().takes_snapshots) {
       return Error{Errc::unsupported, "the plug-in " + record.driver + " takes no snapshots"};
     }
-    return plugin->snapshot(record, storage_name(scope(), name + "/" + label));
+    return plugin->snapshot(record, storage_name(scope() + "/" + name, label));
   };
   const auto until =
       std::chrono::steady_clock::now() + std::min<Duration>(wait, std::chrono::hours(1));

@@ -80,6 +80,7 @@ class ExternalVolumes {
   Result<void> attach_once(const VolumeMount& mount, bool is_restart,
                            const std::stop_token& cancel);
   Result<void> release_once(const std::string& name);
+  void measure(std::vector<wire::VolumeRow>& rows);
   Result<void> save(const std::string& name, Volume& volume, const VolumeRecord& record);
   Result<void> note(const std::string& name, Volume& volume, Result<void> outcome);
   void add_user(const TaskKey& key, const TaskSettings& settings);  // Needs the lock.
