@@ -231,6 +231,27 @@ class ExternalVolumesTest(AgentsTest):
         until(lambda: self.calls("a")[-3:] == RELEASE, 30, "the lost agent has released the volume")
         self.assertEqual(self.stored()["vol-1"]["nodes"], ["b"])
 
+    def test_an_instance_moves_without_a_copy_and_leaves_nothing_to_remove(self) -> None:
+        first = self.start_machine("a")
+        self.deploy(service_text(volume_text()), "--wait")
+        second = self.start_machine("b")
+        self.cluster("volumes", "move", "db.0.data", "--to", "b", timeout=90, check=True)
+        self.await_starts(["1", "1"])
+        self.assertEqual((self.calls("a")[4:], self.calls("b")), (RELEASE, ["CreateVolume"] + ATTACH))
+        self.assertEqual([row["agent"] for row in self.cluster.json("volumes")], [second])
+        self.assertIn("a task on b uses", self.cluster("volumes", "--remove", "db.0.data", "--agent", first).stderr)
+
+        # Nothing is attached while the instance cannot start, and its data is needed all the same.
+        self.break_call("ControllerPublishVolume", "PERMISSION_DENIED")
+        self.cluster("restart", "db", check=True)
+        self.await_message("PERMISSION_DENIED")
+        self.assertNotEqual(self.cluster("volumes", "--remove", "db.0.data", "--agent", first).returncode, 0)
+        self.assertEqual(list(self.stored()), ["vol-1"])
+
+        self.remove_service()
+        self.cluster("volumes", "--remove", "db.0.data", check=True)
+        self.assertEqual((self.stored(), self.cluster.json("volumes")), ({}, []))
+
     def test_a_task_that_restarts_in_place_takes_its_volume_from_nobody(self) -> None:
         self.start_machine("a")
         text = service_text(volume_text(), more='restart = { restarts_max = 5, delay = "100ms" }')
