@@ -11,6 +11,7 @@
 #include "tasks/usage_table.hpp"
 #include "volumes/backups.hpp"
 #include "volumes/copies.hpp"
+#include "volumes/external_volumes.hpp"
 #include "volumes/moves.hpp"
 #include "volumes/volume_finder.hpp"
 
@@ -93,6 +94,9 @@ Listing volume_table(const VolumesOfAgents& answers, const std::vector<VolumeUse
 
 int remove_volume(Client& client, const VolumesOptions& options) {
   const std::string& name = options.remove;
+  const auto was_external = remove_external_volume(client, options, name);
+  if (!was_external) return fail(was_external.error());
+  if (*was_external) return 0;
   const auto place = find_volume(client, options, name, false);
   if (!place) return fail(place.error());
   if (const Volume* volume = find_reserved(place->agent, name)) {
@@ -117,10 +121,11 @@ int cmd_volumes(const VolumesOptions& options) {
   auto client = Client::open(options.client);
   if (!client) return fail(client.error());
   if (!options.remove.empty()) return remove_volume(**client, options);
-  const auto answers = ask_for_volumes(**client, options.agent);
+  auto answers = ask_for_volumes(**client, options.agent);
   if (!answers) return fail(answers.error());
   const auto users = find_users(**client);
   if (!users) complain("the services of volumes are not known: " + users.error().message());
+  if (users) hide_moved_volumes(*answers, *users);
   volume_table(*answers, users ? *users : std::vector<VolumeUser>(), options.agent)
       .print(options.json);
   for (const auto& [agent, volumes] : *answers) {

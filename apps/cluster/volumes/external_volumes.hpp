@@ -1,0 +1,19 @@
+// Each agent lists the external volumes that its tasks have used, also after an instance has moved
+// on. Rows with the same name, plug-in and id are one volume, and removing any of them deletes it.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "volumes/volume_finder.hpp"
+
+namespace cluster::app {
+
+// Leaves out the rows of agents from which an external volume has moved.
+void hide_moved_volumes(VolumesOfAgents&, const std::vector<VolumeUser>&);
+
+// Deletes the external volume with this name, unless a task of any agent uses it or an instance
+// needs it. Returns false if the name does not stand for one.
+Result<bool> remove_external_volume(Client&, const VolumeScope&, const std::string& name);
+
+}  // namespace cluster::app
