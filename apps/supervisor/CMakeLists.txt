@@ -21,6 +21,7 @@ add_executable(cluster_supervisor main.cpp supervisor.cpp member.cpp container.c
   ${PROJECT_SOURCE_DIR}/src/agentlib/guard/guard_rules.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/output_parts.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/process_mark.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/process/references.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/reserved_file.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/run_files.cpp)
 set_target_properties(cluster_supervisor PROPERTIES

@@ -24,6 +24,7 @@
 #include "agentlib/access/exec_link.hpp"
 #include "agentlib/access/file_stream.hpp"
 #include "agentlib/access/stage_outputs.hpp"
+#include "agentlib/process/references.hpp"
 #include "agentlib/process/run_files.hpp"
 #include "network_check.hpp"
 #include "task_namespaces.hpp"
@@ -392,6 +393,12 @@ int run_in_task(int count, char** arguments) {
   if (const int file = ::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC); file >= 0) {
     [[maybe_unused]] const ssize_t n = ::write(file, "300", 3);
     ::close(file);
+  }
+  if (request.way == exec_check_command) {
+    LaunchOrder of_check = *order;
+    of_check.arguments = request.arguments;
+    fill_in_references(of_check);
+    request.arguments = std::move(of_check.arguments);
   }
   for (std::string& variable : secret_variables(*order, task->pid)) {
     order->environment.push_back(std::move(variable));

@@ -43,6 +43,8 @@ inline constexpr const char* exec_command = "command";
 inline constexpr const char* exec_terminal = "terminal";
 inline constexpr const char* exec_read_files = "read";
 inline constexpr const char* exec_write_files = "write";
+// As `exec_command`, but $(NAME) in the arguments is replaced as in the task's own command.
+inline constexpr const char* exec_check_command = "check";
 // Sends what an ended task has left for later stages (stage_outputs.hpp). It enters no task.
 inline constexpr const char* exec_read_outputs = "outputs";
 // These enter no task either: VOLUME is the path of a persistent volume.

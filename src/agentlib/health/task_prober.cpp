@@ -18,7 +18,7 @@ TaskEntry entry_of(const TaskKey& task, const HealthCheck& check) {
   const std::string port = std::to_string(check.port);
   switch (check.kind) {
     case CheckKind::command:
-      entry.way = exec_command;
+      entry.way = exec_check_command;
       entry.arguments = check.command;
       break;
     case CheckKind::tcp:
