@@ -132,7 +132,7 @@ struct InstanceRow {
   bool is_near = false;   // Clients prefer instances that are near.
   std::string rack{};     // If they do: these attributes of its agent.
   std::string zone{};
-  // Only these services and jobs may connect, from the machines with these addresses.
+  // Only these may connect, from these machines. Only the first row of each job has the machines.
   std::vector<std::string> allow_from{};
   std::vector<std::string> client_machines{};
   CLUSTER_FIELDS(service, version, job, task, agent, hostname, address, ports,

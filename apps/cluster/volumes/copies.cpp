@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <thread>
 #include <utility>
 
 #include "agent_finder.hpp"
@@ -27,26 +26,11 @@ struct CopyVolumeOptions {
 };
 
 constexpr Duration snapshot_wait = std::chrono::seconds(10);
-constexpr auto release_pause = std::chrono::milliseconds(50);
-constexpr int release_attempts_max = 100;
-
-// An agent releases a volume a moment after the command that has held it. Repeats `attempt` while
-// it fails for that reason.
-template <class Attempt>
-auto when_released(Attempt attempt) {
-  for (int count = 1;; ++count) {
-    auto result = attempt();
-    const bool is_held = !result && result.error().code == Errc::already_exists;
-    if (!is_held || count == release_attempts_max) return result;
-    std::this_thread::sleep_for(release_pause);
-  }
-}
 
 Result<void> run_copy_at(Client& client, const AgentRecord& agent, const std::string& mode,
                          std::vector<std::string> pairs) {
   pairs.insert(pairs.begin(), mode);
-  const auto run =
-      when_released([&] { return start_at(client, agent, wire::ExecKind::copy_volume, pairs); });
+  const auto run = start_at(client, agent, wire::ExecKind::copy_volume, pairs);
   if (!run) return run.error();
   return result_of((*run)->wait(), "the copy on " + agent.hostname);
 }
@@ -57,8 +41,7 @@ Result<void> copy_on(Client& client, const AgentRecord& agent, const std::string
   Result<void> done = run_copy_at(client, agent, "begin", pairs);
   if (done) done = run_copy_at(client, agent, mode, pairs);
   for (std::size_t i = 1; !done && i < pairs.size(); i += 2) {
-    static_cast<void>(when_released(
-        [&] { return remove_at(client, agent, agentlib::name_of_copying(pairs[i])); }));
+    static_cast<void>(remove_at(client, agent, agentlib::name_of_copying(pairs[i])));
   }
   return done;
 }
@@ -257,7 +240,7 @@ Result<std::vector<VolumePlace>> take_snapshots(Client& client,
 
 void remove_snapshots(Client& client, const std::vector<VolumePlace>& snapshots) {
   for (const VolumePlace& one : snapshots) {
-    const auto removed = when_released([&] { return remove_at(client, one.agent, one.row.name); });
+    const auto removed = remove_at(client, one.agent, one.row.name);
     if (!removed) complain("the volume " + one.row.name + " is left: " + removed.error().message());
   }
 }

@@ -5,10 +5,26 @@
 #include <algorithm>
 #include <csignal>
 #include <functional>
+#include <thread>
 #include <utility>
 
 namespace cluster::app {
 namespace {
+
+constexpr auto release_pause = std::chrono::milliseconds(50);
+constexpr int release_attempts_max = 100;
+
+// An agent releases a volume a moment after the command that has held it. Repeats `attempt` while
+// it fails for that reason.
+template <class Attempt>
+auto when_released(Attempt attempt) {
+  for (int count = 1;; ++count) {
+    auto result = attempt();
+    const bool is_held = !result && result.error().code == Errc::already_exists;
+    if (!is_held || count == release_attempts_max) return result;
+    std::this_thread::sleep_for(release_pause);
+  }
+}
 
 // Returns the volumes with this name on all agents.
 std::vector<VolumePlace> places_named(const VolumesOfAgents& answers,
@@ -140,13 +156,16 @@ Result<std::unique_ptr<ExecRun>> start_at(Client& client, const AgentRecord& age
   std::signal(SIGPIPE, SIG_IGN);
   wire::TaskRow no_task;
   no_task.agent_endpoint = agent.endpoint;
-  return ExecRun::start(client, no_task, {.kind = kind, .arguments = std::move(arguments)}, files);
+  const wire::StartExec start{.kind = kind, .arguments = std::move(arguments)};
+  return when_released([&] { return ExecRun::start(client, no_task, start, files); });
 }
 
 Result<void> remove_at(Client& client, const AgentRecord& agent, const std::string& volume) {
-  const auto removed = admin::expect<wire::Done>(
-      client.wait(client.admin().ask_at(agent.endpoint, wire::RemoveVolume{volume}, measuring_max),
-                  measuring_max));
+  const auto removed = when_released([&] {
+    return client.wait(
+        client.admin().ask_at(agent.endpoint, wire::RemoveVolume{volume}, measuring_max),
+        measuring_max);
+  });
   return removed ? Result<void>() : removed.error();
 }
 
