@@ -47,6 +47,11 @@ bool is_spread_over_zones(const StageSpec& stage) {
 
 ServiceUsers::ServiceUsers(World& world, TaskCluster& cluster, Coverage& coverage, bool has_volumes)
     : world_(world), cluster_(cluster), coverage_(coverage), has_volumes_(has_volumes) {
+  for (SimAgent& agent : cluster.agents()) {
+    agent.machine->on_process = [this](const TaskKey& key, bool is_running) {
+      if (!is_running) ended_at_[key] = world_.now();
+    };
+  }
   act();
 }
 
@@ -206,6 +211,7 @@ void ServiceUsers::on_entry(Position at, const std::vector<ClusterEvent>& events
                             const ClusterState& state) {
   if (at <= newest_) return;
   newest_ = at;
+  if (cluster_.leader() != nullptr) led_at_ = world_.now();
   for (const ClusterEvent& event : events) {
     if (event.kind == ClusterEvent::Kind::document_changed) {
       const auto changed = service_of_document(event.document);
@@ -295,13 +301,21 @@ void ServiceUsers::on_stop(const ClusterState& state, const JobRecord& job) {
   if (has_lone_version(state, known->record)) {
     return coverage_.count("an instance was stopped before another one replaced it", stopped);
   }
+  // An entry that is applied while nobody leads was proposed before the election, however long that
+  // took. Its leader is not to blame for processes that have ended since.
+  const bool is_inherited = cluster_.leader() == nullptr;
   std::uint32_t left = 0;
   for (const ServiceVersion& version : known->record.versions) {
     const JobRecord* one = state.find(JobId(version.job));
     if (one == nullptr || !is_used(known->record, version.number)) continue;
-    for (const JobTask& task : one->tasks.front()) left += is_wanted(task) && serves(task) ? 1 : 0;
+    for (const JobTask& task : one->tasks.front()) {
+      const auto ended = ended_at_.find({jobs_framework(), task.task});
+      const bool has_ended_since = is_inherited && task.state == JobTask::State::launched &&
+                                   ended != ended_at_.end() && ended->second >= led_at_;
+      left += is_wanted(task) && (serves(task) || has_ended_since) ? 1 : 0;
+    }
   }
-  const Time since = world_.now() - blindness;
+  const Time since = (is_inherited ? led_at_ : world_.now()) - blindness;
   std::erase_if(service.losses, [since](Time at) { return at < since; });
   const std::uint32_t least =
       service.changed < since ? service.least : std::min(service.least, service.least_before);

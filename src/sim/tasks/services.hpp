@@ -77,6 +77,8 @@ class ServiceUsers final : public ServiceWorkload {
   const bool has_volumes_;
   std::map<std::string, Service> services_;
   Position newest_;
+  Time led_at_{};                     // When an entry was last applied while somebody led.
+  std::map<TaskKey, Time> ended_at_;  // When the processes of tasks have ended.
   bool is_stopped_ = false;
   bool is_removing_ = false;
   std::size_t proposals_ = 0;
