@@ -80,15 +80,12 @@ bool ServiceCore::move_volumes(Round& round) {
   return std::ranges::none_of(volumes.moves, is_under_way) && begin_move_of_drain(round);
 }
 
-// True if a drain of this agent moves the service's instances away. External volumes need no copy,
-// so they always move.
+// True if a drain of this agent moves the service's instances away.
 bool ServiceCore::leaves_with_volumes(const Round& round, const AgentId& home) const {
   const AgentRecord* agent = state_.find(home);
   const Instances* version = round.find(round.goals.front().version);
-  if (agent == nullptr || !is_leaving(*agent) || version == nullptr) return false;
-  const JobSpec& job = version->job->spec;
-  return !volumes_of(job, 0).empty() &&
-         (round.settings().volume_moves || local_volumes_of(job, 0).empty());
+  return agent != nullptr && is_leaving(*agent) && round.settings().volume_moves &&
+         version != nullptr && !volumes_of(version->job->spec, 0).empty();
 }
 
 bool ServiceCore::is_moving(const TaskRecord& task) const {

@@ -38,7 +38,8 @@ int main(int argc, char** argv) {
   const int workload = is_first_only ? 4 : 3;
   auto wanted = cluster::sim::parse_workload(argc > workload ? argv[workload] : "log");
   if (argc < workload || argc > workload + 1 || !wanted) {
-    std::fprintf(stderr, "usage: %s FIRST LAST [--first] [log|keys|tasks|services|schedules]\n",
+    std::fprintf(stderr,
+                 "usage: %s FIRST LAST [--first] [log|keys|tasks|services|schedules|volumes]\n",
                  argv[0]);
     return 2;
   }

@@ -33,4 +33,16 @@ TESTED = [
      (), MACHINES),
 ]
 
-MUTANTS = [(*mutant, (), SERVICES) for mutant in SIMULATED] + TESTED
+# The simulated cluster with volumes judges these.
+MOVES = [
+    ("a volume moves without its last difference", "src/agentlib/volumes/arrivals.cpp",
+     "  note.state == State::copying ? fetch(request) : end(volume, {});",
+     "  disk_.write_note(volume, {request.move, State::complete}, last(volume));"),
+    ("an instance starts while its volumes move", "src/jobs/homes.cpp",
+     "(move != nullptr && holds_back(*move))", "(move != nullptr && move->step == MoveStep::stopping)"),
+    ("an external volume moves away from a task that was given up", "src/services/volume_moves.cpp",
+     "  if (round.news.may_have_strays && round.news.may_have_strays(AgentId(move.from))) {", "  if (false) {"),
+]
+
+MUTANTS = ([(*mutant, (), SERVICES) for mutant in SIMULATED] + [(*mutant, (), ("volumes",)) for mutant in MOVES]
+           + TESTED)

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "services/core.hpp"
+#include "services/move_requests.hpp"
 #include "tests/unit/services/world.hpp"
 
 namespace cluster::services {
@@ -55,6 +56,17 @@ struct OrderedWorld : ServiceWorld {
             {"alice", wall}),
         "db", known->revision);
   }
+  // Returns the error.
+  std::string ask_about(std::uint32_t instance, Action action, const std::string& to = "") {
+    const auto changed = change_volumes(
+        state, {.name = "db", .action = action, .volume = {.instance = instance, .agent = to}});
+    if (!changed) return changed.error().context;
+    apply(SetDocument{.name = document_of_volumes("db"),
+                      .value = Bytes(to_json(*changed)),
+                      .replaces = jobs::Homes(state).of("db").revision});
+    return {};
+  }
+  std::vector<VolumeMove> moves() const { return jobs::Homes(state).of("db").volumes.moves; }
 };
 
 }  // namespace
@@ -193,6 +205,90 @@ TEST_CASE("an instance leaves a draining agent, and comes back to it") {
   world.run(20);
   CHECK(world.running_instances().size() == 3);
   CHECK(world.agent_of(1) == home);
+}
+
+TEST_CASE("an instance runs during the first copy of its volume, and not during the last") {
+  OrderedWorld world;
+  world.start(3);
+  std::vector<std::pair<wire::VolumeAction, bool>> steps;
+  world.on_volume = [&](const VolumeRequest& request) {
+    steps.emplace_back(request.change.action, !world.agent_of(1).empty());
+    return wire::VolumeProgress{.is_done = true};
+  };
+
+  REQUIRE(world.ask_about(1, Action::move_volumes, "a3").empty());
+  world.run(30);
+
+  using Step = wire::VolumeAction;
+  CHECK(steps ==
+        decltype(steps){{Step::fetch, true}, {Step::fetch_rest, false}, {Step::adopt, false}});
+  CHECK(world.agent_of(1) == "a3");
+  CHECK(world.moves().empty());
+}
+
+TEST_CASE("an instance starts where it was if any step of its move fails") {
+  using Step = wire::VolumeAction;
+  const Step failing = GENERATE(Step::fetch, Step::fetch_rest, Step::adopt);
+  OrderedWorld world;
+  world.start(1);
+  const std::string home = world.agent_of(0);
+  bool is_discarded = false;
+  world.on_volume = [&](const VolumeRequest& request) -> Result<wire::VolumeProgress> {
+    is_discarded = request.change.action == Step::discard;
+    if (request.change.action == failing) return Error{Errc::disk_full, "no room"};
+    return wire::VolumeProgress{.is_done = true};
+  };
+
+  REQUIRE(world.ask_about(0, Action::move_volumes).empty());
+  world.run(30);
+
+  CHECK(world.agent_of(0) == home);
+  REQUIRE(world.moves().size() == 1);
+  CHECK_THAT(world.moves().front().problem, Contains("db.0.data") && Contains("no room"));
+  CHECK(is_discarded);
+}
+
+TEST_CASE("a move leaves the room of an instance that is stopped for its own move") {
+  OrderedWorld world;
+  JobSpec large = world.database("one", 2);
+  large.stages.front().resources.set("cpus", Scalar::whole(60));
+  REQUIRE(world.deploy(large).empty());
+  world.run(40);
+  const std::string home = world.agent_of(1);
+  world.on_volume = [](const VolumeRequest& request) {
+    return wire::VolumeProgress{.is_done = request.change.action != wire::VolumeAction::fetch_rest};
+  };
+  REQUIRE(world.ask_about(1, Action::move_volumes).empty());
+  world.run(10);
+  REQUIRE(world.agent_of(1).empty());
+
+  REQUIRE(world.ask_about(0, Action::move_volumes, home).empty());
+  world.run(10);
+  REQUIRE(world.ask_about(1, Action::cancel_move).empty());
+  world.run(10);
+
+  CHECK_THAT(world.moves().front().problem, Contains("too little is free on agent " + home));
+  CHECK(world.agent_of(1) == home);
+}
+
+TEST_CASE("a drain lets an instance run for as long as the first copy takes") {
+  OrderedWorld world;
+  world.start(3, {.volume_moves = true});
+  const std::string home = world.agent_of(0);
+  const Time copied = world.now + 2 * world.tuning.drain_max;
+  world.on_volume = [&](const VolumeRequest&) {
+    return wire::VolumeProgress{.is_done = world.now >= copied};
+  };
+
+  world.drain(home);
+  while (world.now < copied) {
+    world.step();
+    REQUIRE(world.running.size() == 3);
+  }
+  world.run(40);
+
+  CHECK(world.ready("db") == 3);
+  CHECK(world.on(home) == 0);
 }
 
 }  // namespace cluster::services

@@ -160,6 +160,9 @@ struct ServiceWorld {
       core->on_result(now, service, result);
     }
     for (const ApprovalRequest& request : effects.approvals) approvals.push_back(request);
+    for (const VolumeRequest& request : effects.volume_requests) {
+      core->on_volume_answer(now, request, on_volume(request));
+    }
     run_tasks();
     now += time;
     wall += std::chrono::duration_cast<WallTime::duration>(time);
@@ -278,6 +281,8 @@ struct ServiceWorld {
   std::set<AgentId> silent;  // They don't talk to the leader, but their tasks go on.
   std::vector<ApprovalRequest> approvals;
   std::function<void(const std::string& service, const ClusterCommand&)> on_proposal;
+  std::function<Result<wire::VolumeProgress>(const VolumeRequest&)> on_volume =
+      [](const VolumeRequest&) { return wire::VolumeProgress{.is_done = true}; };
   std::optional<ServiceCore> core;
 };
 
