@@ -163,7 +163,7 @@ class ExternalVolumesTest(AgentsTest):
         self.assertEqual((row["name"], row["agent"], row["state"], row["bytes_max"], row["bytes"]),
                          ("db.0.data", agent, "in use", 10 << 30, os.path.getsize(self.storage + "/files/vol-1/starts")))
         self.assertNotEqual(self.cluster("volumes", "--remove", "db.0.data").returncode, 0)
-        self.assertIn("is external", self.cluster("volumes", "backup", "--force", "db.0.data", self.base).stderr)
+        self.assertIn("volumes snapshot", self.cluster("volumes", "backup", "--force", "db.0.data", self.base).stderr)
 
         self.deploy(example.replace("10GiB", "20GiB"), "--wait")
         self.assertEqual(self.calls("a")[4:], RELEASE + ["ControllerExpandVolume"] + ATTACH + ["NodeExpandVolume"])
