@@ -71,6 +71,12 @@ std::string problem_of_volumes(const ClusterState& state, const ServiceRecord& s
     if (same == next.volumes.end()) {
       return what + ", which is missing in this version; add it to volumes" + advice;
     }
+    if (same->csi.driver != volume.csi.driver || same->csi.id != volume.csi.id) {
+      return what +
+             ", which they would not find with another csi.driver or csi.id; leave these as "
+             "they are, and give a new volume another name" +
+             advice;
+    }
     if (same->size_max != 0 && same->size_max < volume.size_max) {
       return what + " of " + std::to_string(volume.size_max >> 20) +
              " MiB, whose data may not fit into " + std::to_string(same->size_max >> 20) +

@@ -262,6 +262,12 @@ class CopyTest(VolumeTest):
         before, after = self.acknowledged("ring")
         self.assertLess(after[0], before[-1] - 10)
 
+        # A volume that was lost is not replaced by an empty one, but by its backup.
+        lost = self.path(self.home("ring.0.data"))
+        os.rename(lost, f"{self.cluster.base}/lost")
+        self.volumes("restore", "--force", "ring.0.data", folder, check=True)
+        until(lambda: [numbers[:1] for numbers in self.acknowledged("ring")[2:]] == [after[:1]], 60, "it runs again")
+
     @unittest.skipUnless(shutil.which("rclone"), "rclone is not installed")
     def test_a_command_is_saved_to_s3_every_night(self):
         self.deploy("notes")

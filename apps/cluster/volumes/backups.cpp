@@ -116,7 +116,12 @@ StartCommand starter_of(Client& client, const BackupPart& part, const VolumeBack
     if (part.task) return ExecRun::start(client, *part.task, {.arguments = options.command}, files);
     std::vector<std::string> arguments{part.volume.row.name};
     if (options.force) arguments.emplace_back("force");
-    return start_at(client, part.volume.agent, kind, std::move(arguments), files);
+    auto run = start_at(client, part.volume.agent, kind, arguments, files);
+    // The agent also lists a volume whose directory was lost.
+    const bool is_lost =
+        !run && run.error().code == Errc::not_found && kind == wire::ExecKind::write_volume;
+    if (!is_lost) return run;
+    return start_at(client, part.volume.agent, wire::ExecKind::create_volume, arguments, files);
   };
 }
 

@@ -82,6 +82,12 @@ int cmd_snapshot(const VolumeScope& scope, const CopyVolumeOptions& options) {
     if (auto named = check_name_of_copy(place.row.name + suffix); !named)
       return fail(named.error());
     if (place.row.driver.empty()) {
+      // The agent would refuse it too, but only after the long part of the copy.
+      const VolumeScope its{.client = {}, .agent = place.agent.id.value()};
+      if (!options.name.empty() && find_volume(**client, its, place.row.name + suffix)) {
+        return fail(Error{Errc::invalid_argument,
+                          "there is a volume " + place.row.name + suffix + " already"});
+      }
       local.push_back(place);
       continue;
     }

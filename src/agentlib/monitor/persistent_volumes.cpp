@@ -1,6 +1,7 @@
 #include "agentlib/monitor/persistent_volumes.hpp"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -12,6 +13,7 @@
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/preparation/volume_health.hpp"
+#include "agentlib/volumes/volume_names.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::agentlib {
@@ -53,6 +55,7 @@ Result<void> remove_volume(const std::string& directory, const std::string& name
   if (!rules::is_id(name)) {
     return Error{Errc::invalid_argument, rules::problem_of_id("the volume's name", name)};
   }
+  ::unlink(name_of_trust_mark(directory + "/" + name).c_str());
   // From now on, a new task with this name gets a new volume.
   const std::string doomed = directory + "/removed,";  // No volume can have this name.
   remove_tree(doomed);                                 // Left by an earlier attempt.

@@ -207,6 +207,15 @@ TEST_CASE("an instance leaves a draining agent, and comes back to it") {
   CHECK(world.agent_of(1) == home);
 }
 
+TEST_CASE("a new version cannot look for its volumes in another storage system") {
+  OrderedWorld world;
+  world.start(1);
+  JobSpec external = world.database("two", 1);
+  external.stages.front().settings.volumes.front().csi.driver = "disks.example.org";
+
+  CHECK_THAT(world.deploy(external), Contains("another csi.driver"));
+}
+
 TEST_CASE("an instance runs during the first copy of its volume, and not during the last") {
   OrderedWorld world;
   world.start(3);
