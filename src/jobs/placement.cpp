@@ -49,6 +49,23 @@ struct RoleQueue {
   std::vector<JobQueueKey> again{};  // They go on in the next turn.
 };
 
+// Returns the open rooms to which other instances of an ordered service are about to return. One
+// that begins there could keep them from their volumes for ever.
+std::vector<AgentRoom*> rooms_of_absent(const JobRecord& job, const StageProgress& progress,
+                                        std::uint32_t index, const Homes& homes, auto& rooms) {
+  std::vector<AgentRoom*> found;
+  if (!job.spec.stages.front().settings.ordered) return found;
+  progress.instances.for_each_used([&](std::uint32_t other) {
+    const Instance::State state = progress.instances[other].state;
+    if (other == index || (state != Instance::State::resting && state != Instance::State::ready))
+      return;
+    const std::optional<AgentId> home = homes.home_of(job.spec, other);
+    AgentRoom* room = home ? rooms.find(*home) : nullptr;
+    if (room != nullptr && !room->is_closed) found.push_back(room);
+  });
+  return found;
+}
+
 }  // namespace
 
 bool JobCore::wants_places() const {
@@ -236,10 +253,22 @@ std::optional<JobCore::Place> JobCore::find_place(Time now, const StageKey& stag
     return std::nullopt;
   }
   const std::optional<AgentId> home = homes_.home_of(record.spec, index);
-  const AgentId avoided =
-      instances_.jobs().at(stage.first).stages[stage.second].instances[index].avoided;
-  while (const AgentRecord* agent =
-             home ? choose_home(stage, *home) : choose_apart_from(avoided, now, stage, round)) {
+  const StageProgress& progress = instances_.jobs().at(stage.first).stages[stage.second];
+  const auto next_agent = [&] {
+    if (home) return choose_home(stage, *home);
+    const std::vector<AgentRoom*> kept = rooms_of_absent(record, progress, index, homes_, rooms_);
+    for (AgentRoom* room : kept) room->is_closed = true;
+    const AgentRecord* best =
+        choose_apart_from(progress.instances[index].avoided, now, stage, round);
+    if (kept.empty()) return best;
+    for (AgentRoom* room : kept) room->is_closed = false;
+    // These were computed without those agents.
+    round.agents.forget(stage);
+    starved_.erase(stage);
+    forbidden_.erase(stage);
+    return best;
+  };
+  while (const AgentRecord* agent = next_agent()) {
     const Resources& free = rooms_.find(agent->id)->free;
     const NetworkSettings& network = spec.settings.network;
     Resources need =

@@ -143,13 +143,16 @@ class Explainer {
   void add_moves(const std::string& service, Explanation& answer) const {
     for (const VolumeMove& move : find_volumes(service).moves) {
       const std::string instance = "instance " + std::to_string(move.instance);
-      answer.reasons.push_back(move.step == MoveStep::failed
-                                   ? "the last move of " + instance + " away from agent " +
-                                         move.from + " has failed: " + move.problem
-                                   : instance + " is moving with its volumes from agent " +
-                                         move.from +
-                                         (move.to.empty() ? "" : " to agent " + move.to) + ": " +
-                                         std::string(word_of(move.step)));
+      answer.reasons.push_back(
+          move.step == MoveStep::failed
+              ? "the last move of " + instance + " away from agent " + move.from +
+                    " has failed: " + move.problem
+              : instance + " is moving with its volumes from agent " + move.from +
+                    (move.to.empty() ? "" : " to agent " + move.to) + ": " +
+                    std::string(word_of(move.step)) +
+                    (move.step == MoveStep::copying
+                         ? ", until the copy is complete and enough other instances are ready"
+                         : ""));
     }
   }
 

@@ -1,7 +1,6 @@
 #include "sim/volumes/users.hpp"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "base/task/task_needs.hpp"
@@ -130,11 +129,22 @@ void VolumeUsers::act_on(const ClusterState& state, WallTime now) {
 void VolumeUsers::make_room(const ClusterState& state, std::uint32_t instances, WallTime now) {
   const Resources& each = service_.job.stages.front().resources;
   const ServiceVolumes volumes = jobs::Homes(state).of(database_name).volumes;
-  std::set<AgentId> taken;
   for (std::uint32_t i = 0; i < instances; ++i) {
     const AgentRecord* agent = state.find(services::home_agent(volumes, i));
-    if (agent == nullptr || taken.insert(agent->id).second || agent->total.contains(each + each))
-      continue;
+    const TasksOfAgent* its = agent == nullptr ? nullptr : state.tasks_of(agent->id);
+    if (its == nullptr || agent->total.contains(each + each)) continue;
+    const auto is_of_other = [&](const TaskKey& key) {
+      const TaskRecord& task = *state.find(key);
+      return task.job->index != i && !is_terminal(task.status.state);
+    };
+    if (std::ranges::none_of(its->keys, is_of_other)) continue;
+    // Other moves wait for this instance, and may have the only other room.
+    for (const VolumeMove& move : volumes.moves) {
+      if (move.instance == i || move.step != MoveStep::copying) continue;
+      return change(
+          state,
+          {.action = wire::ServiceAction::cancel_move, .volume = {.instance = move.instance}}, now);
+    }
     return change(state, {.action = wire::ServiceAction::move_volumes, .volume = {.instance = i}},
                   now);
   }

@@ -104,6 +104,19 @@ TEST_CASE("only instances of ordered services wait for an agent that is away", "
   CHECK(world.place_on({"a2"}) == elsewhere);
 }
 
+TEST_CASE("a new instance does not take the place of one that is about to start again", "[jobs]") {
+  HomeWorld world;
+  world.deploy(1, true, 2);
+  world.apply(SetInstances{JobId("db.1"), {{.first = 0, .is_wanted = false}}, world.wall});
+  REQUIRE(world.place_on({"a1"}) == Places{{"db.1.main.1.1", "a1"}});
+
+  world.fail("db.1.main.1.1");
+  world.apply(SetInstances{JobId("db.1"), {{.first = 0, .is_wanted = true}}, world.wall});
+
+  CHECK(world.place_on({"a1"}) == Places{{"db.1.main.1.2", "a1"}});
+  CHECK(world.place_on({"a2"}) == Places{{"db.1.main.0.1", "a2"}});
+}
+
 TEST_CASE("the names of volumes say to whom they belong", "[jobs]") {
   CHECK(owner_of_volume("db.0.data") == "db");
   CHECK(owner_of_volume("my.db.12.data") == "my.db");
