@@ -6,6 +6,7 @@ namespace cluster::agentlib {
 namespace {
 
 constexpr Duration bridge_read_wait = std::chrono::seconds(3);
+constexpr Duration bridge_greeting_interval = std::chrono::seconds(10);
 constexpr std::size_t bridge_errors_max = 2000;
 
 // The first complaint has the cause. Later ones say that the other side has gone.
@@ -22,7 +23,9 @@ ExecBridge::ExecBridge(runtime::Host& host, TaskCommands& commands, AskAgent ask
       ask_(std::move(ask)),
       agent_(std::move(agent)),
       done_(std::move(done)),
-      sides_{Command{.session = own.session}, Command{.session = other.session}} {
+      sides_{Command{.session = own.session}, Command{.session = other.session}},
+      alarm_(host.make_alarm([this] { keep_alive(); })) {
+  alarm_->set(host_.now() + bridge_greeting_interval);
   ask_there(std::move(other), checked([this, own = std::move(own)](const wire::AdminBody&) mutable {
               commands_.start(own, checked([this](const wire::AdminBody&) {
                                 read(here);
@@ -96,6 +99,14 @@ void ExecBridge::write(Side side, wire::WriteExec part) {
   });
   side == here ? commands_.write(part, std::move(answer))
                : ask_there(std::move(part), std::move(answer));
+}
+
+// One command is not read while the other has no room. Its agent must not take it for abandoned.
+void ExecBridge::keep_alive() {
+  const auto ignore = [](const Result<wire::AdminBody>&) {};
+  commands_.control({.session = sides_[here].session}, ignore);
+  ask_(agent_, wire::ControlExec{.session = sides_[there].session}, ignore);
+  alarm_->set(host_.now() + bridge_greeting_interval);
 }
 
 void ExecBridge::finish(Result<void> result) {

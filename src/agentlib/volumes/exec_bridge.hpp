@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "agentlib/access/task_commands.hpp"
@@ -39,6 +40,7 @@ class ExecBridge {
   void read(Side);
   void on_output(Side, const wire::ExecOutput&);
   void write(Side, wire::WriteExec);
+  void keep_alive();
   void finish(Result<void>);
 
   runtime::Host& host_;
@@ -47,6 +49,7 @@ class ExecBridge {
   const Endpoint agent_;
   Done done_;
   std::array<Command, 2> sides_;
+  std::unique_ptr<runtime::Alarm> alarm_;
   runtime::Lifeline lifeline_;
 };
 
