@@ -77,7 +77,7 @@ bool ServiceCore::move_volumes(Round& round) {
   for (const VolumeMove& move : volumes.moves) {
     if (continue_move(round, move)) return true;
   }
-  return std::ranges::none_of(volumes.moves, is_under_way) && begin_move_of_drain(round);
+  return begin_move_of_drain(round);
 }
 
 // True if a drain of this agent moves the service's instances away.
@@ -106,6 +106,12 @@ bool ServiceCore::begin_move_of_drain(Round& round) {
                            leaves_with_volumes(round, AgentId(home.agent));
     if (!must_move) continue;
     has_some = true;
+    // One instance moves at a time. One that is down does not wait, because the others need it.
+    const VolumeMove* known = find_move(volumes, home.instance);
+    const bool runs = version_with_task(round.versions, home.instance) != nullptr;
+    if (runs ? std::ranges::any_of(volumes.moves, is_under_way)
+             : known != nullptr && is_under_way(*known))
+      continue;
     if (round.at.now < round.live.drain_move_at) break;
     VolumeMove move = new_move(state_, volumes, home.instance, "");
     const Result<AgentId> target = find_target(round, move);
@@ -115,7 +121,6 @@ bool ServiceCore::begin_move_of_drain(Round& round) {
     }
     // The reason is stored once, for `cluster why`.
     move.problem = target.error().context;
-    const VolumeMove* known = find_move(volumes, home.instance);
     if (known == nullptr || known->problem != move.problem) refused = std::move(move);
   }
   if (!has_some) {
@@ -124,10 +129,8 @@ bool ServiceCore::begin_move_of_drain(Round& round) {
     return false;
   }
   if (refused) return set_step(round, *refused, MoveStep::failed, refused->problem);
-  if (round.at.now >= round.live.drain_move_at) {
-    round.live.drain_move_at = round.at.now + tuning_.move_pause / 10;
-  }
-  round.wake(round.live.drain_move_at);
+  // Room may become free elsewhere.
+  round.wake(std::max(round.live.drain_move_at, round.at.now + tuning_.move_pause / 10));
   return false;
 }
 
@@ -191,11 +194,20 @@ bool ServiceCore::copy_while_running(Round& round, const VolumeMove& move, LiveM
   }
   if (!has_done(round, move, live, wire::VolumeAction::fetch)) return false;
   const std::vector<VolumeMove>& moves = homes_.of(round.name).volumes.moves;
-  if (std::ranges::any_of(moves, holds_back) || !can_spare(round, move.instance)) return false;
+  if (std::ranges::any_of(moves, holds_back)) return false;
+  const bool is_spared = can_spare(round, move.instance);
+  if (!is_spared) {
+    // A drain waits for this instance no longer than for others.
+    if (!is_leaving(*state_.find(AgentId(move.from)))) return false;
+    if (round.at.now < live.copy_began + tuning_.drain_max) {
+      round.wake(live.copy_began + tuning_.drain_max);
+      return false;
+    }
+  }
   // The instance will stand still for what it has written since the last copy began.
   const bool runs = version_with_task(round.versions, move.instance) != nullptr;
   const bool is_old = round.at.now - live.copy_began > tuning_.copy_short;
-  if (runs && is_old && live.copies < tuning_.copies_max) {
+  if (runs && is_spared && is_old && live.copies < tuning_.copies_max) {
     live.done.clear();
     live.copies += 1;
     live.copy_began = round.at.now;

@@ -280,6 +280,25 @@ TEST_CASE("a move leaves the room of an instance that is stopped for its own mov
   CHECK(world.agent_of(1) == home);
 }
 
+TEST_CASE("a drain first moves an instance that cannot start again on its agent") {
+  OrderedWorld world;
+  world.start(3, {.volume_moves = true});
+  const std::string home = world.agent_of(0);
+  REQUIRE(world.ask_about(2, Action::move_volumes, home).empty());
+  world.run(30);
+  world.on_volume = [](const VolumeRequest& request) {
+    return wire::VolumeProgress{.is_done = request.instance != 0};
+  };
+  world.drain(home);
+  world.run(5);
+
+  world.end(TaskId("db.1.main.2.2"), TaskState::failed);
+  world.run(30);
+
+  CHECK(world.ready("db") == 3);
+  CHECK(world.agent_of(2) != home);
+}
+
 TEST_CASE("a drain lets an instance run for as long as the first copy takes") {
   OrderedWorld world;
   world.start(3, {.volume_moves = true});
