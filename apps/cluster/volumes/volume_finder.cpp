@@ -162,9 +162,7 @@ Result<std::unique_ptr<ExecRun>> start_at(Client& client, const AgentRecord& age
 
 Result<void> remove_at(Client& client, const AgentRecord& agent, const std::string& volume) {
   const auto removed = when_released([&] {
-    return client.wait(
-        client.admin().ask_at(agent.endpoint, wire::RemoveVolume{volume}, measuring_max),
-        measuring_max);
+    return client.admin().ask_at(agent.endpoint, wire::RemoveVolume{volume}, measuring_max).get();
   });
   return removed ? Result<void>() : removed.error();
 }
