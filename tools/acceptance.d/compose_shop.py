@@ -4,7 +4,6 @@ from __future__ import annotations
 import collections.abc
 import http.client
 import ipaddress
-import json
 import os
 import pathlib
 import re
@@ -16,7 +15,6 @@ import sys
 import tempfile
 import threading
 import time
-import typing
 
 import installation
 import local_mesos
@@ -24,37 +22,10 @@ import machines
 import shop_images
 
 
-class Shop:
-    """The services, as `cluster instances` shows them."""
-
-    def __init__(self, cluster: local_mesos.Cluster | machines.Machines) -> None:
-        self.cluster = cluster
-
-    def run(self, *arguments: str, errors: int = subprocess.PIPE) -> str:
-        done = subprocess.run([self.cluster.program, *arguments], env=self.cluster.environment, stdout=subprocess.PIPE,
-                              stderr=errors, cwd=self.cluster.directory, text=True, check=False)
-        if done.returncode != 0:
-            raise local_mesos.Failure(f"cluster {' '.join(arguments)}: exit code {done.returncode}\n{done.stderr}")
-        return done.stdout
-
-    def rows(self, *arguments: str) -> list[dict[str, typing.Any]]:
-        try:
-            rows: list[dict[str, typing.Any]] = json.loads(self.run(*arguments, "--json"))
-        except local_mesos.Failure as failure:
-            raise OSError(str(failure)) from failure  # So that `until` asks again.
-        return rows
-
-    def ready(self, service: str) -> list[dict[str, typing.Any]]:
-        return [one for one in self.rows("instances", service) if one["ready"]]
-
-    def state_of(self, agent: str) -> str:
-        return next((str(one["state"]) for one in self.rows("agents") if one["hostname"] == agent), "")
-
-
 class Customer(threading.Thread):
     """Places one order after the other, and repeats each until the shop acknowledges it."""
 
-    def __init__(self, shop: Shop) -> None:
+    def __init__(self, shop: local_mesos.Operator) -> None:
         super().__init__(daemon=True)
         self.shop = shop
         self.addresses: list[tuple[str, int]] = []
@@ -110,7 +81,7 @@ class Customer(threading.Thread):
 class Traces:
     """What the cluster's agents have added to the machine's network."""
 
-    def __init__(self, cluster: local_mesos.Cluster, shop: Shop) -> None:
+    def __init__(self, cluster: local_mesos.Cluster, shop: local_mesos.Operator) -> None:
         self.home = cluster.home
         # The addresses that agents give to services: "# 198.19.32.0/20" stands above their names.
         self.blocks = [ipaddress.ip_network(file.read_text().split()[1])
@@ -137,7 +108,7 @@ class Traces:
         return found
 
 
-def import_and_deploy(shop: Shop, images: str) -> None:
+def import_and_deploy(shop: local_mesos.Operator, images: str) -> None:
     file = str(shop_images.SHOP / "compose.yaml")
     output = shop.run("import", "--dir", "jobs", "--var", f"IMAGES={images}", file, errors=subprocess.STDOUT)
     print(output, end="", flush=True)
@@ -150,7 +121,7 @@ def import_and_deploy(shop: Shop, images: str) -> None:
         local_mesos.until(lambda: len(shop.ready(service)) == count, 60, f"{service} is ready")
 
 
-def use(shop: Shop, restart: collections.abc.Callable[[], object]) -> None:
+def use(shop: local_mesos.Operator, restart: collections.abc.Callable[[], object]) -> None:
     """Places orders while an agent and the leading master are killed, and looks for them afterwards."""
     cluster = shop.cluster
     customer = Customer(shop)
@@ -186,7 +157,7 @@ def use(shop: Shop, restart: collections.abc.Callable[[], object]) -> None:
 
 def run_here(build: pathlib.Path, images: str) -> None:
     with local_mesos.Cluster(build) as cluster:
-        shop = Shop(cluster)
+        shop = local_mesos.Operator(cluster)
         import_and_deploy(shop, images)
         traces = Traces(cluster, shop)
         use(shop, lambda: shop.run("up"))
@@ -199,7 +170,7 @@ def run_here(build: pathlib.Path, images: str) -> None:
 def run_on_machines(build: pathlib.Path, images: str) -> None:
     """Call it only in namespaces of its own."""
     with machines.Machines(build) as cluster:
-        shop = Shop(cluster)
+        shop = local_mesos.Operator(cluster)
         import_and_deploy(shop, images)
         use(shop, cluster.restart)
         if not cluster.mapped_ports():

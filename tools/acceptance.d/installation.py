@@ -11,6 +11,12 @@ class Missing(Exception):
     """A client or tool is not there, so nothing can be said about it."""
 
 
+def require(**programs: str) -> None:
+    """`programs` has the Debian package of each."""
+    if missing := [package for program, package in programs.items() if shutil.which(program) is None]:
+        raise Missing(f"install the Debian packages {' '.join(missing)}")
+
+
 class Cache:
     def __init__(self, offline: bool) -> None:
         self.offline = offline
@@ -51,12 +57,39 @@ class Cache:
         return environment
 
     def jar(self, artifact: str) -> pathlib.Path:
-        """Returns a jar of Maven's local repository: "GROUP:NAME:VERSION:jar[:CLASSIFIER]"."""
-        group, name, version, _, *classifier = artifact.split(":")
-        file = "-".join([name, version, *classifier]) + ".jar"
+        """Returns a file of Maven's local repository: "GROUP:NAME:VERSION:jar[:CLASSIFIER]", or with "zip"."""
+        group, name, version, ending, *classifier = artifact.split(":")
+        file = "-".join([name, version, *classifier]) + f".{ending}"
         path = pathlib.Path.home() / ".m2/repository" / group.replace(".", "/") / name / version / file
         if not path.exists():
             self._run("mvn", "-q", "-B", "dependency:get", "-Dtransitive=false", f"-Dartifact={artifact}")
+        return path
+
+    def jars(self, folder: str, *artifacts: str) -> pathlib.Path:
+        """Returns a folder of the cache with the jars "GROUP:NAME:VERSION" and all that they need."""
+        path = self.path / folder
+        done = path / "complete"
+        if done.exists():
+            return path
+        shutil.rmtree(path, ignore_errors=True)
+        path.mkdir(parents=True)
+        names = "<groupId>{}</groupId><artifactId>{}</artifactId><version>{}</version>"
+        needed = "".join(f"<dependency>{names.format(*one.split(':'))}</dependency>" for one in artifacts)
+        (path / "pom.xml").write_text(f"<project><modelVersion>4.0.0</modelVersion>{names.format('a', 'a', '1')}"
+                                      f"<dependencies>{needed}</dependencies></project>")
+        self._run("mvn", "-q", "-B", "dependency:copy-dependencies", "-DincludeScope=runtime", "-DoutputDirectory=.",
+                  cwd=path)
+        done.touch()
+        return path
+
+    def unzipped(self, artifact: str) -> pathlib.Path:
+        """Returns the folder NAME-VERSION of Maven's archive "GROUP:NAME:VERSION:zip"."""
+        path = self.path / "-".join(artifact.split(":")[1:3])
+        if not (path / "complete").exists():
+            self.path.mkdir(parents=True, exist_ok=True)
+            self._run("unzip", "-q", "-o", str(self.jar(artifact)), "-d", str(self.path))
+            self._run("chmod", "-R", "a+rX", str(path))  # For servers that are not root.
+            (path / "complete").touch()
         return path
 
     def go(self, name: str, modules: list[str], programs: list[str]) -> pathlib.Path:

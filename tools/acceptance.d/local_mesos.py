@@ -1,4 +1,4 @@
-"""A cluster on this machine, as `cluster up` starts it without options. All its processes end with it."""
+"""A cluster on this machine, as `cluster up` starts it. All its processes end with it."""
 from __future__ import annotations
 
 import collections.abc
@@ -81,8 +81,14 @@ class Servers:
     """What the masters say over HTTP."""
 
     http: list[str]  # The address of each master.
+    program: str
+    directory: str
+    environment: dict[str, str]  # With it, the program finds the cluster.
 
     def is_alive(self, name: str) -> bool:
+        raise NotImplementedError
+
+    def kill(self, name: str) -> None:
         raise NotImplementedError
 
     def get(self, server: str, path: str) -> tuple[int, str, str]:
@@ -130,7 +136,8 @@ class Servers:
 
 
 class Cluster(Servers):
-    def __init__(self, build: pathlib.Path) -> None:
+    def __init__(self, build: pathlib.Path, *options: str) -> None:
+        self.options = options  # Those of `cluster up`.
         self.program = str(build / "apps/cluster/cluster")
         if not os.path.exists(self.program):
             raise Failure(f"there is no {self.program}: build the target cluster_program")
@@ -145,8 +152,8 @@ class Cluster(Servers):
 
     def __enter__(self) -> Cluster:
         try:
-            output = subprocess.run([self.program, "up"], env=self.environment, check=True, stdout=subprocess.PIPE,
-                                    text=True).stdout
+            output = subprocess.run([self.program, "up", *self.options], env=self.environment, check=True,
+                                    stdout=subprocess.PIPE, text=True).stdout
             print(output, end="", flush=True)
             self.mesos_url = output.split("--master mesos://")[1].split()[0]
             self.http = self.http_addresses("masters")
@@ -193,6 +200,40 @@ class Cluster(Servers):
         until(lambda: not self.is_alive(name), 30, f"{name} has ended")
         if with_tasks:
             kill_all_below(f"{self.home}/{name}")
+
+
+class Operator:
+    """Runs commands of the program `cluster`."""
+
+    def __init__(self, cluster: Servers, seconds: float | None = None) -> None:
+        self.cluster = cluster
+        self.seconds = seconds  # How long a command may take.
+
+    def run(self, *arguments: str, errors: int = subprocess.PIPE, given: str | None = None) -> str:
+        """`given` is the command's input."""
+        what = f"cluster {' '.join(arguments)}"
+        try:
+            done = subprocess.run([self.cluster.program, *arguments], env=self.cluster.environment, input=given,
+                                  stdout=subprocess.PIPE, stderr=errors, cwd=self.cluster.directory, text=True,
+                                  timeout=self.seconds, check=False)
+        except subprocess.TimeoutExpired as error:
+            raise Failure(f"{what}: did not end within {error.timeout:.0f} s") from None
+        if done.returncode != 0:
+            raise Failure(f"{what}: exit code {done.returncode}\n{done.stderr}")
+        return done.stdout
+
+    def rows(self, *arguments: str) -> list[dict[str, typing.Any]]:
+        try:
+            rows: list[dict[str, typing.Any]] = json.loads(self.run(*arguments, "--json"))
+        except Failure as failure:
+            raise OSError(str(failure)) from failure  # So that `until` asks again.
+        return rows
+
+    def ready(self, service: str) -> list[dict[str, typing.Any]]:
+        return [one for one in self.rows("instances", service) if one["ready"]]
+
+    def state_of(self, agent: str) -> str:
+        return next((str(one["state"]) for one in self.rows("agents") if one["hostname"] == agent), "")
 
 
 def run_client(command: list[str], expected: str, seconds: float, environment: dict[str, str] | None = None,

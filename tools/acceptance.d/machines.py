@@ -4,9 +4,11 @@
 """
 from __future__ import annotations
 
+import ctypes
 import os
 import pathlib
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -44,6 +46,23 @@ def run_apart(program: str, *arguments: str) -> None:
         raise local_mesos.Failure(f"the run on {len(MACHINES)} machines has failed, as it says above")
 
 
+def prepare_namespaces() -> None:
+    for path in ("/run", "/var/lib/cni"):  # Programs note there which networks and addresses are in use.
+        if os.path.isdir(path):
+            subprocess.run(["mount", "-t", "tmpfs", "tmpfs", path], check=True)
+    ip("link", "set", "lo", "up")
+
+
+def go_apart() -> None:
+    """Gives this process mounts of its own, a network with only loopback, and the host name `localhost`."""
+    mounts, host_name, network = 0x20000, 0x4000000, 0x40000000  # Flags of unshare(2).
+    if ctypes.CDLL(None).unshare(mounts | host_name | network) != 0:
+        raise installation.Missing("only root makes namespaces for networks")
+    subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+    socket.sethostname("localhost")
+    prepare_namespaces()
+
+
 class Machines(local_mesos.Servers):
     """Call it only in namespaces that `run_apart` has made."""
 
@@ -75,10 +94,7 @@ class Machines(local_mesos.Servers):
         self.remove(has_failed=kind is not None)
 
     def _join(self) -> None:
-        for path in ("/run", "/var/lib/cni"):  # Programs note there which networks and addresses are in use.
-            if os.path.isdir(path):
-                subprocess.run(["mount", "-t", "tmpfs", "tmpfs", path], check=True)
-        ip("link", "set", "lo", "up")
+        prepare_namespaces()
         ip("link", "add", BRIDGE, "type", "bridge")
         ip("address", "add", f"{address(254)}/24", "dev", BRIDGE)
         ip("link", "set", BRIDGE, "up")
