@@ -252,9 +252,8 @@ class OperatorTest(unittest.TestCase):
                         for one in its["executors"])
         self.assertEqual(executor["tasks"][0]["id"], "served")
         directory = executor["directory"]
-        files = {os.path.basename(file["path"]): file
-                 for file in get(self.agent, f"/files/browse.json?path={directory}")}
-        self.assertEqual(files["stdout"]["size"], 6)
+        until(lambda: any((os.path.basename(file["path"]), file["size"]) == ("stdout", 6)
+                          for file in get(self.agent, f"/files/browse.json?path={directory}")), 30, "it has written")
         output = f"/files/read?path={directory}/stdout"
         self.assertEqual(get(self.agent, f"{output}&offset=-1"), {"data": "", "offset": 6})
         self.assertEqual(get(self.agent, f"{output}&offset=1&length=4"), {"data": "ello", "offset": 1})

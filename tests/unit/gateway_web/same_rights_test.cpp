@@ -183,7 +183,7 @@ TEST_CASE("HTTP refuses whatever the native protocol refuses, and nothing else",
                                   "volumes",        "remove volume",
                                   "list files",     "read file",
                                   "reserve",        "reserve agents",
-                                  "names"};
+                                  "names",          "change volume"};
   for (const TableRow& row : request_table()) {
     CAPTURE(row.name);
     const auto web = web_requests().find(row.name);

@@ -92,8 +92,8 @@ TEST_CASE("a flood of output leaves only its newest part, without a gap", "[cont
     REQUIRE(part->data.view() == counted(at, part->data.size()));
     at += part->data.size();
   }
-  // Lines are found over the borders of files.
-  const std::uint32_t lines = 3 * (256 << 10) / 8;
+  // Lines are found over the borders of files. Older ones need not be full.
+  const std::uint32_t lines = 2 * (256 << 10) / 8;
   CHECK(find_log_start(task.sandbox(), "stdout", {.lines = lines}) == counting_size - lines * 8);
 }
 

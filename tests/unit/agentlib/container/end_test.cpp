@@ -185,7 +185,8 @@ TEST_CASE("nothing of a task remains after its end or after its supervisor's dea
   CHECK(eventually([&] { return is_gone(orphan.output()); }));
 }
 
-TEST_CASE("a supervisor of a container uses less than a megabyte", "[container]") {
+// The pages of the program do not count: all supervisors of a machine share them.
+TEST_CASE("a supervisor of a container has less than 400 KiB of its own", "[container]") {
   OpenDirectory directory;
   ContainedTask task(directory.path(), isolated_task("t", "echo up; sleep 1000"));
   REQUIRE(eventually([&] { return task.output() == "up\n"; }));
@@ -196,9 +197,9 @@ TEST_CASE("a supervisor of a container uses less than a megabyte", "[container]"
     std::istringstream lines(contents_of("/proc/" + std::to_string(mark->pid) + "/smaps_rollup"));
     for (std::string word; lines >> word;) {
       std::size_t kib = 0;
-      if (word == "Pss:" && lines >> kib) total += kib;
+      if (word == "Anonymous:" && lines >> kib) total += kib;
     }
   }
   if (total == 0) WARN("skipped: the kernel does not tell the memory of a process");
-  CHECK(total < 1024);
+  CHECK(total < 400);
 }
