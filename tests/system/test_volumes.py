@@ -171,6 +171,20 @@ class MoveTest(VolumeTest):
         self.cluster("agents", "reactivate", second, check=True)
         self.check_nothing_is_lost("queue")
 
+    def test_only_a_volume_that_no_task_has_had_may_be_missing(self):
+        self.deploy("young")
+        home, other = self.home("young.0.log"), self.other_agent("young.0.log")
+        self.cluster("scale", "--force", "young", "0", check=True)
+        until(lambda: self.rows("young.0.log")[0]["tasks"] == 0, 30, "the instance has ended")
+        shutil.rmtree(self.path(home))
+        self.assertIn("has no directory", self.volumes("move", "young.0", "--to", other["id"]).stderr)
+
+        os.remove(self.path(home).replace("/volumes/", "/volumes.known/"))
+        self.volumes("move", "young.0", "--to", other["id"], check=True)
+        self.cluster("scale", "--wait", "young", "1", timeout=90, check=True)
+
+        self.assertEqual(self.home("young.0.log")["agent"], other["id"])
+
     def test_a_move_that_fails_leaves_the_instance_running(self):
         self.deploy("stays")
         other = self.other_agent("stays.0.data")

@@ -11,13 +11,14 @@
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/whole_file.hpp"
+#include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/volumes/volume_names.hpp"
 
 namespace cluster::agentlib {
 namespace {
 
-constexpr std::array<std::string_view, 4> arrival_words{"copying", "complete", "adopting",
-                                                        "discarded"};
+constexpr std::array<std::string_view, 5> arrival_words{"copying", "complete", "adopting",
+                                                        "discarded", "unused"};
 
 // No volume can have such a name.
 std::string name_of_arrival_note(const std::string& volume) { return volume + ",move"; }
@@ -66,6 +67,7 @@ Result<void> take_incoming(const std::string& directory, const std::string& volu
   } else if (::access(path.c_str(), F_OK) != 0) {
     return Error{Errc::not_found, "its copy was removed"};
   }
+  remember_volume(directory, volume);
   const OwnedFile parent(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!parent || ::fsync(parent.get()) != 0) return system_error("sync " + directory, errno);
   return {};

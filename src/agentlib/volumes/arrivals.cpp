@@ -81,17 +81,22 @@ void VolumeArrivals::fetch(const wire::ChangeVolume& request) {
   if (steps_.at(volume).is_cancelled) return end(volume, overtaken_move(request));
   const auto from = parse_endpoint(request.other);
   if (!from) return end(volume, from.error());
-  if (request.action == wire::VolumeAction::fetch) {
-    return disk_.copy(volume, *from, false, last(volume));
-  }
-  disk_.copy(volume, *from, true, then(volume, [this, volume, move = request.move] {
-               disk_.write_note(volume, {move, ArrivalNote::State::complete}, last(volume));
-             }));
+  const bool is_last = request.action == wire::VolumeAction::fetch_rest;
+  disk_.copy(
+      volume, *from, is_last,
+      lifeline_.guard([this, volume, is_last, move = request.move](Result<void> copied) {
+        const bool is_unused = !copied && copied.error().code == volume_is_unused;
+        if (!copied && !is_unused) return end(volume, std::move(copied));
+        if (!is_last) return end(volume, {});
+        using State = ArrivalNote::State;
+        disk_.write_note(volume, {move, is_unused ? State::unused : State::complete}, last(volume));
+      }));
 }
 
 void VolumeArrivals::adopt(const wire::ChangeVolume& request, ArrivalNote::State state) {
   const std::string& volume = request.name;
   const auto take = [this, volume] { disk_.take_copy(volume, last(volume)); };
+  if (state == ArrivalNote::State::unused) return end(volume, {});  // Its first task creates it.
   if (state == ArrivalNote::State::adopting) return take();
   if (state != ArrivalNote::State::complete) {
     return end(volume, Error{Errc::not_found, "there is no complete copy of it"});

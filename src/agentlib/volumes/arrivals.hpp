@@ -27,11 +27,15 @@ struct ArrivalNote {
     complete,   // The last difference is on the disk.
     adopting,   // The copy is the volume, or becomes it.
     discarded,  // The move was given up.
+    unused,     // The other agent has nothing to copy, because no task has had the volume.
   };
   std::uint64_t move = 0;  // 0: there has been none.
   State state = State::copying;
   friend bool operator==(const ArrivalNote&, const ArrivalNote&) = default;
 };
+
+// An agent answers with this when it is asked for a volume that none of its tasks has had yet.
+inline constexpr Errc volume_is_unused = Errc::insufficient;
 
 // The copies and notes of one agent. Each function but `cancel_copy` calls `done` once on the node
 // thread, never inside the call, and what it has done is durable by then.

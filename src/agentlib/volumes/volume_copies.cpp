@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/preparation/volumes.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/volumes/arrival_files.hpp"
@@ -58,6 +59,12 @@ void VolumeCopies::prepare(const wire::StartExec& start, OnReady on_ready) {
   }
   const std::string& volume = start.arguments[0];
   const std::string option = start.arguments.size() > 1 ? start.arguments[1] : "";
+  if (start.kind == Kind::serve_volume && !exists(volume) &&
+      why_volume_is_missing(path_of(""), volume).empty()) {
+    if (!monitor_.users_of(volume).empty())
+      return on_ready(Error{Errc::overloaded, "a task is creating it"});
+    return on_ready(Error{volume_is_unused, "no task has had the volume " + volume});
+  }
   if (exists(volume) == (start.kind == Kind::create_volume)) {
     return on_ready(
         exists(volume)

@@ -61,11 +61,12 @@ class VolumeDisks::Receiver final : public agentlib::ArrivalDisk {
           const SimAgent* source = all_.find_reachable(from, agent_.process.id);
           if (source == nullptr) return Error{Errc::unreachable, "the other agent does not answer"};
           const auto& volumes = all_.directories_[source->disk.identity.agent].volumes;
-          if (!volumes.contains(volume)) return Error{Errc::not_found, "there is no such volume"};
           if (is_last && all_.is_used_(*source, volume)) {
             all_.coverage_.count("a last copy was refused, because a task used the volume");
             return Error{Errc::permission, "a task uses the volume"};
           }
+          if (!volumes.contains(volume))
+            return Error{agentlib::volume_is_unused, "no task has had it"};
           own_.copies[volume] = volumes.at(volume);
           return {};
         },
