@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/task/task_needs.hpp"
+#include "registry/state/format.hpp"
 #include "services/move_requests.hpp"
 #include "wire/spec_codec.hpp"
 
