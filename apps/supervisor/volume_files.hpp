@@ -1,4 +1,4 @@
-// What all copies of persistent volumes do with files. Problems are written to stderr.
+// All copies of persistent volumes share these file operations. Problems are written to stderr.
 #pragma once
 
 #include <string>

@@ -39,7 +39,7 @@ struct HomeSearch {
   std::uint32_t index = 0;
   AgentId from{};
   AgentId wanted{};                         // Empty: any agent.
-  FeaturesByAgent features{};               // Of other agents, all are assumed.
+  FeaturesByAgent features{};               // Other agents are assumed to support everything.
   std::map<AgentId, Resources> promised{};  // Other instances are moving there.
 };
 // Returns the best agent. The error says why there is none.

@@ -83,7 +83,7 @@ struct VolumeRequest {
   wire::ChangeVolume change;
 };
 
-// What the leader knows of agents beyond the state.
+// The leader knows these facts about agents, but the state does not hold them.
 struct AgentNews {
   std::function<FeaturesByAgent()> features{};  // Empty: all agents support everything.
   // True unless the agent has said that it runs no task which has ended for the masters.

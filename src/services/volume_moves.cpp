@@ -283,7 +283,7 @@ Result<AgentId> ServiceCore::find_target(const Round& round, const VolumeMove& m
     if (live.volume_moves.empty() || !live.stored || live.stored->record.versions.empty()) continue;
     const JobRecord* job = state_.find(JobId(live.stored->record.versions.back().job));
     for (const VolumeMove& other : homes_.of(name).volumes.moves) {
-      // Of two moves that need the same room, the later one gives way.
+      // If two moves need the same room, the later one gives way.
       const bool is_before =
           holds_back(other) || std::tie(other.number, name) < std::tie(move.number, round.name);
       if (job == nullptr || !is_under_way(other) || !is_before) continue;

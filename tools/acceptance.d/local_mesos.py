@@ -137,7 +137,7 @@ class Servers:
 
 class Cluster(Servers):
     def __init__(self, build: pathlib.Path, *options: str) -> None:
-        self.options = options  # Those of `cluster up`.
+        self.options = options  # They are passed to `cluster up`.
         self.program = str(build / "apps/cluster/cluster")
         if not os.path.exists(self.program):
             raise Failure(f"there is no {self.program}: build the target cluster_program")

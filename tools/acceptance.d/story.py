@@ -1,4 +1,4 @@
-"""What every system with data goes through while a client writes to it.
+"""Every system with data goes through these steps while a client writes to it.
 
 The cluster is that of `cluster up` with a fourth agent, which runs the client and takes a moved volume. It has a
 network of its own with only loopback, so the servers reach nothing else, and nobody else reaches them.

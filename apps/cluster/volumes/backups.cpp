@@ -32,7 +32,7 @@ struct VolumeBackupOptions {
   std::string at;          // The time in the names of the files to restore; empty: the latest.
 };
 
-// What one file of a backup is made from, and restored to.
+// Each file of a backup is made from one part, and is restored to it.
 struct BackupPart {
   std::string name;  // "db.0.data", or "db.0" for a command.
   VolumePlace volume{};

@@ -50,7 +50,7 @@ Result<VolumePlace> choose_place(const VolumesOfAgents& answers,
     if (place.user && prefers_home) return place;
     agents += (agents.empty() ? "" : ", ") + place.agent.id.value();
   }
-  // What a move has left behind must not be taken for the volume.
+  // A copy that a move has left behind must not be taken for the volume.
   const auto user =
       std::ranges::find(users, name, [](const VolumeUser& one) { return one.home.volume; });
   if (prefers_home && scope.agent.empty() && user != users.end() && user->is_needed) {

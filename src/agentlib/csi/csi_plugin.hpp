@@ -16,7 +16,7 @@
 
 namespace cluster::agentlib {
 
-// What a plug-in says about itself.
+// A plug-in describes itself with this.
 struct CsiInfo {
   std::string name{};
   CsiNode node{};

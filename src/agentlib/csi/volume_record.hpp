@@ -1,4 +1,4 @@
-// What an agent stores about an external volume, in <agent's directory>/csi/<volume>/record.
+// An agent stores the state of an external volume in <agent's directory>/csi/<volume>/record.
 //
 // A step is stored before the plug-in is asked for it, and taken back after the plug-in has undone
 // it. So the next agent knows all that may have to be undone.

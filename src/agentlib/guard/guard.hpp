@@ -30,7 +30,7 @@ bool is_allowed_somewhere(const std::string& agent_directory, const std::string&
 // True if the agent should have its table now.
 bool has_guard_rules(const std::string& agent_directory);
 
-// What the masters have told.
+// The masters send this to the agent.
 struct GuardNews {
   bool is_all = false;  // Names that `clients` does not have are allowed nowhere.
   std::map<std::string, GuardPlaces> clients{};   // Empty: the name is allowed nowhere.

@@ -1,4 +1,4 @@
-// What an agent and its supervisors tell each other about `allow_from`. Pure.
+// An agent and its supervisors exchange these records about `allow_from`. Pure.
 //
 //   <agent>/guard/setup          `GuardSetup`; written when the agent starts
 //   <agent>/guard/gates          `GuardPlaces`: the addresses of services that have `allow_from`
@@ -39,7 +39,7 @@ struct GuardedTask {
   // With cgroup v1, the group that has its processes. `cgroup` then exists only if it is needed.
   std::string cgroup_v1{};
   std::set<std::string> allow_from{};  // With its own name; empty: everybody may connect.
-  std::set<std::uint16_t> ports{};     // Those of the machine, if it has `allow_from`.
+  std::set<std::uint16_t> ports{};     // Holds its machine ports if it has `allow_from`.
 };
 
 // Addresses are numeric, of IPv4 or IPv6.

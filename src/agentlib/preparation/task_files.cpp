@@ -331,7 +331,7 @@ TaskEnd end_of_failed_preparation(const Error& error, std::string_view stage) {
     case Errc::corrupt:
       return {.reason = is_of_files ? copied_files : "launch_failed", .message = error.context};
     default:
-      // What a plug-in has refused for good, it would refuse again.
+      // The plug-in has refused for good, so another attempt would fail too.
       if (stage == attached_volumes) return {.reason = "launch_failed", .message = error.context};
       return {.reason = is_of_files ? copied_files : "source", .message = error.context};
   }

@@ -1,4 +1,4 @@
-// What agents of later versions must still understand: names in storage systems, and records.
+// Agents of later versions must still understand these names in storage systems and these records.
 #include <string>
 
 #include "agentlib/csi/grpc_call.hpp"
