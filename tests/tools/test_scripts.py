@@ -58,6 +58,17 @@ class Tools(unittest.TestCase):
             self.assertEqual(path, run("tools/fix", path).stdout.strip())
             self.assertEqual("", run("tools/fix", path).stdout.strip())
 
+    def test_fix_leaves_files_in_other_languages_alone(self):
+        text = "def f():\n    # One.\n    return  1\n"
+        with tempfile.TemporaryDirectory() as folder:
+            for name in ("a.py", "a.md", "script"):
+                path = os.path.join(folder, name)
+                with open(path, "w", encoding="utf-8") as file:
+                    file.write(text)
+                self.assertEqual("", run("tools/fix", path).stdout)
+                with open(path, encoding="utf-8") as file:
+                    self.assertEqual(text, file.read())
+
     def test_a_failed_simulation_fails_the_check_and_its_output_is_shown(self):
         # The check uses the program in build/PRESET, so PRESET may point to this folder.
         with tempfile.TemporaryDirectory(dir=self.build_folder()) as folder:
