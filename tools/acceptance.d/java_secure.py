@@ -41,7 +41,7 @@ class SecureCluster(local_mesos.Servers):
         for name, command in self.commands.items():
             with open(f"{self.directory}/{name}.log", "wb") as log:
                 self.processes[name] = subprocess.Popen([self.program, *command], stdout=log, stderr=log)
-        local_mesos.until(lambda: self.state()["slaves"], 60, "the agent is registered")
+        local_mesos.until(lambda: bool(self.state()["slaves"]), 60, "the agent is registered")
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,

@@ -27,11 +27,10 @@ def until(condition: collections.abc.Callable[[], T], seconds: float, what: str)
     deadline = time.monotonic() + seconds
     while True:
         try:
-            value = condition()
+            if value := condition():
+                return value
         except OSError:
-            value = None  # type: ignore[assignment]
-        if value:
-            return value
+            pass
         if time.monotonic() > deadline:
             raise Failure(f"not within {seconds:.0f} s: {what}")
         time.sleep(0.2)
@@ -124,7 +123,7 @@ class Servers:
             server = self.http[int(self.leader().split("-")[1]) - 1]
             status, _, body = self.get(server, "/master/state")
             # Between two leaders there is no state. Clients ask again, too.
-            return json.loads(body) if status == 200 else {}
+            return dict(json.loads(body)) if status == 200 else {}
         return until(ask, 60, "a leader answers with its state")
 
     def frameworks(self) -> list[dict[str, typing.Any]]:

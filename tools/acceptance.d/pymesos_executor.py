@@ -3,7 +3,7 @@ from __future__ import annotations
 
 import typing
 
-from pymesos import Executor, MesosExecutorDriver  # type: ignore[import-not-found]
+from pymesos import Executor, MesosExecutorDriver  # type: ignore[import]
 
 Message = dict[str, typing.Any]
 

@@ -12,7 +12,7 @@ import threading
 import time
 import typing
 
-from pymesos import MesosSchedulerDriver, Scheduler, decode_data, encode_data  # type: ignore[import-not-found]
+from pymesos import MesosSchedulerDriver, Scheduler, decode_data, encode_data  # type: ignore[import]
 
 MASTER, FOLDER, EXECUTOR = sys.argv[1], pathlib.Path(sys.argv[2]), (sys.argv + [""])[3]
 COMMANDS = {"finishing": "exit 0", "failing": "exit 3", "killed": "exec sleep 600"}

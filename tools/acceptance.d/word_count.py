@@ -9,7 +9,7 @@ import pathlib
 import sys
 import time
 
-from pyspark.sql import SparkSession  # type: ignore[import-not-found]
+from pyspark.sql import SparkSession  # type: ignore[import]
 
 FOLDER = sys.argv[1]
 SECTIONS = ("first", "second", "third")
