@@ -1,4 +1,5 @@
 // Tests truncation: how a member behaves if the beginning of the log is removed, here or elsewhere.
+#include "replog/protocol/configuration_codec.hpp"
 #include "tests/unit/replog/replica.hpp"
 
 using namespace cluster;
@@ -76,4 +77,39 @@ TEST_CASE("what a member accepted beyond an offered base it keeps", "[replog][co
   REQUIRE(core.acceptor().window().find(Position(9)) != nullptr);
   CHECK(effects.changes ==
         std::vector<Change>{TruncatePrefix{Position(5), 65537}, SetChosenEnd{Position(5), 65537}});
+}
+
+TEST_CASE("a leader steps down if the members after a change have forgotten what it asks for",
+          "[replog][core]") {
+  const bool has_state_machine = GENERATE(false, true);
+  CoreOptions options = Replica::options();
+  options.has_state_machine = has_state_machine;
+  const NodeId four(4);
+  const Configuration later = Configuration::of_voters({one, two, four});
+  const Message offered = SnapshotOffered{.end = Position(9),
+                                          .term = 65537,
+                                          .configuration = later,
+                                          .id = has_state_machine ? 7u : 0u,
+                                          .size = has_state_machine ? 100u : 0u};
+  // It has only the change that removes member 3, which does not know of it.
+  const LogEntry change{Position(1), ballot(1), Value{Kind::config, encode(later), 65537}};
+  Replica replica(Recovered{.promised = ballot(1), .entries = {change}}, options);
+  replica.step([&](Effects& effects) { replica.core.on_campaign(replica.now, effects); });
+  replica.hear(three, Promised{.ballot = ballot(2),
+                               .granted = true,
+                               .promised = ballot(2),
+                               .chosen_end = Position(1),
+                               .first = Position(1),
+                               .next = Position(1),
+                               .end = Position(1),
+                               .entries = {}});
+  replica.hear(two, offered);  // A late answer to its candidacy deposes no leader.
+  REQUIRE(replica.core.role() == Role::leader);
+  REQUIRE(sent<Prepare>(replica.hear(three, Replica::accepted(ballot(2), 1, 2)).now).size() == 2);
+
+  const Effects effects = replica.hear(two, offered);
+
+  CHECK(replica.core.role() == Role::follower);
+  CHECK(sent<SnapshotFetch>(effects.now).size() == (has_state_machine ? 1 : 0));
+  CHECK(replica.core.chosen_end() == Position(has_state_machine ? 2 : 9));
 }

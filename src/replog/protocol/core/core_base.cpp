@@ -52,8 +52,9 @@ void Core::offer(NodeId to, Effects& effects) {
 void Core::on(Time now, NodeId from, const SnapshotOffered& offered, Effects& effects) {
   if (from == options_.self) return;
   if (offered.end <= chosen_end_) return consider_for_damage(now, from, offered, effects);
-  // A leader has everything that was chosen before its term, or learns it from a newer leader.
-  if (role_ == Role::leader) return;
+  // A leader has everything that was chosen before its term, or learns it from a newer leader. But
+  // one that asks new members for promises is like a candidate: they may be far ahead of it.
+  if (role_ == Role::leader && !preparation_) return;
   known_chosen_end_ = std::max(known_chosen_end_, offered.end);
   teller_ = from;
   if (uses_snapshots()) return consider(now, from, offered, effects);
