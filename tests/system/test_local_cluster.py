@@ -359,6 +359,23 @@ class KeptDirectoryTest(unittest.TestCase):
                     program("down", "--dir", directory, check=True)
                     self.assertEqual(processes_of(directory), [])
 
+    def test_down_ends_a_master_that_does_not_run_its_program_yet(self):
+        cluster = self.make()
+        program("down", "--dir", cluster, check=True)
+        # Like the child of an `up` that was killed: it has the master's log and its parent's arguments.
+        os.mkfifo(self.base + "/up")
+        with open(cluster + "/log/master-1.log", "ab") as log:
+            starting = subprocess.Popen(["cat", "up"], cwd=self.base, stdout=log)
+        other = subprocess.Popen(["cat", "up"], cwd=self.base, stdout=subprocess.DEVNULL)
+        for process in (starting, other):
+            self.addCleanup(process.wait)
+            self.addCleanup(process.kill)
+
+        program("down", "--dir", cluster, check=True)
+
+        self.assertEqual(starting.poll(), -signal.SIGTERM)
+        self.assertIsNone(other.poll())
+
     def test_an_interrupted_down_is_finished_by_up_or_down(self):
         for then in ("up", "down"):
             with self.subTest(then=then):

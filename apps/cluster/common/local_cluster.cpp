@@ -13,6 +13,7 @@
 #include <filesystem>
 #include <fstream>
 #include <nlohmann/json.hpp>
+#include <thread>
 
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/process/run_files.hpp"
@@ -32,6 +33,8 @@ using nlohmann::json;
 
 // The time limit for the end of a killed process.
 constexpr Duration last_breath_max = std::chrono::seconds(10);
+constexpr Duration lock_pause = std::chrono::milliseconds(20);
+constexpr int lock_attempts_max = 50;
 
 std::string file_of(const std::string& directory) { return directory + "/cluster.json"; }
 
@@ -303,8 +306,13 @@ Result<DirectoryLock> DirectoryLock::take(const std::string& directory) {
   std::string path = directory + "/.lock";
   int descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (descriptor < 0) return failure_of_system(path);
-  if (::flock(descriptor, LOCK_EX | LOCK_NB) != 0) {
+  // If an `up` was killed while it started a daemon, that one has the lock for another moment.
+  for (int attempt = 1; ::flock(descriptor, LOCK_EX | LOCK_NB) != 0; ++attempt) {
     const int code = errno;
+    if (code == EWOULDBLOCK && attempt < lock_attempts_max) {
+      std::this_thread::sleep_for(lock_pause);
+      continue;
+    }
     ::close(descriptor);
     errno = code;
     if (code != EWOULDBLOCK) return failure_of_system("cannot lock " + path);

@@ -35,9 +35,12 @@ int open_process(const Process& process) {
   return -1;
 }
 
-// Returns the first argument of the process, or an empty text.
-std::string command_of(pid_t pid) {
-  const std::string line = agentlib::read_file(fmt::format("/proc/{}/cmdline", pid)).value_or("");
+std::string command_line_of(pid_t pid) {
+  return agentlib::read_file(fmt::format("/proc/{}/cmdline", pid)).value_or("");
+}
+
+// Returns the first argument in a command line, or an empty text.
+std::string command_in(const std::string& line) {
   const std::size_t at = std::min(line.find('\0'), line.size());
   return at == line.size() ? "" : std::string(line.c_str() + at + 1);
 }
@@ -48,6 +51,17 @@ std::optional<FileId> id_of(const fs::path& path) {
   return FileId{status.st_dev, status.st_ino};
 }
 
+// Returns the file behind a descriptor in /proc; none for sockets and pipes.
+std::optional<PlacedFile> file_behind(const fs::path& descriptor) {
+  // The kernel remembers by which name the file was opened, and follows moves.
+  std::error_code ignored;
+  const fs::path path = fs::read_symlink(descriptor, ignored);
+  if (!path.is_absolute()) return std::nullopt;
+  const auto id = id_of(descriptor);
+  const auto folder = id_of(path.parent_path());
+  return id && folder ? std::optional(PlacedFile{*id, *folder}) : std::nullopt;
+}
+
 // Returns the files that the process has open. None if the system hides them.
 std::optional<std::set<PlacedFile>> open_files_of(pid_t pid) {
   std::error_code failure;
@@ -56,13 +70,7 @@ std::optional<std::set<PlacedFile>> open_files_of(pid_t pid) {
   std::set<PlacedFile> files;
   // Uses error codes instead of exceptions, because the process may end meanwhile.
   for (; !failure && file != fs::directory_iterator(); file.increment(failure)) {
-    // The kernel remembers by which name the file was opened, and follows moves.
-    std::error_code ignored;
-    const fs::path path = fs::read_symlink(file->path(), ignored);
-    if (!path.is_absolute()) continue;  // Not a file: "socket:[123]".
-    const auto id = id_of(file->path());
-    const auto folder = id_of(path.parent_path());
-    if (id && folder) files.insert({*id, *folder});
+    if (const auto placed = file_behind(file->path())) files.insert(*placed);
   }
   return files;
 }
@@ -78,7 +86,7 @@ bool has_file_open_in(const Process& process, const std::string& directory) {
 }
 
 bool is_called_with(const Process& process, const std::string& directory) {
-  const auto named = id_of(command_of(process.pid));
+  const auto named = id_of(command_in(command_line_of(process.pid)));
   return named && named == id_of(directory);
 }
 
@@ -90,14 +98,24 @@ std::optional<std::uint64_t> start_time_of(pid_t pid) {
 
 DaemonProcesses::DaemonProcesses() {
   for (const pid_t pid : agentlib::all_processes()) {
-    Entry entry{.process = {.pid = pid}, .command = command_of(pid)};
-    if (entry.command != "master" && entry.command != "agent") continue;
+    const std::string line = command_line_of(pid);
+    Entry entry{.process = {.pid = pid}, .command = command_in(line)};
+    // Until a new process runs its program, it has its parent's command line, and then none.
+    entry.is_starting = line.empty() || entry.command == "up" || entry.command == "down";
+    if (entry.is_starting) {
+      const auto output = file_behind(fmt::format("/proc/{}/fd/1", pid));
+      if (!output || pid == ::getpid()) continue;
+      entry.files = {*output};
+    } else if (entry.command == "master" || entry.command == "agent") {
+      auto files = open_files_of(pid);
+      entry.is_hidden = !files;
+      if (files) entry.files = *std::move(files);
+    } else {
+      continue;
+    }
     auto started = start_time_of(pid);
     if (!started) continue;
     entry.process.start_time = *started;
-    auto files = open_files_of(pid);
-    entry.is_hidden = !files;
-    if (files) entry.files = *std::move(files);
     entries_.push_back(std::move(entry));
   }
 }
@@ -112,7 +130,7 @@ std::optional<Process> DaemonProcesses::find(const std::string& command,
     if (id && folder) wanted.push_back({*id, *folder});
   }
   for (const Entry& entry : entries_) {
-    if (entry.command != command) continue;
+    if (entry.command != command && !entry.is_starting) continue;
     const bool is_recorded =
         entry.process.pid == recorded.pid && entry.process.start_time == recorded.start_time;
     const bool has_file = std::any_of(wanted.begin(), wanted.end(), [&](const PlacedFile& one) {

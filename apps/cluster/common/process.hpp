@@ -60,7 +60,8 @@ class DaemonProcesses {
   struct Entry {
     Process process;
     std::string command;
-    bool is_hidden = false;  // The system hides which files it has open.
+    bool is_starting = false;  // It may become a daemon; `files` has only its standard output.
+    bool is_hidden = false;    // The system hides which files it has open.
     std::set<PlacedFile> files;
   };
   std::vector<Entry> entries_;
