@@ -83,7 +83,9 @@ Result<BackupParts> find_instances_to_save(Client& client, const std::string& na
 Result<BackupParts> find_backup_parts(Client& client, const VolumeScope& scope,
                                       const VolumeBackupOptions& options, const char* other_way) {
   if (!options.command.empty()) return find_instances_to_save(client, options.name);
-  const auto places = find_volumes(client, scope, options.name);
+  const auto known = learn_volumes(client);
+  if (!known) return known.error();
+  const auto places = find_volumes(*known, scope.agent, options.name);
   if (!places) return places.error();
   BackupParts parts;
   for (const VolumePlace& place : *places) {

@@ -73,7 +73,9 @@ Result<std::string> snapshot_by_plugin(Client& client, const VolumePlace& place,
 int cmd_snapshot(const VolumeScope& scope, const CopyVolumeOptions& options) {
   auto client = Client::open(scope.client);
   if (!client) return fail(client.error());
-  auto places = find_volumes(**client, scope, options.volume);
+  const auto known = learn_volumes(**client);
+  if (!known) return fail(known.error());
+  auto places = find_volumes(*known, scope.agent, options.volume);
   if (!places) return fail(places.error());
   const std::string suffix =
       "." + (options.name.empty() ? "snapshot-" + agentlib::time_in_names() : options.name);
@@ -83,8 +85,8 @@ int cmd_snapshot(const VolumeScope& scope, const CopyVolumeOptions& options) {
       return fail(named.error());
     if (place.row.driver.empty()) {
       // The agent would refuse it too, but only after the long part of the copy.
-      const VolumeScope its{.client = {}, .agent = place.agent.id.value()};
-      if (!options.name.empty() && find_volume(**client, its, place.row.name + suffix)) {
+      if (!options.name.empty() &&
+          find_volume(*known, place.agent.id.value(), place.row.name + suffix)) {
         return fail(Error{Errc::invalid_argument,
                           "there is a volume " + place.row.name + suffix + " already"});
       }
@@ -132,14 +134,16 @@ int cmd_copy_volume(const VolumeScope& scope, const CopyVolumeOptions& options) 
   if (auto named = check_name_of_copy(options.name); !named) return fail(named.error());
   auto client = Client::open(scope.client);
   if (!client) return fail(client.error());
-  const auto from = find_volume(**client, scope, options.volume);
+  const auto known = learn_volumes(**client);
+  if (!known) return fail(known.error());
+  const auto from = find_volume(*known, scope.agent, options.volume);
   if (!from) return fail(from.error());
   if (auto local = check_local(*from); !local) return fail(local.error());
   Result<AgentRecord> agent = options.to.empty() ? from->agent : find_agent(**client, options.to);
   if (!agent) return fail(agent.error());
   // The volume of an instance is replaced where the instance will look for it.
-  const auto replaced = find_volume(
-      **client, {.client = {}, .agent = options.to.empty() ? "" : agent->id.value()}, options.name);
+  const auto replaced =
+      find_volume(*known, options.to.empty() ? "" : agent->id.value(), options.name);
   if (!replaced && replaced.error().code == Errc::unreachable) return fail(replaced.error());
   if (replaced && replaced->user) agent = replaced->agent;
   const bool exists = replaced && replaced->agent.id == agent->id;
@@ -191,7 +195,9 @@ Result<JobSpec> with_volume_size(JobSpec job, const VolumeHome& home, std::uint6
 int cmd_grow(const VolumeScope& scope, const CopyVolumeOptions& options) {
   auto client = Client::open(scope.client);
   if (!client) return fail(client.error());
-  const auto place = find_volume(**client, scope, options.volume);
+  const auto known = learn_volumes(**client);
+  if (!known) return fail(known.error());
+  const auto place = find_volume(*known, scope.agent, options.volume);
   if (!place) return fail(place.error());
   const auto service = place->user ? record_of(**client, place->user->service) : std::nullopt;
   const ServiceVersion* version = service ? find_version(*service, service->current) : nullptr;

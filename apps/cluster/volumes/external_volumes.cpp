@@ -12,13 +12,6 @@ bool is_same_external(const wire::VolumeRow& one, const wire::VolumeRow& other) 
          one.id == other.id;
 }
 
-const VolumeUser* find_instance_of(const std::vector<VolumeUser>& users,
-                                   const std::string& volume) {
-  const auto found =
-      std::ranges::find(users, volume, [](const VolumeUser& one) { return one.home.volume; });
-  return found == users.end() ? nullptr : &*found;
-}
-
 // Returns null if the agent has not answered, or does not list such a volume.
 const wire::VolumeRow* find_row_at(const VolumesOfAgents& answers, const std::string& agent,
                                    const std::string& volume) {
@@ -29,15 +22,13 @@ const wire::VolumeRow* find_row_at(const VolumesOfAgents& answers, const std::st
   return nullptr;
 }
 
-// Returns null unless all rows of this name within the scope are those of one external volume.
-const wire::VolumeRow* find_meant_external(const VolumesOfAgents& answers, const VolumeScope& scope,
-                                           const std::string& name) {
+// Returns null unless all rows of this name at the wanted agents are those of one external volume.
+const wire::VolumeRow* find_meant_external(const VolumesOfAgents& answers,
+                                           const std::string& wanted, const std::string& name) {
   const wire::VolumeRow* meant = nullptr;
   for (const auto& [agent, volumes] : answers) {
-    const bool is_within =
-        scope.agent.empty() || agent.id.value() == scope.agent || agent.hostname == scope.agent;
     const auto row = std::ranges::find(volumes.rows, name, &wire::VolumeRow::name);
-    if (!is_within || row == volumes.rows.end()) continue;
+    if (!is_wanted_agent(agent, wanted) || row == volumes.rows.end()) continue;
     if (!is_same_external(*row, meant == nullptr ? *row : *meant)) return nullptr;
     meant = &*row;
   }
@@ -50,7 +41,7 @@ void hide_moved_volumes(VolumesOfAgents& answers, const std::vector<VolumeUser>&
   for (auto& answer : answers) {
     std::erase_if(answer.answer.rows, [&](const wire::VolumeRow& row) {
       if (row.driver.empty() || row.tasks > 0) return false;
-      const VolumeUser* user = find_instance_of(users, row.name);
+      const VolumeUser* user = find_user(users, row.name);
       if (user == nullptr || user->home.agent == answer.agent.id.value()) return false;
       const wire::VolumeRow* at_home = find_row_at(answers, user->home.agent, row.name);
       return at_home == nullptr || is_same_external(row, *at_home);
@@ -58,27 +49,23 @@ void hide_moved_volumes(VolumesOfAgents& answers, const std::vector<VolumeUser>&
   }
 }
 
-Result<bool> remove_external_volume(Client& client, const VolumeScope& scope,
-                                    const std::string& name) {
-  const auto answers = ask_for_volumes(client, {});
-  if (!answers) return answers.error();
-  const wire::VolumeRow* meant = find_meant_external(*answers, scope, name);
+Result<bool> remove_external_volume(Client& client, const KnownVolumes& known,
+                                    const std::string& wanted, const std::string& name) {
+  const wire::VolumeRow* meant = find_meant_external(known.answers, wanted, name);
   if (meant == nullptr) return false;
   std::vector<AgentRecord> holders;
-  for (const auto& answer : *answers) {
-    const wire::VolumeRow* row = find_row_at(*answers, answer.agent.id.value(), name);
+  for (const auto& answer : known.answers) {
+    const wire::VolumeRow* row = find_row_at(known.answers, answer.agent.id.value(), name);
     if (row == nullptr || !is_same_external(*row, *meant)) continue;
     holders.push_back(answer.agent);
     if (row->tasks == 0) continue;
     return Error{Errc::permission, fmt::format("a task on {} uses the volume {}; end it first",
                                                answer.agent.hostname, name)};
   }
-  const auto users = find_users(client);
-  if (!users) return users.error();
-  if (const VolumeUser* user = find_instance_of(*users, name)) {
+  if (const VolumeUser* user = find_user(known.users, name)) {
     // The masters refuse this while the instance needs the volume. It is the instance's, unless
     // that is known to have another one.
-    const wire::VolumeRow* at_home = find_row_at(*answers, user->home.agent, name);
+    const wire::VolumeRow* at_home = find_row_at(known.answers, user->home.agent, name);
     if (at_home == nullptr || is_same_external(*at_home, *meant)) {
       const auto forgotten = ask_when_able<wire::Done>(
           client, wire::ChangeServiceRequest{.name = user->service,

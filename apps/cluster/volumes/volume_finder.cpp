@@ -26,47 +26,18 @@ auto when_released(Attempt attempt) {
   }
 }
 
-// Returns the volumes with this name on all agents.
-std::vector<VolumePlace> places_named(const VolumesOfAgents& answers,
-                                      const std::vector<VolumeUser>& users,
+// Returns the volumes with this name on the wanted agents.
+std::vector<VolumePlace> places_named(const KnownVolumes& known, const std::string& wanted,
                                       const std::string& name) {
   std::vector<VolumePlace> places;
-  for (const auto& [agent, volumes] : answers) {
+  for (const auto& [agent, volumes] : known.answers) {
     const auto row = std::ranges::find(volumes.rows, name, &wire::VolumeRow::name);
-    if (row == volumes.rows.end()) continue;
+    if (row == volumes.rows.end() || !is_wanted_agent(agent, wanted)) continue;
     VolumePlace& place = places.emplace_back(VolumePlace{.row = *row, .agent = agent});
-    const VolumeUser* user = find_user(users, name, agent.id);
+    const VolumeUser* user = find_user(known.users, name, agent.id);
     if (user != nullptr && user->home.agent == agent.id.value()) place.user = *user;
   }
   return places;
-}
-
-Result<VolumePlace> choose_place(const VolumesOfAgents& answers,
-                                 const std::vector<VolumeUser>& users, const VolumeScope& scope,
-                                 const std::string& name, bool prefers_home) {
-  const std::vector<VolumePlace> places = places_named(answers, users, name);
-  std::string agents;
-  for (const VolumePlace& place : places) {
-    if (place.user && prefers_home) return place;
-    agents += (agents.empty() ? "" : ", ") + place.agent.id.value();
-  }
-  // A copy that a move has left behind must not be taken for the volume.
-  const auto user =
-      std::ranges::find(users, name, [](const VolumeUser& one) { return one.home.volume; });
-  if (prefers_home && scope.agent.empty() && user != users.end() && user->is_needed) {
-    return Error{
-        Errc::unreachable,
-        fmt::format("the volume {} belongs on agent {}, which does not answer or does not have it",
-                    name, user->home.agent)};
-  }
-  if (places.size() == 1) return places.front();
-  if (places.empty()) {
-    return Error{Errc::not_found,
-                 "no connected agent has a volume '" + name + "'; `cluster volumes` lists them"};
-  }
-  return Error{
-      Errc::invalid_argument,
-      fmt::format("several agents have a volume '{}': choose one with --agent ({})", name, agents)};
 }
 
 }  // namespace
@@ -101,41 +72,70 @@ const VolumeUser* find_user(const std::vector<VolumeUser>& users, const std::str
   return earlier;
 }
 
+const VolumeUser* find_user(const std::vector<VolumeUser>& users, const std::string& volume) {
+  const auto found =
+      std::ranges::find(users, volume, [](const VolumeUser& one) { return one.home.volume; });
+  return found == users.end() ? nullptr : &*found;
+}
+
+bool is_wanted_agent(const AgentRecord& agent, const std::string& wanted) {
+  return wanted.empty() || agent.id.value() == wanted || agent.hostname == wanted;
+}
+
 Result<VolumesOfAgents> ask_for_volumes(Client& client, const std::string& agent) {
   auto answers = ask_agents<wire::VolumeRows>(client, wire::GetVolumes{}, measuring_max);
-  if (!answers || agent.empty()) return answers;
-  std::erase_if(*answers, [&](const auto& one) {
-    return one.agent.id.value() != agent && one.agent.hostname != agent;
-  });
+  if (answers)
+    std::erase_if(*answers, [&](const auto& one) { return !is_wanted_agent(one.agent, agent); });
   return answers;
 }
 
-Result<VolumePlace> find_volume(Client& client, const VolumeScope& scope, const std::string& name,
-                                bool prefers_home) {
-  const auto answers = ask_for_volumes(client, scope.agent);
+Result<KnownVolumes> learn_volumes(Client& client) {
+  auto answers = ask_for_volumes(client, {});
   if (!answers) return answers.error();
-  const auto users = find_users(client);
+  auto users = find_users(client);
   if (!users) return users.error();
-  return choose_place(*answers, *users, scope, name, prefers_home);
+  return KnownVolumes{*std::move(answers), *std::move(users)};
 }
 
-Result<std::vector<VolumePlace>> find_volumes(Client& client, const VolumeScope& scope,
+Result<VolumePlace> find_volume(const KnownVolumes& known, const std::string& agent,
+                                const std::string& name, bool prefers_home) {
+  const std::vector<VolumePlace> places = places_named(known, agent, name);
+  std::string agents;
+  for (const VolumePlace& place : places) {
+    if (place.user && prefers_home) return place;
+    agents += (agents.empty() ? "" : ", ") + place.agent.id.value();
+  }
+  // A copy that a move has left behind must not be taken for the volume.
+  const VolumeUser* user = find_user(known.users, name);
+  if (prefers_home && agent.empty() && user != nullptr && user->is_needed) {
+    return Error{
+        Errc::unreachable,
+        fmt::format("the volume {} belongs on agent {}, which does not answer or does not have it",
+                    name, user->home.agent)};
+  }
+  if (places.size() == 1) return places.front();
+  if (places.empty()) {
+    return Error{Errc::not_found,
+                 "no connected agent has a volume '" + name + "'; `cluster volumes` lists them"};
+  }
+  return Error{
+      Errc::invalid_argument,
+      fmt::format("several agents have a volume '{}': choose one with --agent ({})", name, agents)};
+}
+
+Result<std::vector<VolumePlace>> find_volumes(const KnownVolumes& known, const std::string& agent,
                                               const std::string& name) {
-  const auto answers = ask_for_volumes(client, scope.agent);
-  if (!answers) return answers.error();
-  const auto users = find_users(client);
-  if (!users) return users.error();
   std::vector<std::string> names;
-  for (const VolumeUser& user : *users) {
-    const bool is_meant = (user.service == name && user.is_needed) ||
+  for (const VolumeUser& user : known.users) {
+    const bool is_named = (user.service == name && user.is_needed) ||
                           fmt::format("{}.{}", user.service, user.home.instance) == name;
-    if (is_meant && std::ranges::count(names, user.home.volume) == 0)
+    if (is_named && std::ranges::count(names, user.home.volume) == 0)
       names.push_back(user.home.volume);
   }
-  if (names.empty() || !places_named(*answers, *users, name).empty()) names = {name};
+  if (names.empty() || !places_named(known, agent, name).empty()) names = {name};
   std::vector<VolumePlace> places;
   for (const std::string& volume : names) {
-    auto place = choose_place(*answers, *users, scope, volume, true);
+    auto place = find_volume(known, agent, volume);
     if (!place) return std::move(place).error();
     places.push_back(*std::move(place));
   }

@@ -34,9 +34,21 @@ Result<std::vector<VolumeUser>> find_users(Client&);
 // Returns null if nobody is known. Other agents may have an earlier volume of the same instance.
 const VolumeUser* find_user(const std::vector<VolumeUser>&, const std::string& volume,
                             const AgentId&);
+// Returns the first user of a volume with this name on any agent, or null.
+const VolumeUser* find_user(const std::vector<VolumeUser>&, const std::string& volume);
 
 using VolumesOfAgents = std::vector<AnswerOfAgent<wire::VolumeRows>>;
 Result<VolumesOfAgents> ask_for_volumes(Client&, const std::string& agent);
+
+// The volumes of all agents, and their users. Agents measure their volumes to answer, so a command
+// asks only once.
+struct KnownVolumes {
+  VolumesOfAgents answers;
+  std::vector<VolumeUser> users;
+};
+Result<KnownVolumes> learn_volumes(Client&);
+// `wanted` is an id or a host name; empty: any agent.
+bool is_wanted_agent(const AgentRecord&, const std::string& wanted);
 
 struct VolumePlace {
   wire::VolumeRow row{};
@@ -44,12 +56,13 @@ struct VolumePlace {
   std::optional<VolumeUser> user{};  // Its instance, if this agent is that one's home.
 };
 
-// Returns the volume with this name. Fails if several agents have one, unless `prefers_home` and
-// one of them is the home of its instance.
-Result<VolumePlace> find_volume(Client&, const VolumeScope&, const std::string& name,
-                                bool prefers_home = true);
+// Returns the volume with this name at `agent`, or anywhere if that is empty. Fails if several
+// agents have one, unless `prefers_home` and one of them is the home of its instance.
+Result<VolumePlace> find_volume(const KnownVolumes&, const std::string& agent,
+                                const std::string& name, bool prefers_home = true);
 // The same, but `name` may also stand for all volumes of a service ("db") or an instance ("db.0").
-Result<std::vector<VolumePlace>> find_volumes(Client&, const VolumeScope&, const std::string& name);
+Result<std::vector<VolumePlace>> find_volumes(const KnownVolumes&, const std::string& agent,
+                                              const std::string& name);
 
 // Fails for an external volume, whose files no agent keeps.
 Result<void> check_local(const VolumePlace&);

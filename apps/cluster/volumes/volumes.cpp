@@ -94,10 +94,12 @@ Listing volume_table(const VolumesOfAgents& answers, const std::vector<VolumeUse
 
 int remove_volume(Client& client, const VolumesOptions& options) {
   const std::string& name = options.remove;
-  const auto was_external = remove_external_volume(client, options, name);
+  const auto known = learn_volumes(client);
+  if (!known) return fail(known.error());
+  const auto was_external = remove_external_volume(client, *known, options.agent, name);
   if (!was_external) return fail(was_external.error());
   if (*was_external) return 0;
-  const auto place = find_volume(client, options, name, false);
+  const auto place = find_volume(*known, options.agent, name, false);
   if (!place) return fail(place.error());
   if (const Volume* volume = find_reserved(place->agent, name)) {
     return fail(Error{Errc::permission, "the volume belongs to a reservation for role " +
