@@ -4,8 +4,9 @@
 #include <google/protobuf/message.h>
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
+
+#include "base/text/lower_case.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -78,9 +79,7 @@ std::string problem_of_parts(const mesos::Message& call,
   const auto* type = call.GetDescriptor()->FindFieldByName("type");
   if (!reflection.HasField(call, type)) return "Expecting 'type' to be present";
   const std::string& name = reflection.GetEnum(call, type)->name();
-  std::string part = name;
-  std::ranges::transform(part, part.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  const std::string part = lower_case(name);
   const auto* field = call.GetDescriptor()->FindFieldByName(part);
   const bool is_needed = field != nullptr && std::ranges::find(optional, name) == optional.end();
   if (!is_needed || reflection.HasField(call, field)) return {};

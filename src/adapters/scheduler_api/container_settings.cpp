@@ -1,12 +1,12 @@
 // Reads Mesos' description of a container: image, network, volumes, Linux settings.
 #include <algorithm>
-#include <cctype>
 #include <limits>
 #include <utility>
 
 #include "adapters/mesos/ids.hpp"
 #include "adapters/scheduler_api/task_spec.hpp"
 #include "base/task/task_ports.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -115,9 +115,8 @@ void read_limits(const mesos::RLimitInfo& limits, TaskSettings& settings) {
   constexpr std::uint64_t unlimited = std::numeric_limits<std::uint64_t>::max();
   constexpr std::size_t prefix_size = 5;  // "RLMT_"
   for (const auto& limit : limits.rlimits()) {
-    std::string name = mesos::RLimitInfo::RLimit::Type_Name(limit.type()).substr(prefix_size);
-    std::ranges::transform(name, name.begin(),
-                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    const std::string name =
+        lower_case(mesos::RLimitInfo::RLimit::Type_Name(limit.type()).substr(prefix_size));
     settings.limits[name] = {.soft = limit.has_soft() ? limit.soft() : unlimited,
                              .hard = limit.has_hard() ? limit.hard() : unlimited};
   }

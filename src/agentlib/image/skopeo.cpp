@@ -4,12 +4,12 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 
 #include "agentlib/container/remove_tree.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace cluster::agentlib {
 
@@ -20,8 +20,7 @@ constexpr std::size_t text_size_max = 8 << 20;  // Limits manifests and configur
 
 // Registries answer in many words for the same few reasons.
 Errc kind_of_answer(std::string answer) {
-  std::transform(answer.begin(), answer.end(), answer.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  answer = lower_case(answer);
   auto says = [&](std::initializer_list<const char*> texts) {
     return std::any_of(texts.begin(), texts.end(),
                        [&](const char* text) { return answer.find(text) != std::string::npos; });

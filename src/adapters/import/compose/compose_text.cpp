@@ -6,6 +6,8 @@
 
 #include "adapters/import/compose/compose_parts.hpp"
 
+#include "base/text/lower_case.hpp"
+
 namespace cluster::importing::compose {
 namespace {
 
@@ -161,7 +163,7 @@ Result<double> read_size(const Json& value) {
   std::string text = value.is_string()   ? value.get<std::string>()
                      : value.is_number() ? value.dump()
                                          : "";
-  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  text = lower_case(text);
   double number = 0;
   const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
   std::string unit(end, static_cast<std::size_t>(text.data() + text.size() - end));

@@ -1,11 +1,11 @@
 #include "adapters/operator_api/master/master_metrics.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <chrono>
 #include <string>
 
 #include "adapters/operator_api/master/old_rows.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -14,8 +14,7 @@ namespace {
 std::string metric_of_state(std::size_t state) {
   std::string name = mesos::TaskState_Name(static_cast<mesos::TaskState>(state));
   name.erase(0, name.find('_') + 1);
-  std::ranges::transform(name, name.begin(), [](unsigned char c) { return std::tolower(c); });
-  return "master/tasks_" + name;
+  return "master/tasks_" + lower_case(name);
 }
 
 }  // namespace
