@@ -109,8 +109,15 @@ void set_move(ServiceVolumes& volumes, VolumeMove move) {
   volumes.moves.push_back(std::move(move));
 }
 
+bool is_under_way(const VolumeMove& move) { return move.step != MoveStep::failed; }
+
+const VolumeMove* move_under_way(const ServiceVolumes& volumes, std::uint32_t instance) {
+  const VolumeMove* move = find_move(volumes, instance);
+  return move != nullptr && is_under_way(*move) ? move : nullptr;
+}
+
 bool holds_back(const VolumeMove& move) {
-  return move.step != MoveStep::copying && move.step != MoveStep::failed;
+  return is_under_way(move) && move.step != MoveStep::copying;
 }
 
 std::string document_of_volumes(std::string_view service) {

@@ -86,7 +86,9 @@ void set_home(ServiceVolumes&, VolumeHome);  // Replaces the one that is known.
 
 // Returns the instance's latest move, unless that has succeeded; else null.
 const VolumeMove* find_move(const ServiceVolumes&, std::uint32_t instance);
+const VolumeMove* move_under_way(const ServiceVolumes&, std::uint32_t instance);  // Or null.
 void set_move(ServiceVolumes&, VolumeMove);  // Replaces the instance's earlier one.
+bool is_under_way(const VolumeMove&);
 // True if the instance must not start anywhere.
 bool holds_back(const VolumeMove&);
 

@@ -14,11 +14,6 @@ std::string title_of(const ServiceVolumes& volumes, std::uint32_t instance) {
   return "instance " + std::to_string(instance) + " of service " + volumes.service;
 }
 
-const VolumeMove* move_under_way(const ServiceVolumes& volumes, std::uint32_t instance) {
-  const VolumeMove* move = find_move(volumes, instance);
-  return move != nullptr && move->step != MoveStep::failed ? move : nullptr;
-}
-
 // Returns why a volume must not be forgotten: an instance needs it now or when it starts again.
 std::string problem_of_forgetting(const ClusterState& state, const ServiceRecord& service,
                                   const VolumeHome& home) {

@@ -29,8 +29,6 @@ bool may_pass_in_move(Errc code) {
          code == Errc::overloaded || code == Errc::permission || code == Errc::already_exists;
 }
 
-bool is_under_way(const VolumeMove& move) { return move.step != MoveStep::failed; }
-
 // Returns the instance's volumes whose files have to be copied: all but the external ones.
 std::vector<std::string> volumes_to_copy(const ServiceVolumes& volumes, const VolumeMove& move,
                                          const std::map<std::uint32_t, Instances>& versions) {
@@ -91,8 +89,7 @@ bool ServiceCore::leaves_with_volumes(const Round& round, const AgentId& home) c
 bool ServiceCore::is_moving(const TaskRecord& task) const {
   const JobRecord* job = task.job ? state_.find(task.job->job) : nullptr;
   if (job == nullptr || job->spec.service.empty()) return false;
-  const VolumeMove* move = find_move(homes_.of(job->spec.service).volumes, task.job->index);
-  return move != nullptr && is_under_way(*move);
+  return move_under_way(homes_.of(job->spec.service).volumes, task.job->index) != nullptr;
 }
 
 bool ServiceCore::begin_move_of_drain(Round& round) {

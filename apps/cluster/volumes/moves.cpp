@@ -134,8 +134,8 @@ Result<std::string> service_that_leaves(Client& client, const AgentId& agent) {
     const bool drains = version != nullptr && version->settings.volume_moves;
     for (const VolumeHome& home : volumes.homes) {
       const VolumeMove* move = find_move(volumes, home.instance);
-      const bool leaves = (move != nullptr && move->step != MoveStep::failed) ||
-                          (drains && home.instance < service.instances);
+      const bool leaves =
+          (move != nullptr && is_under_way(*move)) || (drains && home.instance < service.instances);
       if (leaves && home.agent == agent.value()) return volumes.service;
     }
   }

@@ -9,6 +9,7 @@
 #include "model/service_volumes.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/access_objects.hpp"
+#include "registry/state/task_volumes.hpp"
 #include "wire/spec_codec.hpp"
 
 namespace cluster::master {
@@ -88,17 +89,11 @@ bool copies_for_task(const ClusterState& state, const Caller& caller,
 // True if the caller is the agent to which `question.volume` moves from the agent that asks.
 bool copies_for_move(const ClusterState& state, const Caller& caller, const AgentId& asking,
                      const wire::AccessQuery& question) {
-  const auto owner = is_agent(caller) ? owner_of_volume(question.volume) : std::nullopt;
-  const DocumentRecord* document =
-      owner ? state.documents().get(document_of_volumes(*owner)) : nullptr;
-  if (document == nullptr) return false;
-  const auto volumes = parse_service_volumes(document->value.view());
-  if (!volumes) return false;
-  const auto home = std::ranges::find(volumes->homes, question.volume, &VolumeHome::volume);
-  const VolumeMove* move =
-      home == volumes->homes.end() ? nullptr : find_move(*volumes, home->instance);
-  return move != nullptr && move->step != MoveStep::failed && move->from == asking.value() &&
-         !move->to.empty() && may_be(caller.name.substr(agent_principal.size()), AgentId(move->to));
+  if (!is_agent(caller)) return false;
+  const auto owned = registry::find_owned_volume(state, question.volume);
+  const VolumeMove* move = owned ? move_under_way(owned->volumes, owned->instance) : nullptr;
+  return move != nullptr && move->from == asking.value() && !move->to.empty() &&
+         may_be(caller.name.substr(agent_principal.size()), AgentId(move->to));
 }
 
 }  // namespace

@@ -1,15 +1,38 @@
-// Keeps tasks away from the volumes of ordered services.
+// Finds the instance that a volume belongs to, and keeps other tasks away from it.
 #pragma once
 
 #include <algorithm>
+#include <optional>
 #include <ranges>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include "cluster/task.hpp"
 #include "model/service_volumes.hpp"
 #include "registry/state/cluster_state.hpp"
 
 namespace cluster::registry {
+
+struct OwnedVolume {
+  ServiceVolumes volumes;  // All volumes of its service.
+  std::uint32_t instance = 0;
+};
+
+// Returns none unless the volume belongs to an instance of an ordered service.
+inline std::optional<OwnedVolume> find_owned_volume(const ClusterState& state,
+                                                    std::string_view name) {
+  const auto owner = owner_of_volume(name);
+  const DocumentRecord* document =
+      owner ? state.documents().get(document_of_volumes(*owner)) : nullptr;
+  if (document == nullptr) return std::nullopt;
+  auto known = parse_service_volumes(document->value.view());
+  if (!known) return std::nullopt;
+  const auto home = std::ranges::find(known->homes, name, &VolumeHome::volume);
+  if (home == known->homes.end()) return std::nullopt;
+  const std::uint32_t instance = home->instance;
+  return OwnedVolume{*std::move(known), instance};
+}
 
 // Says which volume of the task belongs to an instance of another service; empty if none does. So
 // do snapshots and other copies whose names continue that of such a volume: "db.0.data.monday".
@@ -19,17 +42,12 @@ inline std::string foreign_volume(const ClusterState& state, const TaskSpec& tas
     if (volume.kind != VolumeKind::persistent) continue;
     for (std::string_view name = volume.source; name.find('.') != name.npos;
          name = name.substr(0, name.rfind('.'))) {
-      const auto owner = owner_of_volume(name);
-      const DocumentRecord* document =
-          owner ? state.documents().get(document_of_volumes(*owner)) : nullptr;
-      if (document == nullptr) continue;
-      const auto known = parse_service_volumes(document->value.view());
-      if (!known) continue;
-      const auto home = std::ranges::find(known->homes, name, &VolumeHome::volume);
-      if (home == known->homes.end()) continue;
-      if (job != nullptr && job->spec.service == *owner) break;
-      return "volume " + volume.source + " belongs to instance " + std::to_string(home->instance) +
-             " of service " + *owner + "; choose another name";
+      const auto owned = find_owned_volume(state, name);
+      if (!owned) continue;
+      const std::string& owner = owned->volumes.service;
+      if (job != nullptr && job->spec.service == owner) break;
+      return "volume " + volume.source + " belongs to instance " + std::to_string(owned->instance) +
+             " of service " + owner + "; choose another name";
     }
   }
   return {};

@@ -199,7 +199,7 @@ std::string VolumeUsers::check() {
   if (is_deploying(known->record)) return "the deployment has not ended: " + to_json(known->record);
   const ServiceVolumes volumes = jobs::Homes(state).of(database_name).volumes;
   for (const VolumeMove& move : volumes.moves) {
-    if (move.step != MoveStep::failed) return "a move has not ended: " + to_json(volumes);
+    if (is_under_way(move)) return "a move has not ended: " + to_json(volumes);
   }
   std::uint32_t running = 0;
   for (const SimAgent& agent : cluster_.agents()) {
