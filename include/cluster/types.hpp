@@ -47,10 +47,7 @@ class Shared {
     if (!(value == T())) value_ = std::make_shared<const T>(std::move(value));
   }
 
-  const T& get() const {
-    static const T none{};
-    return value_ ? *value_ : none;
-  }
+  const T& get() const { return value_ ? *value_ : none(); }
   operator const T&() const { return get(); }
   const T& operator*() const { return get(); }
   const T* operator->() const { return &get(); }
@@ -62,6 +59,12 @@ class Shared {
   friend auto operator<=>(const Shared& a, const Shared& b) { return a.get() <=> b.get(); }
 
  private:
+  // It is a function of its own, so that `get` stays small enough to be inlined.
+  [[gnu::noinline]] static const T& none() {
+    static const T value{};
+    return value;
+  }
+
   std::shared_ptr<const T> value_;
 };
 
@@ -78,7 +81,10 @@ class Name {
   explicit operator bool() const { return !empty(); }
 
   friend bool operator==(const Name&, const Name&) = default;
-  friend auto operator<=>(const Name&, const Name&) = default;
+  friend std::strong_ordering operator<=>(const Name& a, const Name& b) {
+    // Copies are equal without a look at their text, which may not be in the processor's cache.
+    return &a.value() == &b.value() ? std::strong_ordering::equal : a.value() <=> b.value();
+  }
 
  private:
   Shared<std::string> value_;

@@ -120,7 +120,8 @@ class JobCore {
   bool place_gang(Time now, const StageKey&, Round&);
   std::optional<Place> find_next(Time now, const StageKey&, Round&);
   std::optional<Place> find_place(Time now, const StageKey&, std::uint32_t index, Round&);
-  void launch(Time now, Place, Round&);
+  void open_again(AgentRoom&, const StageKey&, Round&);
+  void launch(Time now, Place&&, Round&);
   void give_back(const Place&, Round&);
   const AgentRecord* choose(Time now, const StageKey&, Round&, bool may_wait = true);
   const AgentRecord* choose_apart_from(const AgentId& avoided, Time now, const StageKey&, Round&);

@@ -476,7 +476,9 @@ void JobInstances::refused(const TaskId& task, bool is_loss, const std::string& 
 }
 
 void JobInstances::forget_launching(Time now) {
-  for (const auto& [task, ref] : std::exchange(launching_, {})) {
+  const std::map<TaskId, InstanceRef> in_order(launching_.begin(), launching_.end());
+  launching_.clear();
+  for (const auto& [task, ref] : in_order) {
     const auto book = find(ref.job);
     leave(ref, book->second);
     Instance& instance = book->second.stages[ref.stage].instances.at(ref.index);

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -129,7 +130,7 @@ class JobInstances {
   std::map<JobId, JobQueueKey> orders_;
   JobNames names_;
   std::set<std::pair<Time, InstanceRef>> rests_;
-  std::map<TaskId, InstanceRef> launching_;
+  std::unordered_map<TaskId, InstanceRef> launching_;
   std::set<std::pair<Time, InstanceRef>> retired_;  // When to kill their tasks.
   std::size_t stopping_ = 0;
   bool news_ = false;

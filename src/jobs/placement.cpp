@@ -260,12 +260,7 @@ std::optional<JobCore::Place> JobCore::find_place(Time now, const StageKey& stag
     for (AgentRoom* room : kept) room->is_closed = true;
     const AgentRecord* best =
         choose_apart_from(progress.instances[index].avoided, now, stage, round);
-    if (kept.empty()) return best;
-    for (AgentRoom* room : kept) room->is_closed = false;
-    // These were computed without those agents.
-    round.agents.forget(stage);
-    starved_.erase(stage);
-    forbidden_.erase(stage);
+    for (AgentRoom* room : kept) open_again(*room, stage, round);
     return best;
   };
   while (const AgentRecord* agent = next_agent()) {
@@ -298,7 +293,7 @@ std::optional<JobCore::Place> JobCore::find_place(Time now, const StageKey& stag
   return std::nullopt;
 }
 
-void JobCore::launch(Time now, Place place, Round& round) {
+void JobCore::launch(Time now, Place&& place, Round& round) {
   const AgentId& agent = place.launch.agent;
   instances_.launching(place.instance, place.launch.task.id, agent, place.attempt, now);
   // The rest of the room that was made may suit somebody who had no turn since.
@@ -368,12 +363,16 @@ const AgentRecord* JobCore::choose_apart_from(const AgentId& avoided, Time now,
   AgentRoom& room = *rooms_.find(avoided);
   room.is_closed = true;
   const AgentRecord* other = choose(now, stage, round, false);
+  open_again(room, stage, round);
+  return other == nullptr ? best : other;
+}
+
+// Opens a room that was closed for one choice, and forgets what was computed without it.
+void JobCore::open_again(AgentRoom& room, const StageKey& stage, Round& round) {
   room.is_closed = false;
-  // These were computed without the avoided agent.
   round.agents.forget(stage);
   starved_.erase(stage);
   forbidden_.erase(stage);
-  return other == nullptr ? best : other;
 }
 
 // Returns the agent with an instance's volumes, or null if the instance cannot run there now. Rules

@@ -83,6 +83,8 @@ void ServiceCore::on(Time now, const std::vector<ClusterEvent>& events) {
         services_.erase(*name);
       }
     } else if (event.job) {
+      const JobRecord* job = state_.find(event.job);
+      if (job == nullptr || job->spec.service.empty()) continue;  // Finding a task takes longer.
       const TaskRecord* task = event.task.task ? state_.find(event.task) : nullptr;
       const bool has_index = task != nullptr && task->job;
       mark(event.job, now, has_index ? std::optional(task->job->index) : std::nullopt,

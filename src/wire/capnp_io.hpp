@@ -38,30 +38,21 @@ class Decoding {
   std::string problem_;
 };
 
+inline constexpr unsigned usual_words_max = 256;  // Most messages are not larger.
+
+// Does the work of `encode_as` for all types.
+Bytes encode_message(void (*fill)(void* context, capnp::MessageBuilder&), void* context,
+                     unsigned words_expected);
+
 // Calls `fill(Root::Builder)`, and calls it again if the message is larger than `words_expected`.
 // The bytes are a flat, unpacked message in one segment, because pointers between segments would
 // take an extra word each.
 template <class Root, class Fill>
-Bytes encode_as(Fill fill, unsigned words_expected = capnp::SUGGESTED_FIRST_SEGMENT_WORDS) {
-  auto to_bytes = [](capnp::MessageBuilder& message) {
-    auto words = capnp::messageToFlatArray(message);
-    return Bytes(ByteView(words.asChars().begin(), words.asChars().size()));
+Bytes encode_as(Fill fill, unsigned words_expected = usual_words_max) {
+  const auto call = [](void* context, capnp::MessageBuilder& message) {
+    (*static_cast<Fill*>(context))(message.initRoot<Root>());
   };
-  try {
-    capnp::MallocMessageBuilder message(words_expected);
-    fill(message.template initRoot<Root>());
-    auto segments = message.getSegmentsForOutput();
-    if (segments.size() == 1) return to_bytes(message);
-    std::size_t words = 0;
-    for (const auto& segment : segments) words += segment.size();
-    capnp::MallocMessageBuilder whole(static_cast<capnp::uint>(words));
-    fill(whole.template initRoot<Root>());
-    return to_bytes(whole);
-  } catch (const kj::Exception& e) {
-    // Only a list of more than half a gibibyte can't be built, and limits refuse those long before.
-    CLUSTER_CHECK(false, "a message of ours can be encoded", e.getDescription().cStr());
-    return {};
-  }
+  return encode_message(call, &fill, words_expected);
 }
 
 // Calls `read(Root::Reader, Decoding&)`. Fails with `code` if the bytes are not whole words, end

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "master/live_view.hpp"
@@ -58,7 +59,8 @@ class Tasks {
     Account account;      // On which it holds resources.
     TaskDetails details;  // Only what it uses of reservations and volumes.
   };
-  std::map<AgentId, std::map<TaskKey, Launch>> launches_;  // Uncommitted ones in `tasks_`.
+  // The uncommitted ones in `tasks_`.
+  std::unordered_map<AgentId, std::map<TaskKey, Launch>> launches_;
 };
 
 }  // namespace cluster::master

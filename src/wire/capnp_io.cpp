@@ -1,0 +1,45 @@
+#include "wire/capnp_io.hpp"
+
+#include <array>
+
+namespace cluster::wire {
+namespace {
+
+Bytes flat_bytes(capnp::MessageBuilder& message) {
+  const auto words = capnp::messageToFlatArray(message);
+  return Bytes(ByteView(words.asChars().begin(), words.asChars().size()));
+}
+
+}  // namespace
+
+Bytes encode_message(void (*fill)(void* context, capnp::MessageBuilder&), void* context,
+                     unsigned words_expected) {
+  const auto finish = [&](capnp::MessageBuilder& message) {
+    fill(context, message);
+    const auto segments = message.getSegmentsForOutput();
+    if (segments.size() == 1) return flat_bytes(message);
+    std::size_t words = 0;
+    for (const auto& segment : segments) words += segment.size();
+    capnp::MallocMessageBuilder whole(static_cast<capnp::uint>(words));
+    fill(context, whole);
+    return flat_bytes(whole);
+  };
+  try {
+    if (words_expected > usual_words_max) {
+      capnp::MallocMessageBuilder message(words_expected);
+      return finish(message);
+    }
+    // Asked for a kibibyte or more, glibc's allocator first merges all its small free blocks, which
+    // takes longer than the encoding.
+    alignas(capnp::word) std::array<char, usual_words_max * sizeof(capnp::word)> room{};
+    capnp::MallocMessageBuilder message(
+        kj::arrayPtr(reinterpret_cast<capnp::word*>(room.data()), usual_words_max));
+    return finish(message);
+  } catch (const kj::Exception& e) {
+    // Only a list of more than half a gibibyte can't be built, and limits refuse those long before.
+    CLUSTER_CHECK(false, "a message of ours can be encoded", e.getDescription().cStr());
+    return {};
+  }
+}
+
+}  // namespace cluster::wire
