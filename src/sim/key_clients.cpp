@@ -418,7 +418,7 @@ void KeyClients::on_acquired(std::size_t holder, Revision token) {
   cluster_.coverage().count("a lock was acquired");
   for (const Holder& other : holders_) {
     // A holder that loses its lease has to be notified, which takes as long as a delivery.
-    const bool holds = &other != &one && other.believes && is_same(other) &&
+    const bool holds = other.token < token && other.believes && is_same(other) &&
                        other.believes_from + delivery_max < now;
     if (!holds) continue;
     cluster_.coverage().count("two held a lock, and one of them was late to know");
@@ -431,6 +431,12 @@ void KeyClients::on_acquired(std::size_t holder, Revision token) {
   one.believes = true;
   one.believes_from = now;
   one.token = token;
+  // A member that lags may answer when the lease is long over.
+  if (token < token_newest_) {
+    cluster_.coverage().count("a lock was acquired after a later holder's");
+    demand_notice(one, "another holder has had the lock since");
+  }
+  token_newest_ = std::max(token_newest_, token);
   const std::uint64_t turn = one.turn;
   auto lost = [this, holder, turn](const char* how) {
     Holder& holds = holders_[holder];
@@ -457,14 +463,18 @@ void KeyClients::on_acquired(std::size_t holder, Revision token) {
 void KeyClients::on_expiry(LeaseId lease) {
   for (Holder& one : holders_) {
     const bool holds = one.believes && is_same(one) && one.session && one.session->lease() == lease;
-    if (!holds || plan_.has_pauses) continue;
-    // An earlier notification may still be on its way for the duration of a delivery.
-    cluster_.world().after(delivery_max, [this, &one, turn = one.turn] {
-      if (one.turn != turn || !one.believes || !is_same(one)) return;
-      violated("a lease has ended, and its holder still believes that it has the lock by token " +
-               std::to_string(one.token.value()));
-    });
+    if (holds) demand_notice(one, "a lease has ended");
   }
+}
+
+// A notification may still be on its way for the duration of a delivery.
+void KeyClients::demand_notice(Holder& one, const char* why) {
+  if (plan_.has_pauses) return;
+  cluster_.world().after(delivery_max, [this, &one, why, turn = one.turn] {
+    if (one.turn != turn || !one.believes || !is_same(one)) return;
+    violated(std::string(why) + ", and a holder still believes that it has the lock by token " +
+             std::to_string(one.token.value()));
+  });
 }
 
 // A write with an older token than the newest one seen is refused.

@@ -79,6 +79,7 @@ class KeyClients final : public Workload {
   void acquire(std::size_t holder);
   void on_acquired(std::size_t holder, Revision token);
   void on_expiry(LeaseId);
+  void demand_notice(Holder&, const char* why);  // It must learn at once that it lost the lock.
   void use_lock(std::size_t holder, std::uint64_t turn, Time until);
   void release(std::size_t holder);
   std::string check_registers();
@@ -106,7 +107,8 @@ class KeyClients final : public Workload {
   std::vector<SessionUser> sessions_;
   std::vector<Holder> holders_;
   KeyWatchers watchers_;
-  Revision token_max_;  // The highest token that the resource behind the lock has seen.
+  Revision token_max_;     // The highest token that the resource behind the lock has seen.
+  Revision token_newest_;  // The highest that a holder has got.
   std::uint64_t session_names_ = 0;
 };
 

@@ -79,6 +79,24 @@ TEST_CASE("a late answer to a renewal does not make a lease longer for its holde
   }
 }
 
+TEST_CASE("a holder that asks when its lease could have ended hears of the loss at once",
+          "[sim][keys]") {
+  Holding world(1);
+  world.connect(false, false);
+  world.run(seconds(10));
+  std::optional<Result<LeaseLoss>> loss;
+
+  world.holder->host->post([&] {
+    world.hosts.registry(*world.holder)->lease_loss(world.session->lease()).then([&](auto heard) {
+      loss = std::move(heard);
+    });
+  });
+  world.run(milliseconds(1));
+
+  REQUIRE(loss.has_value());
+  CHECK(loss->value() == LeaseLoss{.lease = world.session->lease(), .has_ended = false});
+}
+
 TEST_CASE("many leases end at once although the leader's queue has little room", "[sim][keys]") {
   constexpr std::size_t count = 200;
   LogClusterOptions options{.seed = 3, .has_state_machine = true};
