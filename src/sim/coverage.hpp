@@ -5,8 +5,11 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace cluster::sim {
+
+using Paths = std::vector<std::string_view>;
 
 class Coverage {
  public:
@@ -21,6 +24,11 @@ class Coverage {
   std::uint64_t of(std::string_view name) const {
     auto at = counts_.find(name);
     return at == counts_.end() ? 0 : at->second;
+  }
+  // Returns those of the paths that were never taken.
+  Paths missing(Paths paths) const {
+    std::erase_if(paths, [this](std::string_view path) { return of(path) > 0; });
+    return paths;
   }
   const std::map<std::string, std::uint64_t, std::less<>>& counts() const { return counts_; }
 

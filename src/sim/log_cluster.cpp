@@ -93,7 +93,8 @@ LogCluster::LogCluster(const LogClusterOptions& options)
     : options_(options),
       world_(options.seed),
       network_(world_),
-      sink_(std::make_unique<Sink>(coverage_, options_)) {
+      sink_(std::make_unique<Sink>(coverage_, options_)),
+      logs_(world_, sink_.get(), std::min(LogLevel::info, options_.log_level)) {
   network_.on_log_message = [this](ProcessId from, const Bytes& bytes, bool is_doubled) {
     observe(from, bytes, is_doubled);
   };
@@ -174,9 +175,8 @@ bool LogCluster::is_member(const LogMember& member) const {
 
 void LogCluster::start(LogMember& member) {
   if (!member.peer.id) return;
-  LogLevel level =
-      options_.log_sink == nullptr ? LogLevel::info : std::min(LogLevel::info, options_.log_level);
-  member.process.logger = Logger(*sink_, name_of(member), level);
+  member.process.logger = options_.log_sink == nullptr ? Logger(*sink_, "", LogLevel::info)
+                                                       : logs_.logger_of(name_of(member));
   processes_.push_back(std::make_unique<Process>(world_, network_, member.process));
   member.host = processes_.back().get();
   member.is_down = false;

@@ -16,6 +16,7 @@
 #include "sim/coverage.hpp"
 #include "sim/log_checker.hpp"
 #include "sim/process.hpp"
+#include "sim/process_logs.hpp"
 #include "sim/snapshot_machine.hpp"
 
 namespace cluster::sim {
@@ -178,6 +179,7 @@ class LogCluster {
   LogChecker checker_;
   Coverage coverage_;
   std::unique_ptr<Sink> sink_;
+  ProcessLogs logs_;  // Used only if somebody reads the lines.
   std::deque<LogMember> members_;
   std::vector<LogMember*> with_news_;
   // Includes dead processes, because events may still refer to them.

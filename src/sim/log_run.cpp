@@ -10,6 +10,7 @@
 #include "sim/key_hosts.hpp"
 #include "sim/log_cluster.hpp"
 #include "sim/member_plan.hpp"
+#include "sim/paths.hpp"
 #include "sim/register_clients.hpp"
 #include "sim/schedules/run.hpp"
 #include "sim/tasks/run.hpp"
@@ -36,39 +37,35 @@ struct Plan {
 // Swarm testing: each run has its own mix of faults, and many runs lack some kinds of faults.
 Plan plan_of(const LogRunOptions& options) {
   Random random(options.seed ^ 0x5eed);
-  auto one_of = [&](std::initializer_list<std::uint64_t> choices) {
-    return *(choices.begin() + random.below(choices.size()));
-  };
   Plan plan;
   plan.cluster = {.seed = options.seed,
-                  .size = one_of({1, 3, 3, 3, 3, 5, 5}),
+                  .size = one_of(random, {1, 3, 3, 3, 3, 5, 5}),
                   .log_sink = options.log_sink,
                   .log_level = options.log_level,
                   .limits = {},
                   .forget_promises = options.forget_promises,
                   .lose_last_group = options.lose_last_group};
-  plan.network.loss_permille = one_of({0, 0, 10, 50, 200});
-  plan.network.double_permille = one_of({0, 0, 20, 100});
-  plan.network.delay_max = microseconds(one_of({200, 500, 2000, 20000}));
-  plan.network.slow_permille = one_of({0, 0, 5, 50});
-  plan.crash_mean = milliseconds(one_of({0, 300, 700, 2000}));
-  plan.cut_mean = milliseconds(one_of({0, 300, 1000, 2000}));
-  plan.writer_mean = milliseconds(one_of({0, 0, 1000, 4000}));
-  plan.depose_mean = milliseconds(one_of({0, 0, 700, 2000}));
-  plan.pause_mean = milliseconds(one_of({0, 0, 500, 1500}));
-  plan.drift_mean = milliseconds(one_of({0, 0, 1000}));
-  plan.disk_error_mean = milliseconds(one_of({0, 0, 0, 2000}));
-  plan.fault_time = milliseconds(one_of({4000, 8000, 16000}));
-  plan.member_mean = milliseconds(one_of({0, 0, 300, 1000}));
+  plan.network.loss_permille = one_of(random, {0, 0, 10, 50, 200});
+  plan.network.double_permille = one_of(random, {0, 0, 20, 100});
+  plan.network.delay_max = microseconds(one_of(random, {200, 500, 2000, 20000}));
+  plan.network.slow_permille = one_of(random, {0, 0, 5, 50});
+  plan.crash_mean = milliseconds(one_of(random, {0, 300, 700, 2000}));
+  plan.cut_mean = milliseconds(one_of(random, {0, 300, 1000, 2000}));
+  plan.writer_mean = milliseconds(one_of(random, {0, 0, 1000, 4000}));
+  plan.depose_mean = milliseconds(one_of(random, {0, 0, 700, 2000}));
+  plan.pause_mean = milliseconds(one_of(random, {0, 0, 500, 1500}));
+  plan.drift_mean = milliseconds(one_of(random, {0, 0, 1000}));
+  plan.disk_error_mean = milliseconds(one_of(random, {0, 0, 0, 2000}));
+  plan.fault_time = milliseconds(one_of(random, {4000, 8000, 16000}));
+  plan.member_mean = milliseconds(one_of(random, {0, 0, 300, 1000}));
   if (plan.member_mean != Duration::zero()) plan.cluster.spares = 3;
-  plan.clients.writers = one_of({1, 3, 8});
-  plan.clients.readers = one_of({1, 2, 4});
-  plan.clients.keys = one_of({1, 2, 4});
-  plan.clients.think_max = milliseconds(one_of({6, 20, 80}));
+  plan.clients.writers = one_of(random, {1, 3, 8});
+  plan.clients.readers = one_of(random, {1, 2, 4});
+  plan.clients.keys = one_of(random, {1, 2, 4});
+  plan.clients.think_max = milliseconds(one_of(random, {6, 20, 80}));
   Random disks(options.seed ^ 0xd15c);
-  plan.flip_mean =
-      milliseconds(std::initializer_list<int>{0, 0, 400, 1500}.begin()[disks.below(4)]);
-  plan.stall_mean = milliseconds(std::initializer_list<int>{0, 0, 0, 2500}.begin()[disks.below(4)]);
+  plan.flip_mean = milliseconds(one_of(disks, {0, 0, 400, 1500}));
+  plan.stall_mean = milliseconds(one_of(disks, {0, 0, 0, 2500}));
   plan.cluster.has_leases = Random(options.seed ^ 0x1ea5e).chance(1, 3);
   // This uses its own random numbers, so that old seeds keep their other choices.
   Random truncations(options.seed ^ 0x7c);
@@ -119,12 +116,12 @@ Plan plan_of(const LogRunOptions& options) {
   // values wait for room.
   if (random.chance(1, 2)) return plan;
   replog::DriverLimits& limits = plan.cluster.limits;
-  limits.window_bytes = one_of({2000, 20000});
-  limits.answer_bytes_max = one_of({100, 1000});
-  limits.pipeline.flight_entries_max = one_of({2, 64});
-  limits.pipeline.accept_bytes_max = one_of({100, 2000});
-  limits.unsynced_bytes_max = one_of({3000, 64 << 20});
-  limits.group_bytes_max = one_of({500, 8 << 20});
+  limits.window_bytes = one_of(random, {2000, 20000});
+  limits.answer_bytes_max = one_of(random, {100, 1000});
+  limits.pipeline.flight_entries_max = one_of(random, {2, 64});
+  limits.pipeline.accept_bytes_max = one_of(random, {100, 2000});
+  limits.unsynced_bytes_max = one_of(random, {3000, 64 << 20});
+  limits.group_bytes_max = one_of(random, {500, 8 << 20});
   return plan;
 }
 
@@ -538,7 +535,7 @@ void LogRunTotals::add(const LogRunTotals& other) {
   paths.add(other.paths);
 }
 
-std::vector<std::string> LogRunTotals::lines() const {
+std::vector<std::string> LogRunTotals::lines(WorkloadKind workload) const {
   std::string line =
       std::to_string(numbers.of("seeds")) + " seeds, " + std::to_string(failed()) + " failed";
   for (const char* name :
@@ -550,8 +547,16 @@ std::vector<std::string> LogRunTotals::lines() const {
                 static_cast<double>(numbers.of("milliseconds")) / 3.6e6);
   std::vector<std::string> lines{line + ", " + hours + " simulated hours", "paths taken:"};
   for (const auto& [name, times] : paths.counts()) {
-    lines.push_back("  " + std::to_string(times) + "  " + name);
+    if (times > 0) lines.push_back("  " + std::to_string(times) + "  " + name);
   }
+  const auto add_missing = [&](const std::string& title, Paths wanted) {
+    const Paths missing = paths.missing(std::move(wanted));
+    if (!missing.empty()) lines.push_back(title);
+    for (const std::string_view path : missing) lines.push_back("  " + std::string(path));
+  };
+  add_missing("paths never taken:", rare_paths(workload));
+  add_missing("paths never taken, which need seeds from " + std::to_string(harder_seeds) + " on:",
+              harder_paths(workload));
   return lines;
 }
 

@@ -76,8 +76,9 @@ struct LogRunTotals {
   void add(const LogRunResult&);
   void add(const LogRunTotals&);
   std::uint64_t failed() const { return numbers.of("failed"); }
-  // Returns a readable summary: a line of numbers, then a line for each path.
-  std::vector<std::string> lines() const;
+  // Returns a readable summary: a line of numbers, then a line for each path that was taken, and
+  // for each that the workload should take and did not.
+  std::vector<std::string> lines(WorkloadKind) const;
 };
 
 // Returns what failed and the command that repeats it.

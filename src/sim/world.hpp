@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <initializer_list>
 #include <utility>
 #include <vector>
 
@@ -90,9 +91,10 @@ class World {
     std::uint64_t number;
     std::uint32_t place;  // The event's index in `events_`.
   };
-  static bool is_later(const Turn& a, const Turn& b) {
+  // It is an object, because the heap's functions would call a function through a pointer.
+  static constexpr auto is_later = [](const Turn& a, const Turn& b) {
     return a.at != b.at ? a.at > b.at : a.number > b.number;
-  }
+  };
 
   Time now_{std::chrono::seconds(1)};
   Random random_;
@@ -102,6 +104,10 @@ class World {
   std::uint64_t next_ = 0;
   std::uint64_t steps_ = 0;
 };
+
+inline std::uint64_t one_of(Random& random, std::initializer_list<std::uint64_t> choices) {
+  return choices.begin()[random.below(choices.size())];
+}
 
 // Returns a random duration in [least, most].
 inline Duration between(Random& random, Duration least, Duration most) {

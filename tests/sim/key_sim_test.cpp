@@ -6,6 +6,7 @@
 #include "registry/keys/keys_command.hpp"
 #include "sim/key_truth.hpp"
 #include "sim/log_run.hpp"
+#include "sim/paths.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;
@@ -49,24 +50,7 @@ TEST_CASE("users of the registry see nothing wrong under faults, and things happ
     operations += result.operations;
   }
   CHECK(operations > 20'000);
-  for (const char* path : {
-           "a lock was acquired",
-           "a lock was given up in time",
-           "a read came after its revision was forgotten",
-           "a state was restored",
-           "a transfer came too late",
-           "a transfer was made",
-           "a watch ended: overloaded",
-           "a watch ended: storage failed",
-           "a watch ended: truncated",
-           "a watcher was told of progress",
-           "an older revision was read",
-           "leases that ended",
-           "one was taken from the queue",
-       }) {
-    INFO(path);
-    CHECK(paths.of(path) > 0);
-  }
+  CHECK(paths.missing(rare_paths(WorkloadKind::keys)) == Paths());
 }
 
 TEST_CASE("the same seed gives the registry the same history", "[sim][keys]") {

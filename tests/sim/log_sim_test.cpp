@@ -1,11 +1,13 @@
 // The log under seeded faults: seeds that have failed before and a few others, and a test that the
 // checker detects errors.
 #include <fstream>
+#include <set>
 #include <sstream>
 #include <string>
 #include <vector>
 
 #include "sim/log_run.hpp"
+#include "sim/paths.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster::sim;
@@ -72,48 +74,7 @@ TEST_CASE("within 200 seeds each rare path is taken", "[sim]") {
   Coverage paths;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) paths.add(run_log({.seed = seed}).coverage);
 
-  for (const char* path : {
-           "a Forward came in a later term of its leader",
-           "a Forward came twice",
-           "a Forward was sent again",
-           "a catch-up failed",
-           "a change was said to be done",
-           "a cut-off leader was deposed",
-           "a deaf member",
-           "a hole closed by a candidate",
-           "a leader was paused",
-           "a mute member",
-           "a partial partition",
-           "a promise told in parts",
-           "a promise told from a store",
-           "a read was asked of a member that is cut off",
-           "a restart within one network delay",
-           "a swap did not swap",
-           "a swap swapped",
-           "a witness was added",
-           "a writer was fenced",
-           "an append failed: fenced, maybe applied",
-           "an append failed: fenced, not applied",
-           "an append failed: overloaded, not applied",
-           "an append to a second log",
-           "an entry proposed again by a candidate",
-           "an entry voided since terms never fall",
-           "cluster_log_repaired_total",
-           "cluster_log_resent_total",
-           "cluster_log_rests_total",
-           "gives its candidacy up: a member promised a higher ballot",
-           "gives its candidacy up: no quorum promised in time",
-           "learned from a store",
-           "replica stopped: storage failed: the simulated disk failed",
-           "steps down: a higher ballot was prepared",
-           "steps down: a member promised a higher ballot",
-           "steps down: a new writer starts here",
-           "steps down: another member leads",
-           "steps down: no quorum was heard from",
-       }) {
-    INFO(path);
-    CHECK(paths.of(path) > 0);
-  }
+  CHECK(paths.missing(rare_paths(WorkloadKind::log)) == Paths());
   CHECK(paths.of("a history too hard to check") < 10);
 }
 
@@ -125,11 +86,39 @@ TEST_CASE("the log survives the faults that only later seeds have", "[sim]") {
     CHECK(result.violation == "");
     paths.add(result.coverage);
   }
-  for (const char* path :
-       {"a disk failed during a snapshot", "a lost directory returned",
-        "a lost directory returned after it was replaced", "a wall clock jumped"}) {
-    INFO(path);
-    CHECK(paths.of(path) > 0);
+  CHECK(paths.missing(harder_paths(WorkloadKind::log)) == Paths());
+}
+
+TEST_CASE("a summary names the paths that were never taken", "[sim]") {
+  LogRunTotals totals;
+  for (const std::string_view path : rare_paths(WorkloadKind::volumes)) {
+    totals.paths.count(path, path == "a move was failed" ? 0 : 2);
+  }
+  totals.paths.count("a wall clock jumped");
+
+  const std::vector<std::string> lines = totals.lines(WorkloadKind::volumes);
+
+  CHECK(std::vector(lines.end() - 5, lines.end()) ==
+        std::vector<std::string>{"  2  an instance returned to its data",
+                                 "paths never taken:", "  a move was failed",
+                                 "paths never taken, which need seeds from 2000000000 on:",
+                                 "  a disk failed during a snapshot"});
+}
+
+TEST_CASE("log lines name their time and their process, and do not change the history", "[sim]") {
+  struct Parts final : cluster::LogSink {
+    void write(const cluster::LogLine& line) override { all.emplace(line.part); }
+    std::set<std::string> all;
+  };
+  for (const WorkloadKind kind : all_workloads) {
+    INFO(to_string(kind));
+    Parts parts;
+
+    const LogRunResult result = run_log({.seed = 3, .workload = kind, .log_sink = &parts});
+
+    CHECK(result.fingerprint == run_log({.seed = 3, .workload = kind}).fingerprint);
+    REQUIRE_FALSE(parts.all.empty());
+    CHECK_THAT(*parts.all.begin(), Catch::Matches("[0-9]+ (member |master-|agent-|framework).*"));
   }
 }
 

@@ -53,6 +53,6 @@ int main(int argc, char** argv) {
     std::fflush(stdout);
   };
   cluster::sim::LogRunTotals totals = cluster::sim::run_log_seeds(first, last, 1, options, print);
-  for (const std::string& line : totals.lines()) print(line);
+  for (const std::string& line : totals.lines(*wanted)) print(line);
   return totals.failed() == 0 ? 0 : 1;
 }

@@ -7,6 +7,7 @@
 #include "registry/state/format.hpp"
 #include "schedules/changes.hpp"
 #include "sim/log_run.hpp"
+#include "sim/paths.hpp"
 #include "sim/schedules/calendar.hpp"
 #include "sim/schedules/checker.hpp"
 #include "tests/catch.hpp"
@@ -83,15 +84,7 @@ TEST_CASE("each time of a schedule has a run or a reason, whatever fails in 20 s
     if (words >> workload >> seed && workload == "schedules") run(seed);
   }
   for (std::uint64_t seed = 1; seed <= 20; ++seed) run(seed);
-  for (const char* path :
-       {"a leader died when a run was due", "a run began", "a schedule was removed",
-        "a schedule went back with its leader's clock", "a wall clock jumped",
-        "all masters were off for a long time", "an operator chose to pause",
-        "an operator chose to run", "no run: a later one was due before it could begin",
-        "no run: no master led", "no run: the run before it went on"}) {
-    INFO(path);
-    CHECK(paths.of(path) > 0);
-  }
+  CHECK(paths.missing(rare_paths(WorkloadKind::schedules)) == Paths());
 }
 
 TEST_CASE("the checker accepts a run at its time", "[sim][schedules]") {

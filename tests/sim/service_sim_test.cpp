@@ -5,6 +5,7 @@
 #include <string>
 
 #include "sim/log_run.hpp"
+#include "sim/paths.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;
@@ -37,24 +38,11 @@ Coverage run_service_seeds(WorkloadKind kind, std::uint64_t count) {
 TEST_CASE("deployments end and leave enough instances, whatever fails in 40 seeds",
           "[sim][services]") {
   const Coverage paths = run_service_seeds(WorkloadKind::services, 40);
-  for (const char* path :
-       {"a deployment was succeeded", "a deployment was rolled_back", "a deployment was paused",
-        "a deployment was waiting", "a leading master crashed", "a machine failed",
-        "an agent crashed", "an agent was drained", "an instance was stopped",
-        "a service was scaled by its rules"}) {
-    INFO(path);
-    CHECK(paths.of(path) > 0);
-  }
+  CHECK(paths.missing(rare_paths(WorkloadKind::services)) == Paths());
 }
 
 TEST_CASE("a volume has one writer, and an instance returns to its data, in 100 seeds",
           "[sim][volumes]") {
   const Coverage paths = run_service_seeds(WorkloadKind::volumes, 100);
-  for (const char* path :
-       {"a volume has moved", "a move was failed", "an instance returned to its data",
-        "an instance began anew after its agent was gone", "a late request was refused",
-        "a partition", "an agent was drained", "a leading master crashed"}) {
-    INFO(path);
-    CHECK(paths.of(path) > 0);
-  }
+  CHECK(paths.missing(rare_paths(WorkloadKind::volumes)) == Paths());
 }

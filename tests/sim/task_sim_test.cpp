@@ -1,12 +1,11 @@
-// Whole clusters under seeded faults: seeds that have failed before, others, and a test that the
-// checker detects errors.
-#include <fstream>
-#include <sstream>
+// Whole clusters under seeded faults: some hundred seeds, and a test that the checker detects
+// errors.
 #include <string>
 #include <vector>
 
 #include "sim/log_run.hpp"
 #include "sim/network.hpp"
+#include "sim/paths.hpp"
 #include "sim/tasks/checker.hpp"
 #include "tests/catch.hpp"
 
@@ -17,18 +16,6 @@ namespace {
 
 LogRunResult run_tasks_of(std::uint64_t seed) {
   return run_log({.seed = seed, .workload = WorkloadKind::tasks});
-}
-
-std::vector<std::uint64_t> task_seeds_that_failed() {
-  std::vector<std::uint64_t> seeds;
-  std::ifstream in(CLUSTER_SEEDS);
-  for (std::string line; std::getline(in, line);) {
-    std::istringstream words(line);
-    std::string workload;
-    std::uint64_t seed = 0;
-    if (words >> workload >> seed && workload == "tasks") seeds.push_back(seed);
-  }
-  return seeds;
 }
 
 const TaskKey key{FrameworkId("f"), TaskId("t")};
@@ -97,10 +84,6 @@ TEST_CASE("a message that arrives at the end of a pause does not overtake earlie
 
 TEST_CASE("every task of a cluster ends once whatever fails, and many things fail in 250 seeds",
           "[sim][tasks]") {
-  for (std::uint64_t seed : task_seeds_that_failed()) {
-    INFO("seed " << seed << ": cluster sim --workload tasks --seeds " << seed);
-    CHECK(run_tasks_of(seed).violation == "");
-  }
   Coverage paths;
   std::uint64_t ended = 0;
   for (std::uint64_t seed = 1; seed <= 250; ++seed) {
@@ -111,35 +94,7 @@ TEST_CASE("every task of a cluster ends once whatever fails, and many things fai
     ended += result.acknowledged;
   }
   CHECK(ended > 1500);
-  for (const char* path : {
-           "a disk failed",
-           "a framework crashed",
-           "a framework removed itself",
-           "a framework was removed while it was away",
-           "a framework's second process took over",
-           "a leading master crashed",
-           "a machine failed",
-           "a master took over from a leader that works",
-           "a partition",
-           "a process was paused",
-           "a task ended as dropped, agent",
-           "a task ended as failed",
-           "a task ended as failed, launch_failed",
-           "a task ended as failed, unhealthy",
-           "a task ended as finished",
-           "a task ended as killed",
-           "a task ended as lost, agent_lost",
-           "a task ended as lost, supervisor_died",
-           "an agent could not start tasks",
-           "an agent crashed",
-           "an agent was declared gone",
-           "an agent was drained",
-           "an agent was stopped",
-           "an agent's disk was full",
-       }) {
-    INFO(path);
-    CHECK(paths.of(path) > 0);
-  }
+  CHECK(paths.missing(rare_paths(WorkloadKind::tasks)) == Paths());
 }
 
 TEST_CASE("clusters survive the faults that only later seeds have", "[sim][tasks]") {
@@ -150,13 +105,7 @@ TEST_CASE("clusters survive the faults that only later seeds have", "[sim][tasks
     CHECK(result.violation == "");
     paths.add(result.coverage);
   }
-  for (const char* path :
-       {"a batch was retried", "a disk failed during a snapshot",
-        "a framework failed over while its tasks were unreachable", "a master was upgraded",
-        "a wall clock jumped", "an agent was upgraded"}) {
-    INFO(path);
-    CHECK(paths.of(path) > 0);
-  }
+  CHECK(paths.missing(harder_paths(WorkloadKind::tasks)) == Paths());
 }
 
 TEST_CASE("the same seed gives a cluster the same history", "[sim][tasks]") {
@@ -166,6 +115,15 @@ TEST_CASE("the same seed gives a cluster the same history", "[sim][tasks]") {
   CHECK(first.fingerprint == again.fingerprint);
   CHECK(first.steps == again.steps);
   CHECK(first.fingerprint != run_tasks_of(6).fingerprint);
+}
+
+TEST_CASE("the terms of a history are the times that a master began to lead", "[sim][tasks]") {
+  for (const WorkloadKind kind :
+       {WorkloadKind::tasks, WorkloadKind::services, WorkloadKind::schedules}) {
+    const LogRunResult result = run_log({.seed = 5, .workload = kind});
+    CHECK(result.terms >= 1);
+    CHECK(result.terms < 1000);
+  }
 }
 
 TEST_CASE("the checker accepts a task that is started once and ends as its process did",

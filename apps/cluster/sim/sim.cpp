@@ -102,7 +102,7 @@ int cmd_sim(const SimOptions& options) {
   std::uint64_t failed = 0;
   for (const auto& [workload, some] : *totals) {
     if (totals->size() > 1) print_sim_line("workload " + std::string(to_string(workload)) + ":");
-    for (const std::string& line : some.lines()) print_sim_line(line);
+    for (const std::string& line : some.lines(workload)) print_sim_line(line);
     failed += some.failed();
   }
   return failed == 0 ? 0 : 1;

@@ -1,13 +1,13 @@
 #include "sim/schedules/run.hpp"
 
 #include <algorithm>
-#include <initializer_list>
 
 #include "sim/fault_times.hpp"
+#include "sim/process_logs.hpp"
 #include "sim/schedules/checker.hpp"
 #include "sim/schedules/users.hpp"
 #include "sim/tasks/faults.hpp"
-#include "sim/tasks/timed_sink.hpp"
+#include "sim/tasks/history.hpp"
 
 namespace cluster::sim {
 namespace {
@@ -40,39 +40,33 @@ struct ScheduleRunPlan {
 
 ScheduleRunPlan plan_of_schedules(std::uint64_t seed) {
   Random random(seed ^ any_schedule_run);
-  const auto one_of = [&](std::initializer_list<std::uint64_t> choices) {
-    return *(choices.begin() + random.below(choices.size()));
-  };
-  const auto mean = [&](std::initializer_list<std::uint64_t> choices) {
-    return Duration(minutes(one_of(choices)));
-  };
   ScheduleRunPlan plan;
-  plan.masters = one_of({1, 3, 3, 3});
+  plan.masters = one_of(random, {1, 3, 3, 3});
   // Most begin before a night in which clocks are changed in Berlin or New York.
   using std::chrono::sys_days;
   constexpr std::chrono::year year(2026);
   const sys_days days[] = {year / 3 / 28,  year / 10 / 24, year / 3 / 7,
                            year / 10 / 31, year / 2 / 27,  year / 12 / 30};
-  plan.begins = days[random.below(std::size(days))] + hours(one_of({6, 12, 18}));
-  plan.fault_time = hours(one_of({8, 16, 36}));
-  plan.calm_time = hours(one_of({3, 9}));
-  plan.rarity = one_of({2, 10, 100});
-  plan.network.loss_permille = one_of({0, 0, 20});
-  plan.network.break_permille = one_of({0, 0, 2});
-  plan.crash_when_due = mean({0, 60, 240});
-  plan.clock = mean({0, 0, 60, 240});
-  plan.night = mean({0, 0, 600});
+  plan.begins = days[random.below(std::size(days))] + hours(one_of(random, {6, 12, 18}));
+  plan.fault_time = hours(one_of(random, {8, 16, 36}));
+  plan.calm_time = hours(one_of(random, {3, 9}));
+  plan.rarity = one_of(random, {2, 10, 100});
+  plan.network.loss_permille = one_of(random, {0, 0, 20});
+  plan.network.break_permille = one_of(random, {0, 0, 2});
+  plan.crash_when_due = minutes(one_of(random, {0, 60, 240}));
+  plan.clock = minutes(one_of(random, {0, 0, 60, 240}));
+  plan.night = minutes(one_of(random, {0, 0, 600}));
   TaskFaultPlan& faults = plan.faults;
   faults.pace = schedule_pace;
-  faults.master_crash = mean({0, 0, 60, 300});
-  faults.agent_crash = mean({0, 0, 60, 300});
-  faults.machine = mean({0, 0, 120, 600});
-  faults.cut = mean({0, 0, 60, 300});
-  faults.pause = mean({0, 0, 60, 300});
-  faults.depose = mean({0, 0, 120});
-  faults.disk_error = mean({0, 0, 0, 300});
-  faults.gone = mean({0, 0, 0, 600});
-  faults.drain = mean({0, 0, 0, 600});
+  faults.master_crash = minutes(one_of(random, {0, 0, 60, 300}));
+  faults.agent_crash = minutes(one_of(random, {0, 0, 60, 300}));
+  faults.machine = minutes(one_of(random, {0, 0, 120, 600}));
+  faults.cut = minutes(one_of(random, {0, 0, 60, 300}));
+  faults.pause = minutes(one_of(random, {0, 0, 60, 300}));
+  faults.depose = minutes(one_of(random, {0, 0, 120}));
+  faults.disk_error = minutes(one_of(random, {0, 0, 0, 300}));
+  faults.gone = minutes(one_of(random, {0, 0, 0, 600}));
+  faults.drain = minutes(one_of(random, {0, 0, 0, 600}));
   return plan;
 }
 
@@ -94,7 +88,7 @@ class ScheduleRun {
       : options_(options),
         plan_(plan_of_schedules(options.seed)),
         world_(options.seed),
-        sink_(world_, options.log_sink),
+        logs_(world_, options.log_sink, options.log_level),
         cluster_(world_, network_, cluster_options()),
         checker_(world_, cluster_.checker(), coverage_),
         users_(world_, cluster_, checker_, coverage_, plan_.rarity),
@@ -113,34 +107,22 @@ class ScheduleRun {
   LogRunResult run() {
     cluster_.start_all();
     begin_faults();
-    step_until(world_.now() + plan_.fault_time);
+    history_.run_for(plan_.fault_time);
     times_.end();
     faults_.end();
     for (SimMaster& master : cluster_.masters()) set_clock(master, {});
     users_.stop();
-    step_until(world_.now() + recovery_time);
+    history_.run_for(recovery_time);
     checker_.begin_calm(right_time());
     std::string violation;
     for (const Time end = world_.now() + plan_.calm_time;
          violation.empty() && !cluster_.checker().violation() && world_.now() < end;) {
-      step_until(world_.now() + minutes(20));
+      history_.run_for(minutes(20));
       violation = cluster_.leader() == nullptr ? "nobody leads" : checker_.check(right_time());
     }
     users_.remove();
     if (violation.empty()) violation = end_of_runs();
-    return {.seed = options_.seed,
-            .violation = cluster_.checker().violation().value_or(violation),
-            .steps = world_.steps(),
-            .messages = network_.messages(),
-            .acknowledged = cluster_.checker().ended(),
-            .chosen = cluster_.checker().newest().value(),
-            .crashes = faults_.crashes(),
-            .terms = cluster_.leader() == nullptr ? 0 : cluster_.leader()->core->parts().term,
-            .operations = users_.operations(),
-            .milliseconds =
-                static_cast<std::uint64_t>(world_.now().time_since_epoch() / milliseconds(1)),
-            .fingerprint = fingerprint_,
-            .coverage = coverage_};
+    return history_.result(options_.seed, violation, users_.operations(), coverage_);
   }
 
  private:
@@ -149,7 +131,7 @@ class ScheduleRun {
     options.masters = plan_.masters;
     options.resources = Resources::parse("cpus:64;mem:64000").value();
     options.pace = schedule_pace;
-    options.logger = loggers_of(options_, sink_);
+    options.logger = logs_.loggers();
     options.plan = [seed = options_.seed](const TaskKey& key, const Bytes&, std::uint32_t) {
       return any_run(seed, key);
     };
@@ -202,22 +184,13 @@ class ScheduleRun {
     });
   }
 
-  void step_until(Time until) {
-    while (!cluster_.checker().violation() && world_.step(until)) {
-      cluster_.look();
-      faults_.on_step();
-      const auto now = static_cast<std::uint64_t>(world_.now().time_since_epoch().count());
-      fingerprint_ = (fingerprint_ ^ now ^ (network_.messages() << 40)) * 0x9e3779b97f4a7c15u;
-    }
-  }
-
   // Returns what still goes on a long time after the schedules were removed.
   std::string end_of_runs() {
     for (const Time limit = world_.now() + runs_max;;) {
       const std::string problem = open_job();
       if (problem.empty() || cluster_.checker().violation()) return "";
       if (world_.now() >= limit) return problem + ", although the schedules were removed long ago";
-      step_until(world_.now() + minutes(10));
+      history_.run_for(minutes(10));
     }
   }
   std::string open_job() {
@@ -233,14 +206,14 @@ class ScheduleRun {
   const ScheduleRunPlan plan_;
   World world_;
   Network network_{world_};
-  TimedSink sink_;
+  ProcessLogs logs_;
   Coverage coverage_;
   TaskCluster cluster_;
   ScheduleChecker checker_;
   ScheduleUsers users_;
   TaskFaults faults_;
   FaultTimes times_{world_};
-  std::uint64_t fingerprint_ = 0;
+  ClusterHistory history_{world_, network_, cluster_, faults_};
 };
 
 }  // namespace

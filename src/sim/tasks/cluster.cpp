@@ -127,6 +127,7 @@ void TaskCluster::lead(SimMaster& master, bool is_leading) {
   master.jobs.reset();
   master.core = nullptr;
   if (!is_leading) return;
+  ++terms_;
   master.jobs =
       std::make_unique<jobs::JobScheduler>(*master.host, master.registry->state(), *master.driver);
   services::ServiceSurroundings surroundings{.http = options_.http};

@@ -135,6 +135,7 @@ class TaskCluster {
   // Checks the leading masters; call it after each event.
   void look();
   SimMaster* leader();  // Returns nullptr if no master considers itself the leader.
+  std::uint64_t terms() const { return terms_; }  // How often a master has begun to lead.
   // Proposes an operator's command. Returns false if nobody leads. The command may be lost.
   bool propose(ClusterCommand);
   // Says what is not over yet, once there are no faults and nobody launches tasks any more. Empty
@@ -154,6 +155,7 @@ class TaskCluster {
   TaskChecker checker_;
   std::deque<SimMaster> masters_;
   std::deque<SimAgent> agents_;
+  std::uint64_t terms_ = 0;
   // Includes dead processes, because events may still refer to them.
   std::vector<std::unique_ptr<Process>> processes_;
 };

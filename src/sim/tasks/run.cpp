@@ -6,10 +6,11 @@
 
 #include "base/task/task_needs.hpp"
 #include "registry/state/format.hpp"
+#include "sim/process_logs.hpp"
 #include "sim/tasks/faults.hpp"
 #include "sim/tasks/frameworks.hpp"
+#include "sim/tasks/history.hpp"
 #include "sim/tasks/jobs.hpp"
-#include "sim/tasks/timed_sink.hpp"
 
 namespace cluster::sim {
 namespace {
@@ -61,15 +62,9 @@ PlanTask tasks_of(std::uint64_t seed, bool has_failures) {
 // Each run has its own mix of faults, and many runs lack some kinds of faults.
 TaskRunPlan plan_of_tasks(std::uint64_t seed) {
   Random random(seed ^ 0x7a5c);
-  const auto one_of = [&](std::initializer_list<std::uint64_t> choices) {
-    return *(choices.begin() + random.below(choices.size()));
-  };
-  const auto mean = [&](std::initializer_list<std::uint64_t> choices) {
-    return milliseconds(one_of(choices));
-  };
   TaskRunPlan plan;
-  plan.cluster.masters = one_of({1, 3, 3, 3});
-  plan.cluster.agents = one_of({1, 2, 3});
+  plan.cluster.masters = one_of(random, {1, 3, 3, 3});
+  plan.cluster.agents = one_of(random, {1, 2, 3});
   plan.cluster.resources = Resources::parse("cpus:4;mem:1000").value();
   TaskSettings used;
   used.restart.restarts_max = 1;
@@ -78,16 +73,16 @@ TaskRunPlan plan_of_tasks(std::uint64_t seed) {
   used.priority = 1;
   for (std::string& need : needs_of(used)) plan.cluster.features.push_back({std::move(need)});
   plan.cluster.plan = tasks_of(seed, random.chance(1, 2));
-  plan.cluster.format = static_cast<std::uint32_t>(one_of({0, 0, 0, 4, 4}));
-  plan.cluster.offer_timeout = mean({0, 0, 400});
+  plan.cluster.format = static_cast<std::uint32_t>(one_of(random, {0, 0, 0, 4, 4}));
+  plan.cluster.offer_timeout = milliseconds(one_of(random, {0, 0, 400}));
   if (random.chance(1, 3)) plan.cluster.snapshots = {.after_entries = 20, .keep_bytes = 500};
-  plan.frameworks.frameworks = one_of({1, 2});
-  plan.frameworks.tasks = one_of({3, 6, 12});
+  plan.frameworks.frameworks = one_of(random, {1, 2});
+  plan.frameworks.tasks = one_of(random, {3, 6, 12});
   plan.frameworks.acknowledges_by_hand = random.chance(1, 2);
   plan.frameworks.has_teardown = random.chance(1, 4);
   if (random.chance(1, 5)) plan.frameworks.failover_timeout = milliseconds(500);
-  plan.fault_time = mean({1500, 2500, 4000});
-  plan.network.delay_max = microseconds(one_of({200, 500, 5000}));
+  plan.fault_time = milliseconds(one_of(random, {1500, 2500, 4000}));
+  plan.network.delay_max = microseconds(one_of(random, {200, 500, 5000}));
   TaskFaultPlan& faults = plan.faults;
   // This choice has its own randomness, so that the stored seeds keep their histories.
   if (Random(seed ^ hard_task_runs).chance(1, 2)) {
@@ -95,30 +90,30 @@ TaskRunPlan plan_of_tasks(std::uint64_t seed) {
     faults.strike = milliseconds(1000);
   }
   // Every fourth run has nothing but one to three crashes at any step of an undisturbed cluster.
-  faults.crash_steps = one_of({0, 500, 1500, 3000});
+  faults.crash_steps = one_of(random, {0, 500, 1500, 3000});
   if (random.chance(1, 4)) {
-    faults.crash_steps = one_of({1000, 2000, 3000});
-    faults.crashes_max = one_of({1, 2, 3});
+    faults.crash_steps = one_of(random, {1000, 2000, 3000});
+    faults.crashes_max = one_of(random, {1, 2, 3});
     return plan;
   }
-  plan.network.loss_permille = one_of({0, 0, 20, 100});
-  plan.network.double_permille = one_of({0, 0, 100});
-  plan.network.slow_permille = one_of({0, 0, 5, 30});
-  plan.network.break_permille = one_of({0, 0, 2, 10});
-  faults.master_crash = mean({0, 0, 700, 1500});
-  faults.agent_crash = mean({0, 0, 300, 1000});
-  faults.framework_crash = mean({0, 0, 500, 1500});
-  faults.takeover = mean({0, 0, 0, 700});
-  faults.machine = mean({0, 0, 0, 1000});
-  faults.cut = mean({0, 0, 400, 1000});
-  faults.pause = mean({0, 0, 500, 1500});
-  faults.depose = mean({0, 0, 0, 800});
-  faults.agent_stop = mean({0, 0, 0, 800});
-  faults.disk_full = mean({0, 0, 0, 800});
-  faults.disk_error = mean({0, 0, 0, 1000});
-  faults.problem = mean({0, 0, 0, 800});
-  faults.gone = mean({0, 0, 0, 1500});
-  faults.drain = mean({0, 0, 0, 1000});
+  plan.network.loss_permille = one_of(random, {0, 0, 20, 100});
+  plan.network.double_permille = one_of(random, {0, 0, 100});
+  plan.network.slow_permille = one_of(random, {0, 0, 5, 30});
+  plan.network.break_permille = one_of(random, {0, 0, 2, 10});
+  faults.master_crash = milliseconds(one_of(random, {0, 0, 700, 1500}));
+  faults.agent_crash = milliseconds(one_of(random, {0, 0, 300, 1000}));
+  faults.framework_crash = milliseconds(one_of(random, {0, 0, 500, 1500}));
+  faults.takeover = milliseconds(one_of(random, {0, 0, 0, 700}));
+  faults.machine = milliseconds(one_of(random, {0, 0, 0, 1000}));
+  faults.cut = milliseconds(one_of(random, {0, 0, 400, 1000}));
+  faults.pause = milliseconds(one_of(random, {0, 0, 500, 1500}));
+  faults.depose = milliseconds(one_of(random, {0, 0, 0, 800}));
+  faults.agent_stop = milliseconds(one_of(random, {0, 0, 0, 800}));
+  faults.disk_full = milliseconds(one_of(random, {0, 0, 0, 800}));
+  faults.disk_error = milliseconds(one_of(random, {0, 0, 0, 1000}));
+  faults.problem = milliseconds(one_of(random, {0, 0, 0, 800}));
+  faults.gone = milliseconds(one_of(random, {0, 0, 0, 1500}));
+  faults.drain = milliseconds(one_of(random, {0, 0, 0, 1000}));
   return plan;
 }
 
@@ -152,17 +147,15 @@ class TaskRun {
       : options_(options),
         plan_(harder_plan_of_tasks(options.seed)),
         world_(options.seed),
-        sink_(world_, options.log_sink),
+        logs_(world_, options.log_sink, options.log_level),
         cluster_(world_, network_, cluster_options()),
-        frameworks_(world_, network_, cluster_, coverage_, plan_.frameworks,
-                    loggers_of(options, sink_)),
+        frameworks_(world_, network_, cluster_, coverage_, plan_.frameworks, logs_.loggers()),
         jobs_(world_, cluster_, plan_.is_sharing, plan_.pipeline),
         faults_(world_, network_, cluster_, &frameworks_, frameworks_.processes(), coverage_,
                 plan_.faults) {
     network_.faults = plan_.network;
     for (SimMaster& master : cluster_.masters()) {
-      master.process.disk_max =
-          milliseconds(std::initializer_list<int>{1, 2, 10}.begin()[world_.random().below(3)]);
+      master.process.disk_max = milliseconds(one_of(world_.random(), {1, 2, 10}));
     }
   }
   ~TaskRun() {
@@ -175,48 +168,27 @@ class TaskRun {
     cluster_.start_all();
     frameworks_.start_all();
     faults_.begin();
-    step_until(world_.now() + plan_.fault_time);
+    history_.run_for(plan_.fault_time);
     faults_.end();
-    step_until(world_.now() + milliseconds(200));
+    history_.run_for(milliseconds(200));
     frameworks_.stop();
     jobs_.stop();
     const Time limit = world_.now() + settle_max;
     while (!cluster_.checker().violation() && !is_settled() && world_.now() < limit) {
-      step_until(world_.now() + milliseconds(50));
+      history_.run_for(milliseconds(50));
     }
-    std::string violation = cluster_.checker().violation().value_or("");
-    if (violation.empty()) violation = unsettled();
+    const std::string problem = cluster_.checker().violation() ? "" : unsettled();
     coverage_.count("a task made room for a more important one", cluster_.checker().evicted());
     coverage_.count("a batch was retried", jobs_.retries());
-    const auto simulated = world_.now().time_since_epoch();
-    return {.seed = options_.seed,
-            .violation = std::move(violation),
-            .steps = world_.steps(),
-            .messages = network_.messages(),
-            .acknowledged = cluster_.checker().ended(),
-            .chosen = cluster_.checker().newest().value(),
-            .crashes = faults_.crashes(),
-            .terms = cluster_.leader() == nullptr ? 0 : cluster_.leader()->core->parts().term,
-            .operations = frameworks_.operations() + jobs_.operations(),
-            .milliseconds = static_cast<std::uint64_t>(simulated / milliseconds(1)),
-            .fingerprint = fingerprint_,
-            .coverage = coverage_};
+    return history_.result(options_.seed, problem, frameworks_.operations() + jobs_.operations(),
+                           coverage_);
   }
 
  private:
   TaskClusterOptions cluster_options() {
     TaskClusterOptions options = plan_.cluster;
-    options.logger = loggers_of(options_, sink_);
+    options.logger = logs_.loggers();
     return options;
-  }
-
-  void step_until(Time until) {
-    while (!cluster_.checker().violation() && world_.step(until)) {
-      cluster_.look();
-      faults_.on_step();
-      const auto now = static_cast<std::uint64_t>(world_.now().time_since_epoch().count());
-      fingerprint_ = (fingerprint_ ^ now ^ (network_.messages() << 40)) * 0x9e3779b97f4a7c15u;
-    }
   }
 
   bool is_settled() {
@@ -233,13 +205,13 @@ class TaskRun {
   const TaskRunPlan plan_;
   World world_;
   Network network_{world_};
-  TimedSink sink_;
+  ProcessLogs logs_;
   Coverage coverage_;
   TaskCluster cluster_;
   TaskFrameworks frameworks_;
   TaskJobs jobs_;
   TaskFaults faults_;
-  std::uint64_t fingerprint_ = 0;
+  ClusterHistory history_{world_, network_, cluster_, faults_};
 };
 
 }  // namespace

@@ -108,15 +108,12 @@ void ServiceUsers::act_on(const ClusterState& state, const std::string& name, Wa
 
 ServiceSettings ServiceUsers::settings() {
   Random& random = world_.random();
-  const auto one_of = [&](std::initializer_list<std::uint32_t> choices) {
-    return *(choices.begin() + random.below(choices.size()));
-  };
   ServiceSettings settings;
   DeploymentSettings& deployment = settings.deployment;
-  deployment.healthy_min = one_of({100, 100, 50, 0});
-  deployment.extra_max = one_of({100, 50, 0});
+  deployment.healthy_min = static_cast<std::uint32_t>(one_of(random, {100, 100, 50, 0}));
+  deployment.extra_max = static_cast<std::uint32_t>(one_of(random, {100, 50, 0}));
   deployment.deadline = seconds(4);
-  deployment.failures_max = one_of({1, 3});
+  deployment.failures_max = static_cast<std::uint32_t>(one_of(random, {1, 3}));
   if (random.chance(1, 4)) deployment.kind = DeploymentKind::blue_green;
   if (deployment.kind == DeploymentKind::rolling && random.chance(1, 2)) {
     deployment.batches = {"1", "50%"};

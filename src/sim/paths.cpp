@@ -1,0 +1,140 @@
+#include "sim/paths.hpp"
+
+namespace cluster::sim {
+
+Paths rare_paths(WorkloadKind workload) {
+  switch (workload) {
+    case WorkloadKind::log:
+      return {"a Forward came in a later term of its leader",
+              "a Forward came twice",
+              "a Forward was sent again",
+              "a catch-up failed",
+              "a change was said to be done",
+              "a cut-off leader was deposed",
+              "a deaf member",
+              "a hole closed by a candidate",
+              "a leader was paused",
+              "a mute member",
+              "a partial partition",
+              "a promise told from a store",
+              "a promise told in parts",
+              "a read was asked of a member that is cut off",
+              "a restart within one network delay",
+              "a swap did not swap",
+              "a swap swapped",
+              "a witness was added",
+              "a writer was fenced",
+              "an append failed: fenced, maybe applied",
+              "an append failed: fenced, not applied",
+              "an append failed: overloaded, not applied",
+              "an append to a second log",
+              "an entry proposed again by a candidate",
+              "an entry voided since terms never fall",
+              "cluster_log_repaired_total",
+              "cluster_log_resent_total",
+              "cluster_log_rests_total",
+              "gives its candidacy up: a member promised a higher ballot",
+              "gives its candidacy up: no quorum promised in time",
+              "learned from a store",
+              "replica stopped: storage failed: the simulated disk failed",
+              "steps down: a higher ballot was prepared",
+              "steps down: a member promised a higher ballot",
+              "steps down: a new writer starts here",
+              "steps down: another member leads",
+              "steps down: no quorum was heard from"};
+    case WorkloadKind::keys:
+      return {"a lock was acquired",
+              "a lock was given up in time",
+              "a read came after its revision was forgotten",
+              "a state was restored",
+              "a transfer came too late",
+              "a transfer was made",
+              "a watch ended: overloaded",
+              "a watch ended: storage failed",
+              "a watch ended: truncated",
+              "a watcher was told of progress",
+              "an older revision was read",
+              "leases that ended",
+              "one was taken from the queue"};
+    case WorkloadKind::tasks:
+      return {"a disk failed",
+              "a framework crashed",
+              "a framework removed itself",
+              "a framework was removed while it was away",
+              "a framework's second process took over",
+              "a leading master crashed",
+              "a machine failed",
+              "a master took over from a leader that works",
+              "a partition",
+              "a process was paused",
+              "a task ended as dropped, agent",
+              "a task ended as failed",
+              "a task ended as failed, launch_failed",
+              "a task ended as failed, unhealthy",
+              "a task ended as finished",
+              "a task ended as killed",
+              "a task ended as lost, agent_lost",
+              "a task ended as lost, supervisor_died",
+              "an agent could not start tasks",
+              "an agent crashed",
+              "an agent was declared gone",
+              "an agent was drained",
+              "an agent was stopped",
+              "an agent's disk was full"};
+    case WorkloadKind::services:
+      return {"a deployment was paused",
+              "a deployment was rolled_back",
+              "a deployment was succeeded",
+              "a deployment was waiting",
+              "a leading master crashed",
+              "a machine failed",
+              "a service was scaled by its rules",
+              "an agent crashed",
+              "an agent was drained",
+              "an instance was stopped"};
+    case WorkloadKind::schedules:
+      return {"a leader died when a run was due",
+              "a run began",
+              "a schedule was removed",
+              "a schedule went back with its leader's clock",
+              "a wall clock jumped",
+              "all masters were off for a long time",
+              "an operator chose to pause",
+              "an operator chose to run",
+              "no run: a later one was due before it could begin",
+              "no run: no master led",
+              "no run: the run before it went on"};
+    case WorkloadKind::volumes:
+      return {"a late request was refused",
+              "a leading master crashed",
+              "a move was failed",
+              "a partition",
+              "a volume has moved",
+              "an agent was drained",
+              "an instance began anew after its agent was gone",
+              "an instance returned to its data"};
+  }
+  return {};
+}
+
+Paths harder_paths(WorkloadKind workload) {
+  switch (workload) {
+    case WorkloadKind::log:
+    case WorkloadKind::keys:
+      return {"a disk failed during a snapshot", "a lost directory returned after it was replaced",
+              "a lost directory returned", "a wall clock jumped"};
+    case WorkloadKind::tasks:
+      return {"a batch was retried",
+              "a disk failed during a snapshot",
+              "a framework failed over while its tasks were unreachable",
+              "a master was upgraded",
+              "a wall clock jumped",
+              "an agent was upgraded"};
+    case WorkloadKind::services:
+    case WorkloadKind::volumes: return {"a disk failed during a snapshot", "a wall clock jumped"};
+    case WorkloadKind::schedules: break;
+  }
+  return {};
+}
+
+}  // namespace cluster::sim
