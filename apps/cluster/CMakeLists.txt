@@ -44,7 +44,7 @@ foreach(source IN LISTS sources)
 endforeach()
 if(CLUSTER_SANITIZE OR CLUSTER_FUZZ)
   # toml++ marks some characters as unreachable in its test for white space.
-  set_source_files_properties(common/job_file.cpp PROPERTIES
+  set_source_files_properties(job_files/job_file.cpp PROPERTIES
     COMPILE_OPTIONS -fno-sanitize=unreachable SKIP_PRECOMPILE_HEADERS ON)
 endif()
 

@@ -1,10 +1,6 @@
 # One per task, so it is small: no library of ours, and no dynamic linking where that is possible.
-add_executable(cluster_supervisor main.cpp supervisor.cpp member.cpp container.cpp container_path.cpp
-  container_root.cpp
-  launch_report.cpp network_link.cpp new_namespaces.cpp serve.cpp shared_spaces.cpp
-  output_copier.cpp task_process.cpp task_user.cpp
-  exec.cpp network_check.cpp task_input.cpp task_namespaces.cpp terminal.cpp
-  task_pause.cpp user_network.cpp volume_archive.cpp volume_files.cpp volume_sync.cpp
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
+add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/file_records.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/file_stream.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/input_socket.cpp
@@ -27,7 +23,7 @@ add_executable(cluster_supervisor main.cpp supervisor.cpp member.cpp container.c
 set_target_properties(cluster_supervisor PROPERTIES
   OUTPUT_NAME cluster-supervisor
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/apps/cluster)  # Beside the program `cluster`.
-target_include_directories(cluster_supervisor PRIVATE ${PROJECT_SOURCE_DIR}/src)
+target_include_directories(cluster_supervisor PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(cluster_supervisor PRIVATE cluster_options)
 if(NOT CLUSTER_SANITIZE)
   target_compile_options(cluster_supervisor PRIVATE -Os -ffunction-sections -fdata-sections)

@@ -26,15 +26,15 @@
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/process/references.hpp"
 #include "agentlib/process/run_files.hpp"
-#include "network_check.hpp"
+#include "network/network_check.hpp"
 #include "task_namespaces.hpp"
-#include "task_pause.hpp"
 #include "task_process.hpp"
 #include "task_user.hpp"
 #include "terminal.hpp"
-#include "volume_archive.hpp"
-#include "volume_files.hpp"
-#include "volume_sync.hpp"
+#include "volumes/task_pause.hpp"
+#include "volumes/volume_archive.hpp"
+#include "volumes/volume_files.hpp"
+#include "volumes/volume_sync.hpp"
 
 namespace {
 

@@ -10,10 +10,10 @@
 #include <string>
 
 #include "agentlib/process/run_files.hpp"
-#include "container.hpp"
+#include "container/container.hpp"
+#include "container/shared_spaces.hpp"
 #include "launch_report.hpp"
 #include "output_copier.hpp"
-#include "shared_spaces.hpp"
 #include "task_process.hpp"
 
 class Member {

@@ -15,8 +15,8 @@
 #include "agentlib/guard/guard.hpp"
 #include "agentlib/process/reserved_file.hpp"
 #include "agentlib/process/run_files.hpp"
+#include "container/shared_spaces.hpp"
 #include "member.hpp"
-#include "shared_spaces.hpp"
 #include "task_input.hpp"
 
 class Supervisor {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "jobs/booking_keeper.hpp"
+#include "jobs/bookings/booking_keeper.hpp"
 #include "jobs/core.hpp"
 #include "jobs/time_limits.hpp"
 #include "master/driver.hpp"

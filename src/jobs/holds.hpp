@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "cluster/allocator.hpp"
-#include "jobs/bookings.hpp"
+#include "jobs/bookings/bookings.hpp"
 #include "jobs/job_names.hpp"
 
 namespace cluster::jobs {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/task/spec_rules.hpp"
-#include "jobs/booking_choice.hpp"
+#include "jobs/bookings/booking_choice.hpp"
 #include "operator/access.hpp"
-#include "operator/queries/amounts.hpp"
+#include "operator/lists/amounts.hpp"
 #include "operator/requests.hpp"
 
 namespace cluster::operators {

@@ -6,7 +6,7 @@
 #include "base/task/task_settings_fields.hpp"
 #include "model/importance.hpp"
 #include "operator/access.hpp"
-#include "operator/queries/amounts.hpp"
+#include "operator/lists/amounts.hpp"
 #include "operator/queries/role_queries.hpp"
 #include "operator/requests.hpp"
 #include "registry/state/format.hpp"

@@ -9,7 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "jobs/bookings.hpp"
+#include "jobs/bookings/bookings.hpp"
 #include "jobs/stage_agents.hpp"
 #include "master/live_view.hpp"
 #include "registry/state/cluster_state.hpp"

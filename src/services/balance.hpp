@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/task/task_needs.hpp"
-#include "jobs/bookings.hpp"
+#include "jobs/bookings/bookings.hpp"
 #include "registry/state/cluster_state.hpp"
 #include "services/instances.hpp"
 

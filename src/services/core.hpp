@@ -22,7 +22,7 @@
 
 #include "cluster/logger.hpp"
 #include "cluster/metrics.hpp"
-#include "jobs/bookings.hpp"
+#include "jobs/bookings/bookings.hpp"
 #include "jobs/homes.hpp"
 #include "master/effects.hpp"
 #include "registry/state/cluster_state.hpp"

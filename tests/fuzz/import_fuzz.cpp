@@ -11,8 +11,8 @@
 
 #include "adapters/import/import.hpp"
 #include "base/check.hpp"
-#include "job_file.hpp"
-#include "job_toml.hpp"
+#include "job_files/job_file.hpp"
+#include "job_files/job_toml.hpp"
 
 using namespace cluster;
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/check.hpp"
-#include "job_file.hpp"
+#include "job_files/job_file.hpp"
 #include "key_text.hpp"
 #include "registry/keys/keys_command.hpp"
 #include "sim/history_file.hpp"

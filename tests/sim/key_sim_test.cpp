@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "registry/keys/keys_command.hpp"
-#include "sim/key_truth.hpp"
+#include "sim/keys/key_truth.hpp"
 #include "sim/log_run.hpp"
 #include "sim/paths.hpp"
 #include "tests/catch.hpp"

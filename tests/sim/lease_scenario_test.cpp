@@ -3,7 +3,7 @@
 #include <functional>
 #include <optional>
 
-#include "sim/key_hosts.hpp"
+#include "sim/keys/key_hosts.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;

@@ -48,7 +48,7 @@ class Table:
 def resolve(root, path, header):
     """The file that a quoted include names, from the root; None where the tree has none such."""
     beside = os.path.normpath(os.path.join(os.path.dirname(path), header))
-    folders = ("include/", "src/", "apps/cluster/", "apps/cluster/common/", "")
+    folders = ("include/", "src/", "apps/cluster/", "apps/cluster/common/", "apps/supervisor/", "")
     for name in (beside, *(folder + header for folder in folders)):
         if os.path.isfile(os.path.join(root, name)):
             return name

@@ -8,8 +8,8 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "listing.hpp"
+#include "operator/lists/lists.hpp"
 #include "operator/queries/group_names.hpp"
-#include "operator/queries/lists.hpp"
 #include "text.hpp"
 
 namespace cluster::app {

@@ -13,7 +13,7 @@
 #include "client.hpp"
 #include "input_file.hpp"
 #include "listing.hpp"
-#include "operator/queries/lists.hpp"
+#include "operator/lists/lists.hpp"
 #include "text.hpp"
 
 namespace cluster::app {

@@ -8,7 +8,7 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "listing.hpp"
-#include "operator/queries/lists.hpp"
+#include "operator/lists/lists.hpp"
 #include "text.hpp"
 
 namespace cluster::app {

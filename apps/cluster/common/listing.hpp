@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "operator/json/object_json.hpp"
-#include "operator/queries/listing.hpp"
+#include "operator/lists/listing.hpp"
 
 namespace cluster::app {
 

@@ -11,7 +11,7 @@
 #include "cluster/resources.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
-#include "operator/queries/text.hpp"
+#include "operator/lists/text.hpp"
 
 namespace cluster::app {
 

@@ -1,5 +1,5 @@
 // `cluster ingress`: leads people outside the cluster to its services until a signal comes.
-#include "proxy/ingress.hpp"
+#include "proxy/ingress/ingress.hpp"
 
 #include <cstdio>
 #include <memory>

@@ -15,7 +15,7 @@
 #include "forming/note_file.hpp"
 #include "gateway_options.hpp"
 #include "input_file.hpp"
-#include "job_file.hpp"
+#include "job_files/job_file.hpp"
 #include "login.hpp"
 #include "replog/storage/directory.hpp"
 #include "text.hpp"

@@ -16,7 +16,7 @@
 #include "adapters/import/import.hpp"
 #include "cli.hpp"
 #include "input_file.hpp"
-#include "job_toml.hpp"
+#include "job_files/job_toml.hpp"
 #include "shell_word.hpp"
 #include "text.hpp"
 

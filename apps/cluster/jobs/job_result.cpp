@@ -4,7 +4,7 @@
 #include <cstdio>
 #include <cstring>
 
-#include "job_text.hpp"
+#include "job_files/job_text.hpp"
 #include "text.hpp"
 
 namespace cluster::app {

@@ -1,7 +1,7 @@
 // `cluster jobs`: lists the jobs and their progress.
 #include "client.hpp"
 #include "listing.hpp"
-#include "operator/queries/lists.hpp"
+#include "operator/lists/lists.hpp"
 #include "text.hpp"
 
 namespace cluster::app {

@@ -10,15 +10,15 @@
 #include <utility>
 
 #include "base/task/task_disk.hpp"
-#include "batch_settings.hpp"
 #include "cli.hpp"
 #include "client.hpp"
+#include "job_files/batch_settings.hpp"
+#include "job_files/run_settings.hpp"
 #include "job_finder.hpp"
 #include "job_input.hpp"
 #include "job_result.hpp"
 #include "model/job.hpp"
 #include "run_session.hpp"
-#include "run_settings.hpp"
 #include "signals.hpp"
 #include "tasks/terminal.hpp"
 #include "text.hpp"

@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <cstdio>
 
-#include "job_text.hpp"
+#include "job_files/job_text.hpp"
 #include "jobs/task.hpp"
 #include "model/job.hpp"
 #include "text.hpp"

@@ -9,9 +9,9 @@
 #include <memory>
 
 #include "cli.hpp"
-#include "job_toml.hpp"
+#include "job_files/job_toml.hpp"
 #include "listing.hpp"
-#include "operator/queries/lists.hpp"
+#include "operator/lists/lists.hpp"
 #include "schedules/changes.hpp"
 #include "schedules/times.hpp"
 #include "text.hpp"

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "client.hpp"
-#include "job_file.hpp"
+#include "job_files/job_file.hpp"
 #include "model/schedule.hpp"
 
 namespace cluster::app {

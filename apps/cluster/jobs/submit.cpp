@@ -4,7 +4,7 @@
 
 #include "cli.hpp"
 #include "client.hpp"
-#include "job_file.hpp"
+#include "job_files/job_file.hpp"
 #include "job_finder.hpp"
 #include "job_result.hpp"
 #include "jobs/schedules.hpp"

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "cluster/result.hpp"
-#include "job_file.hpp"
+#include "job_files/job_file.hpp"
 
 namespace cluster::app {
 

@@ -10,7 +10,7 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "listing.hpp"
-#include "operator/queries/lists.hpp"
+#include "operator/lists/lists.hpp"
 #include "registry/state/holdings.hpp"
 #include "text.hpp"
 #include "volumes/moves.hpp"

@@ -12,8 +12,8 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "listing.hpp"
-#include "operator/queries/amounts.hpp"
-#include "operator/queries/lists.hpp"
+#include "operator/lists/amounts.hpp"
+#include "operator/lists/lists.hpp"
 #include "text.hpp"
 
 namespace cluster::app {

@@ -9,7 +9,7 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "listing.hpp"
-#include "operator/queries/lists.hpp"
+#include "operator/lists/lists.hpp"
 #include "schedules/deadline.hpp"
 #include "text.hpp"
 

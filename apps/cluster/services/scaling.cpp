@@ -6,7 +6,7 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "input_file.hpp"
-#include "job_file.hpp"
+#include "job_files/job_file.hpp"
 #include "listing.hpp"
 #include "model/service_fields.hpp"
 #include "scaling_history.hpp"

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <cstdio>
 
-#include "job_text.hpp"
+#include "job_files/job_text.hpp"
 #include "text.hpp"
 
 namespace cluster::app {

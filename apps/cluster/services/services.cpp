@@ -6,11 +6,11 @@
 
 #include "cli.hpp"
 #include "client.hpp"
-#include "job_file.hpp"
+#include "job_files/job_file.hpp"
 #include "job_finder.hpp"
 #include "jobs/schedules.hpp"
 #include "listing.hpp"
-#include "operator/queries/lists.hpp"
+#include "operator/lists/lists.hpp"
 #include "service_wait.hpp"
 #include "text.hpp"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "adapters/chronos/job_fields.hpp"
-#include "adapters/marathon/conversion_parts.hpp"
+#include "adapters/marathon/conversion/conversion_parts.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/lower_case.hpp"
 #include "schedules/times.hpp"

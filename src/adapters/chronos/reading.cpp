@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/text/lower_case.hpp"
-#include "operator/queries/text.hpp"
+#include "operator/lists/text.hpp"
 #include "registry/state/access_objects.hpp"
 #include "schedules/changes.hpp"
 #include "schedules/times.hpp"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "adapters/import/formats.hpp"
-#include "adapters/marathon/app_conversion.hpp"
+#include "adapters/marathon/conversion/app_conversion.hpp"
 #include "adapters/marathon/fields.hpp"
 #include "adapters/marathon/path_id.hpp"
 

@@ -6,7 +6,7 @@
 #include "adapters/marathon/document_changes.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "master/driver.hpp"
-#include "operator/queries/text.hpp"
+#include "operator/lists/text.hpp"
 #include "operator/service.hpp"
 #include "registry/driver.hpp"
 #include "registry/state/access_control.hpp"

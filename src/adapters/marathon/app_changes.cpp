@@ -4,8 +4,8 @@
 #include <set>
 #include <utility>
 
-#include "adapters/marathon/app_conversion.hpp"
 #include "adapters/marathon/changes.hpp"
+#include "adapters/marathon/conversion/app_conversion.hpp"
 #include "adapters/marathon/pages.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "base/task/spec_rules.hpp"

@@ -10,7 +10,7 @@
 #include "base/task/task_ports.hpp"
 #include "base/text/lower_case.hpp"
 #include "gateway/agent_address.hpp"
-#include "operator/queries/text.hpp"
+#include "operator/lists/text.hpp"
 
 namespace cluster::marathon {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "adapters/marathon/pages.hpp"
 #include "adapters/marathon/path_id.hpp"
-#include "operator/queries/text.hpp"
+#include "operator/lists/text.hpp"
 
 namespace cluster::marathon {
 namespace {

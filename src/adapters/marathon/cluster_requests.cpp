@@ -5,7 +5,7 @@
 #include "adapters/marathon/api.hpp"
 #include "adapters/marathon/document_changes.hpp"
 #include "master/driver.hpp"
-#include "operator/queries/text.hpp"
+#include "operator/lists/text.hpp"
 #include "operator/service.hpp"
 #include "registry/driver.hpp"
 

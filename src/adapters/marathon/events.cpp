@@ -9,7 +9,7 @@
 #include "adapters/mesos/task_message.hpp"
 #include "gateway/agent_address.hpp"
 #include "master/driver.hpp"
-#include "operator/queries/text.hpp"
+#include "operator/lists/text.hpp"
 #include "operator/service.hpp"
 #include "registry/driver.hpp"
 #include "registry/state/access_objects.hpp"

@@ -7,7 +7,7 @@
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/marathon/stored_settings.hpp"
 #include "gateway/agent_address.hpp"
-#include "operator/queries/text.hpp"
+#include "operator/lists/text.hpp"
 #include "services/instances.hpp"
 
 namespace cluster::marathon {

@@ -10,7 +10,7 @@
 #include "base/task/spec_rules.hpp"
 #include "base/text/json_writer.hpp"
 #include "operator/access.hpp"
-#include "operator/queries/amounts.hpp"
+#include "operator/lists/amounts.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "base/text/json_writer.hpp"
 #include "gateway/web/lists/row_json.hpp"
-#include "operator/queries/text.hpp"
+#include "operator/lists/text.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -7,8 +7,8 @@
 #include "base/text/json_writer.hpp"
 #include "gateway/web/lists/objects.hpp"
 #include "master/driver.hpp"
+#include "operator/lists/text.hpp"
 #include "operator/queries/task_query.hpp"
-#include "operator/queries/text.hpp"
 #include "registry/driver.hpp"
 
 namespace cluster::gateway {

@@ -18,7 +18,7 @@
 #include "master/core.hpp"
 #include "operator/changes/change_cursor.hpp"
 #include "operator/changes/change_log.hpp"
-#include "operator/queries/lists.hpp"
+#include "operator/lists/lists.hpp"
 #include "operator/queries/role_queries.hpp"
 #include "registry/state/access_control.hpp"
 #include "wire/admin_messages.hpp"

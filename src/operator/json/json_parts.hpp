@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "operator/json/object_json.hpp"
-#include "operator/queries/lists.hpp"
+#include "operator/lists/lists.hpp"
 
 namespace cluster::operators {
 

@@ -5,8 +5,8 @@
 #include "base/text/text_values.hpp"
 #include "model/service_fields.hpp"
 #include "operator/json/json_parts.hpp"
-#include "operator/queries/lists.hpp"
-#include "operator/queries/text.hpp"
+#include "operator/lists/lists.hpp"
+#include "operator/lists/text.hpp"
 #include "wire/spec_codec.hpp"
 
 namespace cluster {

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "model/records.hpp"
-#include "operator/queries/listing.hpp"
+#include "operator/lists/listing.hpp"
 #include "wire/admin_messages.hpp"
 
 namespace cluster::operators {

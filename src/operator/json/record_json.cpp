@@ -7,9 +7,9 @@
 #include "base/task/task_settings_fields.hpp"
 #include "base/text/text_values.hpp"
 #include "operator/json/json_parts.hpp"
-#include "operator/queries/lists.hpp"
+#include "operator/lists/lists.hpp"
+#include "operator/lists/text.hpp"
 #include "operator/queries/tasks_of_view.hpp"
-#include "operator/queries/text.hpp"
 #include "registry/state/holdings.hpp"
 
 namespace cluster {

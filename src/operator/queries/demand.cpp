@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "operator/lists/text.hpp"
 #include "operator/queries/tasks_of_view.hpp"
-#include "operator/queries/text.hpp"
 #include "registry/state/holdings.hpp"
 
 namespace cluster::operators {

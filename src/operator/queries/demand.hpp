@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "operator/queries/listing.hpp"
+#include "operator/lists/listing.hpp"
 #include "operator/queries/queries.hpp"
 #include "wire/admin_messages.hpp"
 

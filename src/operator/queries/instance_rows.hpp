@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "operator/queries/listing.hpp"
+#include "operator/lists/listing.hpp"
 #include "registry/common/row_hash.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/cluster_state.hpp"

@@ -1,7 +1,7 @@
 // Counts the tasks of jobs, and says how far their stages are.
 #include <algorithm>
 
-#include "operator/queries/lists.hpp"
+#include "operator/lists/lists.hpp"
 
 namespace cluster::operators {
 

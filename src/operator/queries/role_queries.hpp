@@ -10,7 +10,7 @@
 
 #include "base/task/spec_rules.hpp"
 #include "model/agent_resources.hpp"
-#include "operator/queries/amounts.hpp"
+#include "operator/lists/amounts.hpp"
 #include "operator/queries/holdings.hpp"
 #include "operator/queries/queries.hpp"
 #include "registry/state/holdings.hpp"

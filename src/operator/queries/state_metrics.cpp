@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/metrics/metrics.hpp"
-#include "operator/queries/lists.hpp"
+#include "operator/lists/lists.hpp"
 #include "registry/state/holdings.hpp"
 
 namespace cluster::operators {

@@ -1,6 +1,6 @@
 // Tests what job files say about batches: conditions, arrays, limits, deadlines and failures.
-#include "job_file.hpp"
-#include "job_toml.hpp"
+#include "job_files/job_file.hpp"
+#include "job_files/job_toml.hpp"
 #include "schedules/times.hpp"
 #include "tests/catch.hpp"
 #include "text.hpp"

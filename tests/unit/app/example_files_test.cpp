@@ -2,7 +2,7 @@
 #include <filesystem>
 
 #include "input_file.hpp"
-#include "job_file.hpp"
+#include "job_files/job_file.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;

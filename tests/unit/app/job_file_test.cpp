@@ -1,5 +1,5 @@
 // Tests which job files are accepted, and the error for each mistake.
-#include "job_file.hpp"
+#include "job_files/job_file.hpp"
 
 #include "base/text/duration_form.hpp"
 #include "tests/catch.hpp"

@@ -1,7 +1,7 @@
 // Tests the parameters of job files.
-#include "job_parameters.hpp"
+#include "job_files/job_parameters.hpp"
 
-#include "job_file.hpp"
+#include "job_files/job_file.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;

@@ -1,7 +1,7 @@
 // Tests the conversion of words and numbers between people and the program.
 #include "text.hpp"
 
-#include "job_text.hpp"
+#include "job_files/job_text.hpp"
 #include "listing.hpp"
 #include "tests/catch.hpp"
 

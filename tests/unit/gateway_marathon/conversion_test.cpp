@@ -1,4 +1,4 @@
-#include "adapters/marathon/app_conversion.hpp"
+#include "adapters/marathon/conversion/app_conversion.hpp"
 
 #include "tests/catch.hpp"
 

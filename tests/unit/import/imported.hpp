@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "adapters/import/import.hpp"
-#include "job_file.hpp"
-#include "job_toml.hpp"
+#include "job_files/job_file.hpp"
+#include "job_files/job_toml.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::importing {

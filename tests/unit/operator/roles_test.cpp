@@ -1,5 +1,5 @@
 // Tests what roles use, and the texts of amounts.
-#include "operator/queries/amounts.hpp"
+#include "operator/lists/amounts.hpp"
 #include "operator/queries/queries.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/registry/commands.hpp"

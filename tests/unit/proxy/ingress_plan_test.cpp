@@ -1,5 +1,5 @@
 // Tests which services an entrance publishes, and what HAProxy is told about them.
-#include "proxy/ingress_plan.hpp"
+#include "proxy/ingress/ingress_plan.hpp"
 
 #include "tests/catch.hpp"
 

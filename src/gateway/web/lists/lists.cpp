@@ -10,7 +10,7 @@
 #include "gateway/web/lists/row_json.hpp"
 #include "gateway/web/lists/selection.hpp"
 #include "gateway/web/lists/task_list.hpp"
-#include "operator/queries/lists.hpp"
+#include "operator/lists/lists.hpp"
 
 namespace cluster::gateway {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "operator/json/object_json.hpp"
-#include "operator/queries/text.hpp"
+#include "operator/lists/text.hpp"
 
 namespace cluster::gateway {
 namespace {

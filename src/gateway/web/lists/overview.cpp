@@ -10,8 +10,8 @@
 #include "gateway/web/lists/row_json.hpp"
 #include "gateway/web/lists/service_health.hpp"
 #include "gateway/web/lists/task_list.hpp"
+#include "operator/lists/lists.hpp"
 #include "operator/queries/agents_of_view.hpp"
-#include "operator/queries/lists.hpp"
 #include "registry/state/access_objects.hpp"
 
 namespace cluster::gateway {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/text/json_writer.hpp"
-#include "operator/queries/listing.hpp"
+#include "operator/lists/listing.hpp"
 
 namespace cluster::gateway {
 

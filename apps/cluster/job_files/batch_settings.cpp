@@ -1,0 +1,80 @@
+#include "job_files/batch_settings.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "base/task/array_numbers.hpp"
+#include "base/task/usual_resources.hpp"
+#include "base/text/text_values.hpp"
+#include "schedules/deadline.hpp"
+
+namespace cluster::app {
+namespace {
+
+constexpr std::string_view failure_stage = "on-failure";
+
+Error wrong_setting(std::string what) { return {Errc::invalid_argument, std::move(what)}; }
+
+// True for text that is a URL, or was meant as one.
+bool is_url(std::string_view text) {
+  const std::size_t scheme = text.find("://");
+  return scheme != text.npos && std::ranges::all_of(text.substr(0, scheme), [](char c) {
+           return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+         });
+}
+
+// Runs where the other stages run, on the same account.
+StageSpec stage_for_failures(const JobSpec& job, std::string command) {
+  StageSpec stage{.name = std::string(failure_stage)};
+  stage.command.shell = std::move(command);
+  stage.resources = usual_resources();
+  const TaskSettings& first = job.stages.front().settings;
+  bool is_same_image = true;
+  for (const StageSpec& other : job.stages) {
+    stage.after.push_back(other.name);
+    is_same_image = is_same_image && other.settings.image == first.image;
+  }
+  stage.settings.when = StageCondition::failed;
+  if (is_same_image) stage.settings.image = first.image;
+  stage.settings.role = role_of(job);
+  stage.settings.task_class = first.task_class;
+  stage.settings.priority = first.priority;
+  return stage;
+}
+
+}  // namespace
+
+Result<std::uint32_t> count_inputs(const TaskSettings& settings) {
+  if (settings.array.empty()) return static_cast<std::uint32_t>(settings.inputs.size());
+  if (!settings.inputs.empty()) return wrong_setting("inputs and array are both set; choose one");
+  const auto count = count_array(settings.array);
+  if (!count) return wrong_setting("array: " + count.error().context);
+  return static_cast<std::uint32_t>(*count);
+}
+
+Result<void> set_settings(JobSpec& job, JobSettings settings, const std::string& time_zone,
+                          WallTime now) {
+  if (!settings.deadline.empty()) {
+    auto deadline = schedules::resolve_deadline(settings.deadline, time_zone, now);
+    if (!deadline) return std::move(deadline).error();
+    settings.deadline = *std::move(deadline);
+    if (parse_utc_time(settings.deadline) <= now) {
+      return wrong_setting("deadline was at " + settings.deadline + "; write a later time");
+    }
+  }
+  if (!settings.on_failure.empty() && !is_url(settings.on_failure)) {
+    if (std::ranges::find(job.stages, failure_stage, &StageSpec::name) != job.stages.end()) {
+      return wrong_setting(
+          "on_failure makes a stage named on-failure, but there is one; give that another name");
+    }
+    job.stages.push_back(stage_for_failures(job, std::exchange(settings.on_failure, "")));
+  }
+  if (auto problem = problem_of(settings); !problem.empty()) {
+    return wrong_setting(std::move(problem));
+  }
+  job.settings = std::move(settings);
+  return {};
+}
+
+}  // namespace cluster::app

@@ -1,0 +1,152 @@
+#include "container/container.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <string>
+#include <utility>
+
+#include "agentlib/container/hosts_file.hpp"
+#include "container/container_root.hpp"
+#include "container/new_namespaces.hpp"
+#include "task_user.hpp"
+
+using namespace cluster::agentlib;
+
+Container::~Container() {
+  for (const int file : {go_[0], go_[1], status_[0], status_[1]}) {
+    if (file >= 0) ::close(file);
+  }
+}
+
+pid_t Container::start(const StandardFiles& files, int report, std::string& problem) {
+  const ContainerPlan& plan = *order_.container;
+  problem = "could not make pipes";
+  if (::pipe2(go_, O_CLOEXEC) != 0 || ::pipe2(status_, O_CLOEXEC) != 0) return -1;
+  // The cgroup namespace begins at the task's groups, which the first process enters itself.
+  const unsigned long flags = plan.namespaces & ~static_cast<unsigned long>(CLONE_NEWCGROUP);
+  const pid_t first = shared_.is_empty() ? clone_process(flags) : shared_.start(plan);
+  if (first == 0) run_first_process(files, LaunchReport(report));
+  problem = why_no_namespaces(errno);
+  if (first < 0) return -1;
+  ::close(std::exchange(go_[0], -1));
+  ::close(std::exchange(status_[1], -1));
+  const bool is_alone = shared_.is_empty();
+  std::string why;
+  if (is_alone && (flags & CLONE_NEWUSER) != 0 && !write_id_maps(first, plan.users, plan.groups)) {
+    problem = "could not map the ids of the task's user namespace";
+  } else if (!raise_limits(plan, first)) {
+    problem = "could not raise the task's limits";
+  } else if (is_alone && !network_.connect(first, run_directory_, why)) {
+    problem = "could not connect the task's network: " + why;
+  } else if (!name_address()) {
+    problem = "could not write the task's address to its /etc/hosts";
+  } else if (::write(go_[1], "g", 1) == 1) {
+    return first;
+  }
+  const int error = errno;
+  ::kill(first, SIGKILL);
+  ::waitpid(first, nullptr, 0);
+  disconnect();
+  errno = error;
+  return -1;
+}
+
+// The file is mounted when the first process goes on.
+bool Container::name_address() const {
+  const std::string& name = order_.container->name_of_address;
+  if (name.empty()) return true;
+  const std::string known = shared_.is_empty() ? network_.address() : shared_.address();
+  errno = set_address(run_directory_ + "/hosts", known.empty() ? "127.0.1.1" : known, name);
+  return errno == 0;
+}
+
+std::optional<int> Container::command_status() const {
+  int status = 0;
+  if (::read(status_[0], &status, sizeof status) != static_cast<ssize_t>(sizeof status)) {
+    return std::nullopt;
+  }
+  return status;
+}
+
+// Must be called again after each change of the user, which resets the signal.
+void Container::die_with_supervisor() const {
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  pollfd supervisor{.fd = go_[0], .events = 0, .revents = 0};
+  if (::poll(&supervisor, 1, 0) != 0) ::_exit(127);
+}
+
+void Container::run_first_process(const StandardFiles& files, const LaunchReport& report) {
+  const ContainerPlan& plan = *order_.container;
+  ::close(std::exchange(go_[1], -1));
+  ::close(std::exchange(status_[0], -1));
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  char go = 0;
+  if (::read(go_[0], &go, 1) != 1) ::_exit(127);
+  ::setsid();
+  enter_task_groups(order_, report);
+  if ((plan.namespaces & CLONE_NEWCGROUP) != 0 && ::unshare(CLONE_NEWCGROUP) != 0) {
+    report.fail(LaunchStep::container, "create a cgroup namespace");
+  }
+  open_standard_files(files, report);
+  ContainerRoot root(order_, report);
+  const bool has_root = (plan.namespaces & CLONE_NEWNS) != 0;
+  if (has_root) root.open();
+  if (const char* action = become_namespace_root(plan)) {
+    report.fail(LaunchStep::container, action);
+  }
+  die_with_supervisor();
+  if (!plan.hostname.empty() && ::sethostname(plan.hostname.data(), plan.hostname.size()) != 0) {
+    report.fail(LaunchStep::container, "set its host name");
+  }
+  if ((plan.namespaces & CLONE_NEWNET) != 0 && shared_.is_empty()) start_loopback(report);
+  if (has_root) {
+    root.enter();
+  } else if (const std::string& path = plan.directory.empty() ? order_.sandbox : plan.directory;
+             ::chdir(path.c_str()) != 0) {
+    report.fail(LaunchStep::setting, "enter its directory " + path);
+  }
+  // The first process of a pid namespace takes the same identity as the command. So a task that
+  // takes it over gains nothing, and an agent of an ordinary user can enter its namespaces.
+  if (const char* action = take_identity(plan)) report.fail(LaunchStep::setting, action);
+  ::prctl(PR_SET_DUMPABLE, 1, 0, 0, 0);
+  die_with_supervisor();
+  if ((plan.namespaces & CLONE_NEWPID) != 0) {
+    const pid_t task = ::fork();
+    if (task < 0) report.fail(LaunchStep::container, "fork");
+    if (task > 0) run_init(task);
+    ::setsid();
+  }
+  run_command(order_, files.input, report);
+}
+
+// Runs as process 1 of the pid namespace. The supervisor signals this process, whose number outside
+// it knows. When this process ends, the kernel kills everything else in the namespace.
+void Container::run_init(pid_t task) const {
+  // The task could otherwise reach the machine's files through this process.
+  if (status_[1] != 3) ::dup2(status_[1], 3);
+  ::syscall(SYS_close_range, 4u, ~0u, 0u);
+  ::syscall(SYS_close_range, 0u, 2u, 0u);
+  sigset_t all;
+  ::sigfillset(&all);
+  for (;;) {
+    int status = 0;
+    for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;) {
+      if (ended != task) continue;
+      [[maybe_unused]] ssize_t n = ::write(3, &status, sizeof status);
+      ::_exit(0);
+    }
+    if (::sigwaitinfo(&all, nullptr) != terminate_signal) continue;
+    const bool is_for_all = order_.stop_signal == 0;
+    const pid_t to = is_for_all ? -task : task;
+    ::kill(to, is_for_all ? SIGTERM : order_.stop_signal);
+    ::kill(to, SIGCONT);  // A stopped task can't handle the signal.
+  }
+}

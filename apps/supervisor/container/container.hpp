@@ -1,0 +1,52 @@
+// Starts programs in containers.
+//
+//   supervisor -> first process in the new namespaces -> program
+//
+// With a pid namespace the first process stays: it reaps what the program leaves behind, and
+// everything in the namespace dies with it. Otherwise it becomes the program itself.
+#pragma once
+
+#include <sys/types.h>
+
+#include <optional>
+#include <string>
+
+#include "agentlib/process/run_files.hpp"
+#include "container/shared_spaces.hpp"
+#include "network/network_link.hpp"
+#include "task_process.hpp"
+
+class Container {
+ public:
+  // `order` has a container. If `shared` is not empty, the container uses its namespaces. Otherwise
+  // it writes the result of the network's plugins to the run directory.
+  Container(const cluster::agentlib::LaunchOrder& order, const std::string& run_directory,
+            SharedSpaces& shared)
+      : order_(order), run_directory_(run_directory), shared_(shared), network_(*order.container) {}
+  Container(const Container&) = delete;
+  ~Container();
+
+  // Starts the first process. It reports a failure through `report`, which ends without a message
+  // once the command runs. Returns -1 and sets `problem` and errno if there is no process.
+  pid_t start(const StandardFiles& files, int report, std::string& problem);
+
+  // Returns the status of the command, as of waitpid, after the first process has ended. None: it
+  // died before the command, or it was the command.
+  std::optional<int> command_status() const;
+
+  // Call it after everything in the container has ended.
+  void disconnect() { network_.disconnect(); }
+
+ private:
+  [[noreturn]] void run_first_process(const StandardFiles& files, const LaunchReport& report);
+  [[noreturn]] void run_init(pid_t task) const;
+  void die_with_supervisor() const;
+  bool name_address() const;
+
+  const cluster::agentlib::LaunchOrder& order_;
+  const std::string& run_directory_;
+  SharedSpaces& shared_;
+  NetworkLink network_;
+  int go_[2] = {-1, -1};      // The first process waits here until its namespaces are ready.
+  int status_[2] = {-1, -1};  // The first process writes the command's status here.
+};

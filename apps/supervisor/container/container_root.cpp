@@ -1,0 +1,285 @@
+#include "container/container_root.hpp"
+
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <string_view>
+
+#include "container/container_path.hpp"
+
+using cluster::agentlib::LinkPlan;
+using cluster::agentlib::MountPlan;
+using cluster::agentlib::SecretPlace;
+using cluster::agentlib::write_all;
+
+namespace {
+
+constexpr unsigned clone_tree = OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE;
+
+// Sets attributes of the mount `tree` and of all mounts below it.
+bool restrict_tree(int tree, std::uint64_t attributes) {
+  mount_attr change{};
+  change.attr_set = attributes;
+  return ::mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &change, sizeof change) == 0;
+}
+
+}  // namespace
+
+int make_file_system(const MountPlan& mount, const LaunchReport& report) {
+  const std::string action = "mount " + mount.type + " at " + mount.target;
+  const int system = ::fsopen(mount.type.c_str(), FSOPEN_CLOEXEC);
+  if (system < 0) report.fail(LaunchStep::container, action);
+  std::string_view rest = mount.options;
+  while (!rest.empty()) {
+    const std::string option(rest.substr(0, rest.find(',')));
+    rest.remove_prefix(std::min(option.size() + 1, rest.size()));
+    const std::size_t equals = option.find('=');
+    const int set = equals == option.npos
+                        ? ::fsconfig(system, FSCONFIG_SET_FLAG, option.c_str(), nullptr, 0)
+                        : ::fsconfig(system, FSCONFIG_SET_STRING, option.substr(0, equals).c_str(),
+                                     option.substr(equals + 1).c_str(), 0);
+    if (set != 0) report.fail(LaunchStep::container, action + " with " + option);
+  }
+  std::uint32_t attributes = MOUNT_ATTR_NOSUID;
+  if (mount.type != "devpts") attributes |= MOUNT_ATTR_NODEV;
+  if (mount.type != "tmpfs") attributes |= MOUNT_ATTR_NOEXEC;
+  if (mount.read_only) attributes |= MOUNT_ATTR_RDONLY;
+  int tree = -1;
+  if (::fsconfig(system, FSCONFIG_CMD_CREATE, nullptr, nullptr, 0) == 0) {
+    tree = ::fsmount(system, FSMOUNT_CLOEXEC, attributes);
+  }
+  if (tree < 0) report.fail(LaunchStep::container, action);
+  ::close(system);
+  return tree;
+}
+
+void ContainerRoot::open() {
+  if (::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
+    report_.fail(LaunchStep::container, "separate its mounts");
+  }
+  for (const MountPlan& mount : plan_.mounts) {
+    trees_.push_back(mount.type == "bind" ? open_source(mount) : -1);
+  }
+  for (const std::string& layer : plan_.layers) layers_.push_back(open_directory(layer));
+  if (plan_.upper.empty()) return;
+  upper_ = open_directory(plan_.upper);
+  work_ = open_directory(plan_.work);
+}
+
+int ContainerRoot::open_directory(const std::string& path) const {
+  int file = ::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
+  if (file < 0) report_.fail(LaunchStep::container, "open " + path);
+  return file;
+}
+
+// The task may have replaced any part of this path by a link, which must not lead out.
+int ContainerRoot::open_in_sandbox(const std::string& path) const {
+  const int sandbox = open_directory(order_.sandbox);
+  open_how how{};
+  how.flags = O_PATH | O_CLOEXEC;
+  how.resolve = RESOLVE_BENEATH;
+  const std::string inside = path.substr(order_.sandbox.size() + 1);
+  const long file = ::syscall(SYS_openat2, sandbox, inside.c_str(), &how, sizeof how);
+  ::close(sandbox);
+  return static_cast<int>(file);
+}
+
+int ContainerRoot::open_source(const MountPlan& mount) const {
+  int tree = -1;
+  if (mount.source.starts_with(order_.sandbox + "/")) {
+    const int file = open_in_sandbox(mount.source);
+    if (file >= 0) tree = ::open_tree(file, "", clone_tree | AT_EMPTY_PATH);
+  } else {
+    tree = ::open_tree(AT_FDCWD, mount.source.c_str(), clone_tree | AT_SYMLINK_NOFOLLOW);
+  }
+  if (tree < 0 && errno == ENOENT && mount.is_optional) return -1;
+  const std::uint64_t attributes = MOUNT_ATTR_NOSUID | (mount.read_only ? MOUNT_ATTR_RDONLY : 0) |
+                                   (mount.has_devices ? 0 : MOUNT_ATTR_NODEV);
+  if (tree < 0 || !restrict_tree(tree, attributes)) {
+    report_.fail(LaunchStep::container, "take " + mount.source + " from the machine");
+  }
+  return tree;
+}
+
+void ContainerRoot::enter() {
+  // The kernel allows a new /proc in a user namespace only while the machine's is visible.
+  for (std::size_t i = 0; i < trees_.size(); ++i) {
+    if (plan_.mounts[i].type != "bind") trees_[i] = make_file_system(plan_.mounts[i], report_);
+  }
+  make_secrets();
+  if (!plan_.layers.empty()) {
+    mount_root();
+  } else if (plan_.read_only) {
+    const int root = ::open("/", O_PATH | O_DIRECTORY | O_CLOEXEC);
+    if (!restrict_tree(root, MOUNT_ATTR_RDONLY)) {
+      report_.fail(LaunchStep::container, "make the machine's files read-only");
+    }
+  }
+  for (const std::string& path : plan_.volumes) make_volume(path);
+  for (std::size_t i = 0; i < trees_.size(); ++i) {
+    if (trees_[i] >= 0) attach(trees_[i], plan_.mounts[i].target);
+  }
+  for (std::size_t i = 0; i < secrets_.size(); ++i) {
+    if (secrets_[i] >= 0) attach(secrets_[i], order_.secrets[i].file);
+  }
+  for (const LinkPlan& link : plan_.links) {
+    if (::symlink(link.leads_to.c_str(), link.target.c_str()) != 0 && errno != EEXIST) {
+      report_.fail(LaunchStep::container, "make the link " + link.target);
+    }
+  }
+  for (const std::string& path : plan_.masked) mask(path);
+  for (const std::string& path : plan_.read_only_paths) protect(path);
+  enter_directory();
+  if (plan_.read_only && !plan_.layers.empty()) {
+    mount_attr change{};
+    change.attr_set = MOUNT_ATTR_RDONLY;
+    if (::mount_setattr(AT_FDCWD, "/", 0, &change, sizeof change) != 0) {
+      report_.fail(LaunchStep::container, "make its root read-only");
+    }
+  }
+}
+
+// Writes the values to memory that is mounted on /proc for this moment only, and takes a mount of
+// each file. So they are never on a disk, and nobody else sees them.
+void ContainerRoot::make_secrets() {
+  for (const SecretPlace& secret : order_.secrets) {
+    const std::string path = "/proc/" + std::to_string(secrets_.size());
+    secrets_.push_back(-1);
+    if (secret.file.empty()) continue;
+    const int memory = make_file_system(
+        {.target = secret.file, .type = "tmpfs", .options = "mode=700,nr_inodes=20"}, report_);
+    if (::move_mount(memory, "", AT_FDCWD, "/proc", MOVE_MOUNT_F_EMPTY_PATH) != 0) {
+      report_.fail(LaunchStep::container, "mount memory for secrets");
+    }
+    ::close(memory);
+    const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0400);
+    const bool is_written = file >= 0 && write_all(file, secret.value) == 0 &&
+                            ::fchown(file, plan_.user, plan_.group) == 0;
+    ::close(file);
+    secrets_.back() = ::open_tree(AT_FDCWD, path.c_str(), clone_tree);
+    if (!is_written || secrets_.back() < 0 || !restrict_tree(secrets_.back(), MOUNT_ATTR_RDONLY) ||
+        ::umount2("/proc", MNT_DETACH) != 0) {
+      report_.fail(LaunchStep::container, "write the secret " + secret.name + " to memory");
+    }
+  }
+}
+
+// Mounts the new root on /proc, which exists on every machine and which every user can reach, and
+// then replaces the machine's root by it.
+void ContainerRoot::mount_root() const {
+  if (upper_ >= 0) {
+    mount_overlay();
+  } else {
+    const int tree = ::open_tree(layers_[0], "", clone_tree | AT_EMPTY_PATH);
+    if (tree < 0 || !restrict_tree(tree, MOUNT_ATTR_NODEV) ||
+        ::move_mount(tree, "", AT_FDCWD, "/proc", MOVE_MOUNT_F_EMPTY_PATH) != 0) {
+      report_.fail(LaunchStep::container, "mount " + plan_.layers[0] + " as its root");
+    }
+  }
+  if (::chdir("/proc") != 0 || ::syscall(SYS_pivot_root, ".", ".") != 0 ||
+      ::umount2(".", MNT_DETACH) != 0 || ::chdir("/") != 0) {
+    report_.fail(LaunchStep::container, "enter its root");
+  }
+}
+
+void ContainerRoot::mount_overlay() const {
+  // The kernel takes one page of options. Seen from this directory, the names of the layers are
+  // short numbers, without ':' and ','.
+  std::string lower;
+  for (auto layer = layers_.rbegin(); layer != layers_.rend(); ++layer) {
+    lower += (lower.empty() ? "" : ":") + std::to_string(*layer);
+  }
+  std::string options = "lowerdir=" + lower + ",upperdir=" + std::to_string(upper_) +
+                        ",workdir=" + std::to_string(work_);
+  if ((plan_.namespaces & CLONE_NEWUSER) != 0) options += ",userxattr";
+  if (::chdir("/proc/self/fd") != 0 ||
+      ::mount("overlay", "/proc", "overlay", MS_NODEV, options.c_str()) != 0) {
+    report_.fail(LaunchStep::container,
+                 "combine the " + std::to_string(layers_.size()) + " layers of its image");
+  }
+}
+
+// A mount of its own stays writable when the root becomes read-only.
+void ContainerRoot::make_volume(const std::string& path) const {
+  const auto place = find_place(path, PathKind::directory, true);
+  if (!place) report_.fail(LaunchStep::setting, "create its volume " + path);
+  if (!plan_.read_only) return;
+  const int tree = ::open_tree(AT_FDCWD, place->c_str(), OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+  if (tree < 0) report_.fail(LaunchStep::container, "mount its volume " + path);
+  attach(tree, *place);
+}
+
+bool ContainerRoot::may_create(const std::string& path) const {
+  return !plan_.layers.empty() || path.starts_with(order_.sandbox + "/");
+}
+
+void ContainerRoot::attach(int tree, const std::string& target) const {
+  if (plan_.layers.empty() && target.starts_with(order_.sandbox + "/")) {
+    return attach_in_sandbox(tree, target);
+  }
+  struct stat info {};
+  const bool is_file = ::fstat(tree, &info) == 0 && !S_ISDIR(info.st_mode);
+  const auto place =
+      find_place(target, is_file ? PathKind::file : PathKind::directory, may_create(target));
+  struct stat found {};
+  const bool has_other_kind =
+      place && ::stat(place->c_str(), &found) == 0 && S_ISDIR(found.st_mode) == is_file;
+  if (has_other_kind) errno = is_file ? EISDIR : ENOTDIR;
+  // The obstacle comes from the image or the job, and would be there on every machine.
+  if (!place || has_other_kind ||
+      ::move_mount(tree, "", AT_FDCWD, place->c_str(), MOVE_MOUNT_F_EMPTY_PATH) != 0) {
+    report_.fail(LaunchStep::setting, "mount anything at " + target);
+  }
+  ::close(tree);
+}
+
+// The agent has made the target.
+void ContainerRoot::attach_in_sandbox(int tree, const std::string& target) const {
+  const int place = open_in_sandbox(target);
+  if (place < 0 ||
+      ::move_mount(tree, "", place, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) != 0) {
+    report_.fail(LaunchStep::setting, "mount anything at " + target);
+  }
+  ::close(place);
+  ::close(tree);
+}
+
+void ContainerRoot::mask(const std::string& path) const {
+  struct stat info {};
+  if (::stat(path.c_str(), &info) != 0) return;
+  if (S_ISDIR(info.st_mode)) {
+    const MountPlan nothing{
+        .target = path, .type = "tmpfs", .options = "nr_inodes=1", .read_only = true};
+    attach(make_file_system(nothing, report_), path);
+    return;
+  }
+  const int tree = ::open_tree(AT_FDCWD, "/dev/null", clone_tree);
+  if (tree < 0) report_.fail(LaunchStep::container, "hide " + path);
+  attach(tree, path);
+}
+
+void ContainerRoot::protect(const std::string& path) const {
+  const int tree = ::open_tree(AT_FDCWD, path.c_str(), clone_tree);
+  if (tree < 0 && errno == ENOENT) return;
+  if (tree < 0 || !restrict_tree(tree, MOUNT_ATTR_RDONLY)) {
+    report_.fail(LaunchStep::container, "make " + path + " read-only");
+  }
+  attach(tree, path);
+}
+
+void ContainerRoot::enter_directory() const {
+  const std::string& path = plan_.directory.empty() ? order_.sandbox : plan_.directory;
+  if (::chdir(path.c_str()) == 0) return;
+  const auto place = errno == ENOENT && may_create(path)
+                         ? find_place(path, PathKind::directory, true)
+                         : std::nullopt;
+  if (!place || ::chdir(place->c_str()) != 0) {
+    report_.fail(LaunchStep::setting, "enter its directory " + path);
+  }
+}

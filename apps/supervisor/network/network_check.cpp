@@ -1,0 +1,86 @@
+#include "network/network_check.hpp"
+
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+
+namespace {
+
+bool complain(std::uint16_t port, const std::string& why) {
+  std::fprintf(stderr, "port %u: %s\n", static_cast<unsigned>(port), why.c_str());
+  return false;
+}
+
+int try_address(int family, std::uint16_t port) {
+  const int file = ::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (file < 0) return -1;
+  int result = 0;
+  if (family == AF_INET) {
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_port = htons(port);
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    result = ::connect(file, reinterpret_cast<const sockaddr*>(&address), sizeof address);
+  } else {
+    sockaddr_in6 address{};
+    address.sin6_family = AF_INET6;
+    address.sin6_port = htons(port);
+    address.sin6_addr = in6addr_loopback;
+    result = ::connect(file, reinterpret_cast<const sockaddr*>(&address), sizeof address);
+  }
+  if (result == 0) return file;
+  const int error = errno;
+  ::close(file);
+  errno = error;
+  return -1;
+}
+
+// Returns a connected socket, or -1 after complaining. A server may listen on either address.
+int connect_to(std::uint16_t port) {
+  int file = try_address(AF_INET, port);
+  const int error = errno;
+  if (file < 0) file = try_address(AF_INET6, port);
+  if (file < 0) complain(port, std::strerror(error));
+  return file;
+}
+
+}  // namespace
+
+bool check_tcp(std::uint16_t port) {
+  const int file = connect_to(port);
+  if (file < 0) return false;
+  ::close(file);
+  return true;
+}
+
+bool check_http(std::uint16_t port, const std::string& path) {
+  const int file = connect_to(port);
+  if (file < 0) return false;
+  const std::string request = "GET " + path +
+                              " HTTP/1.1\r\nHost: localhost:" + std::to_string(port) +
+                              "\r\nUser-Agent: cluster-health-check\r\nConnection: close\r\n\r\n";
+  if (::send(file, request.data(), request.size(), MSG_NOSIGNAL) !=
+      static_cast<ssize_t>(request.size())) {
+    return complain(port, std::strerror(errno));
+  }
+  // "HTTP/1.1 200 OK"
+  std::string answer;
+  char buffer[256];
+  while (answer.size() < 12) {
+    const ssize_t n = ::recv(file, buffer, sizeof buffer, 0);
+    if (n < 0 && errno == EINTR) continue;
+    if (n <= 0) return complain(port, "the server closed the connection without an answer");
+    answer.append(buffer, static_cast<std::size_t>(n));
+  }
+  ::close(file);
+  if (answer.rfind("HTTP/1.", 0) != 0) return complain(port, "the answer is not HTTP");
+  const int status = std::atoi(answer.c_str() + 9);
+  if (status >= 200 && status < 400) return true;
+  return complain(port, "GET " + path + " returned status " + std::to_string(status));
+}

@@ -1,0 +1,66 @@
+#include "network/network_link.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdint>
+#include <ctime>
+
+#include "agentlib/container/network_plugins.hpp"
+#include "agentlib/guard/guard.hpp"
+#include "agentlib/process/run_files.hpp"
+
+using namespace cluster::agentlib;
+
+namespace {
+
+std::string milliseconds_now() {
+  timespec now{};
+  ::clock_gettime(CLOCK_REALTIME, &now);
+  return std::to_string(std::int64_t{now.tv_sec} * 1000 + now.tv_nsec / 1'000'000);
+}
+
+}  // namespace
+
+NetworkLink::~NetworkLink() {
+  if (network_ >= 0) ::close(network_);
+}
+
+bool NetworkLink::connect(pid_t process, const std::string& run_directory, std::string& why) {
+  if (plan_.plugins.empty()) return true;
+  network_ = ::open(("/proc/" + std::to_string(process) + "/ns/net").c_str(), O_RDONLY | O_CLOEXEC);
+  const std::string began_at = milliseconds_now();
+  if (network_ < 0) return false;
+  if (is_user_network(plan_)) {
+    why = user_network_.connect(plan_.plugins.front(), process, run_directory);
+    if (!why.empty()) return false;
+    result_ = UserNetwork::result;
+  } else if (!add_network(plan_, path(), result_, why)) {
+    return false;
+  }
+  int error = write_file(run_directory, network_file, result_, {});
+  if (error == 0) {
+    error = write_file(run_directory, network_times_file, began_at + " " + milliseconds_now(), {});
+  }
+  if (error == 0) {
+    why = TaskGuard(run_directory).enter_network(network_);
+    if (!why.empty()) error = EPERM;
+  }
+  errno = error;
+  return error == 0;
+}
+
+std::string NetworkLink::address() const { return address_in(result_); }
+
+void NetworkLink::disconnect() {
+  if (network_ < 0) return;
+  user_network_.disconnect();
+  remove_network(plan_, path(), result_);
+  ::close(network_);
+  network_ = -1;
+}
+
+std::string NetworkLink::path() const {
+  return "/proc/" + std::to_string(::getpid()) + "/fd/" + std::to_string(network_);
+}

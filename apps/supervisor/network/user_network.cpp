@@ -1,0 +1,168 @@
+#include "network/user_network.hpp"
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <net/route.h>
+#include <netinet/in.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdint>
+#include <cstdio>
+#include <cstring>
+#include <string_view>
+#include <utility>
+
+#include "agentlib/files/whole_file.hpp"
+
+using namespace cluster::agentlib;
+
+namespace {
+
+constexpr const char* log_name = "network.log";
+constexpr const char* socket_name = "network.sock";
+constexpr std::uint32_t gateway_address = 10u << 24 | 2u << 8 | 2u;
+
+// It reports on descriptor 3 that it is ready, and ends when descriptor 4 does.
+[[noreturn]] void run_slirp(const std::string& program, pid_t process, const std::string& run,
+                            int ready, int life) {
+  constexpr int out_of_the_way = 100;
+  ready = ::fcntl(ready, F_DUPFD, out_of_the_way);
+  life = ::fcntl(life, F_DUPFD, out_of_the_way);
+  if (::chdir(run.c_str()) != 0) ::_exit(127);
+  const int log = ::open(log_name, O_WRONLY | O_CREAT | O_TRUNC, 0644);
+  if (::dup2(log, 1) < 0 || ::dup2(log, 2) < 0 || ::dup2(ready, 3) < 0 || ::dup2(life, 4) < 0) {
+    ::_exit(127);
+  }
+  ::syscall(SYS_close_range, 5u, ~0u, 0u);
+  ::umask(077);  // Its socket opens ports of the machine.
+  sigset_t none;
+  ::sigemptyset(&none);
+  ::sigprocmask(SIG_SETMASK, &none, nullptr);
+  ::execl(program.c_str(), program.c_str(), "--configure", "--mtu=65520", "--disable-host-loopback",
+          "--ready-fd=3", "--exit-fd=4", "--api-socket", socket_name,
+          std::to_string(process).c_str(), "eth0", nullptr);
+  std::perror(program.c_str());
+  ::_exit(127);
+}
+
+// Returns the program's answer; empty: there is none.
+std::string ask_slirp(const std::string& run, std::string_view request) {
+  // The path of a socket must be short.
+  const int directory = ::open(run.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  std::snprintf(address.sun_path, sizeof address.sun_path, "/proc/self/fd/%d/%s", directory,
+                socket_name);
+  const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const timeval patience{.tv_sec = 10, .tv_usec = 0};
+  ::setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+  char answer[512];
+  ssize_t size = 0;
+  if (::connect(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
+      write_all(socket, request) == 0 && ::shutdown(socket, SHUT_WR) == 0) {
+    size = ::recv(socket, answer, sizeof answer, 0);
+  }
+  ::close(socket);
+  ::close(directory);
+  return size > 0 ? std::string(answer, static_cast<std::size_t>(size)) : std::string();
+}
+
+// The program makes its socket after it has said that it is ready.
+std::string ask_slirp_patiently(const std::string& run, std::string_view request) {
+  constexpr int attempts_max = 1000;
+  std::string answer = ask_slirp(run, request);
+  for (int i = 0; i < attempts_max && answer.empty(); ++i) {
+    ::usleep(5000);
+    answer = ask_slirp(run, request);
+  }
+  return answer;
+}
+
+sockaddr socket_address(std::uint32_t address) {
+  sockaddr_in in{};
+  in.sin_family = AF_INET;
+  in.sin_addr.s_addr = htonl(address);
+  sockaddr any{};
+  std::memcpy(&any, &in, sizeof in);
+  return any;
+}
+
+// Services have addresses that begin with 127 here. The task keeps only 127.0.0.0/16 for itself.
+bool route_to_services(pid_t process) {
+  const std::string spaces = "/proc/" + std::to_string(process) + "/ns/";
+  const int user = ::open((spaces + "user").c_str(), O_RDONLY);
+  const int network = ::open((spaces + "net").c_str(), O_RDONLY);
+  if (::setns(user, CLONE_NEWUSER) != 0 || ::setns(network, CLONE_NEWNET) != 0) return false;
+  if (write_all(::open("/proc/sys/net/ipv4/conf/eth0/route_localnet", O_WRONLY), "1") != 0) {
+    return false;
+  }
+  const int socket = ::socket(AF_INET, SOCK_DGRAM, 0);
+  for (unsigned bit = 16; bit < 24; ++bit) {  // 127.1.0.0/16, 127.2.0.0/15 ... 127.128.0.0/9
+    rtentry route{};
+    route.rt_dst = socket_address(127u << 24 | 1u << bit);
+    route.rt_genmask = socket_address(UINT32_MAX << bit);
+    route.rt_gateway = socket_address(gateway_address);
+    route.rt_flags = RTF_UP | RTF_GATEWAY;
+    if (::ioctl(socket, SIOCADDRT, &route) != 0) return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+std::string UserNetwork::connect(const NetworkPlugin& plugin, pid_t process,
+                                 const std::string& run_directory) {
+  if (auto problem = start(plugin.program, process, run_directory); !problem.empty()) {
+    return problem;
+  }
+  const pid_t helper = ::fork();
+  if (helper == 0) ::_exit(route_to_services(process) ? 0 : errno);
+  int status = 0;
+  if (helper < 0 || ::waitpid(helper, &status, 0) != helper || status != 0) {
+    if (status != 0) errno = WEXITSTATUS(status);
+    return "could not add routes to services";
+  }
+  for (std::string_view requests = plugin.config; !requests.empty();) {
+    const std::string_view request = requests.substr(0, requests.find('\n'));
+    requests.remove_prefix(std::min(request.size() + 1, requests.size()));
+    const std::string answer = ask_slirp_patiently(run_directory, request);
+    if (answer.find("\"return\"") != answer.npos) continue;
+    errno = answer.empty() ? ETIMEDOUT : EADDRINUSE;
+    return "slirp4netns does not open a port for " + std::string(request);
+  }
+  return {};
+}
+
+std::string UserNetwork::start(const std::string& program, pid_t process,
+                               const std::string& run_directory) {
+  int ready[2];
+  int life[2];
+  if (::pipe2(ready, O_CLOEXEC) != 0 || ::pipe2(life, O_CLOEXEC) != 0)
+    return "could not make pipes";
+  const pid_t slirp = ::fork();
+  if (slirp == 0) run_slirp(program, process, run_directory, ready[1], life[0]);
+  ::close(ready[1]);
+  ::close(life[0]);
+  life_ = life[1];
+  char byte = 0;
+  const bool is_ready = slirp > 0 && ::read(ready[0], &byte, 1) == 1;
+  ::close(ready[0]);
+  if (is_ready) return {};
+  const std::string log = read_file(run_directory + "/" + log_name).value_or(std::string());
+  errno = EIO;
+  return "slirp4netns has failed: " + log.substr(0, log.find('\n'));
+}
+
+void UserNetwork::disconnect() {
+  if (life_ >= 0) ::close(std::exchange(life_, -1));
+}

@@ -1,0 +1,83 @@
+#include "volumes/task_pause.hpp"
+
+#include <dirent.h>
+#include <poll.h>
+#include <signal.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+#include <map>
+
+#include "agentlib/files/whole_file.hpp"
+#include "agentlib/process/run_files.hpp"
+
+namespace {
+
+using namespace cluster::agentlib;
+
+constexpr int pause_look_ms = 5;
+constexpr int pause_looks_max = 2000;
+
+// Returns everything that the tasks' supervisors have started, parents before their children. A
+// process whose parent has ended becomes a child of the supervisor.
+std::vector<pid_t> processes_of_tasks(const std::vector<std::string>& runs) {
+  std::multimap<pid_t, pid_t> children;
+  for (const pid_t pid : all_processes()) {
+    if (const auto stat = stat_of(pid)) children.emplace(stat->parent, pid);
+  }
+  std::vector<pid_t> found;
+  const auto add_children = [&](pid_t parent) {
+    const auto [first, end] = children.equal_range(parent);
+    for (auto child = first; child != end; ++child) found.push_back(child->second);
+    children.erase(parent);
+  };
+  for (const std::string& run : runs) {
+    const auto supervisor = decode_mark(read_file(run + "/" + supervisor_file).value_or(""));
+    if (supervisor && is_alive(*supervisor)) add_children(supervisor->pid);
+  }
+  for (std::size_t i = 0; i < found.size(); ++i) add_children(found[i]);
+  return found;
+}
+
+// True if none of its threads can run.
+bool stands_still(pid_t pid) {
+  DIR* threads = ::opendir(("/proc/" + std::to_string(pid) + "/task").c_str());
+  if (threads == nullptr) return true;
+  bool is_still = true;
+  while (const dirent* entry = ::readdir(threads)) {
+    const auto stat = entry->d_name[0] == '.' ? std::nullopt : stat_of(std::atoi(entry->d_name));
+    is_still =
+        is_still && (!stat || std::string_view("TtZX").find(stat->state) != std::string::npos);
+  }
+  ::closedir(threads);
+  return is_still;
+}
+
+}  // namespace
+
+bool pause_tasks(const std::vector<std::string>& runs) {
+  // A process may have started another one before it stopped, so all must be found still at once.
+  for (int look = 0, quiet = 0; look < pause_looks_max; ++look) {
+    std::vector<pid_t> running = processes_of_tasks(runs);
+    std::erase_if(running, stands_still);
+    quiet = running.empty() ? quiet + 1 : 0;
+    if (quiet == 2) return true;
+    // A parent that waits in vfork stops only after its child has gone on for a moment.
+    if (look % 100 == 99) resume_tasks(runs);
+    for (const pid_t pid : running) ::kill(pid, SIGSTOP);
+    if (!running.empty()) ::poll(nullptr, 0, pause_look_ms);
+  }
+  std::fprintf(stderr, "a process of the task has not stopped within ten seconds; try again\n");
+  return false;
+}
+
+bool are_paused(const std::vector<std::string>& runs) {
+  return std::ranges::all_of(processes_of_tasks(runs), stands_still);
+}
+
+// Children go on first, so that no parent finds one stopped.
+void resume_tasks(const std::vector<std::string>& runs) {
+  const std::vector<pid_t> all = processes_of_tasks(runs);
+  for (auto pid = all.rbegin(); pid != all.rend(); ++pid) ::kill(*pid, SIGCONT);
+}
