@@ -162,8 +162,12 @@ Result<AgentId> find_new_home(const ClusterState& state, const Instances& now,
   InstancePlaces ranks(state, *now.job, search.features);
   const auto none = [](std::string why) { return Error{Errc::not_found, std::move(why)}; };
   if (search.wanted.empty()) {
-    const auto best = next_place(places, ranks, stage, counted);
-    if (best != places.end()) return best->first;
+    Places others = places;
+    for (const AgentId& agent : search.avoided) others.erase(agent);
+    for (Places* some : {&others, &places}) {
+      const auto best = next_place(*some, ranks, stage, counted);
+      if (best != some->end()) return best->first;
+    }
     return none("no other agent is in service, suits the instance and has room for it");
   }
   const std::string name = "agent " + search.wanted.value();

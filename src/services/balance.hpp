@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "base/task/task_needs.hpp"
@@ -39,6 +40,7 @@ struct HomeSearch {
   std::uint32_t index = 0;
   AgentId from{};
   AgentId wanted{};                         // Empty: any agent.
+  std::set<AgentId> avoided{};              // They are chosen only if no other suits.
   FeaturesByAgent features{};               // Other agents are assumed to support everything.
   std::map<AgentId, Resources> promised{};  // Other instances are moving there.
 };

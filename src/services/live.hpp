@@ -87,6 +87,7 @@ struct LiveService {
   std::map<std::uint32_t, LiveMove> volume_moves;  // By instance.
   Time drain_move_at{};                            // A drain begins no move before.
   Duration drain_pause{};                          // After the last move that has failed.
+  std::set<AgentId> failed_targets;                // A drain tries all other agents first.
 };
 
 }  // namespace cluster::services

@@ -123,6 +123,7 @@ bool ServiceCore::begin_move_of_drain(Round& round) {
   if (!has_some) {
     round.live.drain_pause = {};
     round.live.drain_move_at = {};
+    round.live.failed_targets.clear();
     return false;
   }
   if (refused) return set_step(round, *refused, MoveStep::failed, refused->problem);
@@ -138,6 +139,9 @@ bool ServiceCore::continue_move(Round& round, const VolumeMove& move) {
       Duration& pause = round.live.drain_pause;
       pause = std::clamp(2 * pause, tuning_.move_pause, 32 * tuning_.move_pause);
       round.live.drain_move_at = round.at.now + pause;
+      // An agent fails for the second time only if all were tried; then the turn begins anew.
+      std::set<AgentId>& failed = round.live.failed_targets;
+      if (!failed.emplace(move.to).second) failed = {AgentId(move.to)};
     }
     live = {.number = move.number, .step = move.step, .copy_began = round.at.now};
   }
@@ -274,7 +278,10 @@ Result<AgentId> ServiceCore::find_target(const Round& round, const VolumeMove& m
   const Instances* version = version_with_task(round.versions, move.instance);
   if (version == nullptr) version = round.find(round.goals.front().version);
   if (version == nullptr) return Error{Errc::not_found, "the service has no version that can run"};
-  HomeSearch search{.index = move.instance, .from = AgentId(move.from), .wanted = AgentId(move.to)};
+  HomeSearch search{.index = move.instance,
+                    .from = AgentId(move.from),
+                    .wanted = AgentId(move.to),
+                    .avoided = round.live.failed_targets};
   if (round.news.features) search.features = round.news.features();
   for (const auto& [name, live] : services_) {
     if (live.volume_moves.empty() || !live.stored || live.stored->record.versions.empty()) continue;

@@ -299,6 +299,30 @@ TEST_CASE("a drain first moves an instance that cannot start again on its agent"
   CHECK(world.agent_of(2) != home);
 }
 
+TEST_CASE("a drain tries the other agents before one to which a move has failed") {
+  OrderedWorld world;
+  ServiceTuning tuning = world.tuning;
+  tuning.move_pause = std::chrono::milliseconds(200);
+  world.core.emplace(world.state, world.now, Logger(), tuning);
+  world.start(1, {.volume_moves = true});
+  std::vector<AgentId> tried;
+  world.on_volume = [&](const VolumeRequest& request) -> Result<wire::VolumeProgress> {
+    if (request.change.action != wire::VolumeAction::fetch)
+      return wire::VolumeProgress{.is_done = true};
+    tried.push_back(request.agent);
+    if (tried.size() < 5) return Error{Errc::disk_full, "no room"};
+    return wire::VolumeProgress{.is_done = true};
+  };
+
+  world.drain(world.agent_of(0));
+  world.run(100);
+
+  REQUIRE(tried.size() == 5);
+  CHECK(std::set(tried.begin(), tried.begin() + 3).size() == 3);
+  CHECK(tried[4] != tried[3]);
+  CHECK(world.agent_of(0) == tried.back().value());
+}
+
 TEST_CASE("a drain lets an instance run for as long as the first copy takes") {
   OrderedWorld world;
   world.start(3, {.volume_moves = true});
