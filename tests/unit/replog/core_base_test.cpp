@@ -1,5 +1,4 @@
 // Tests truncation: how a member behaves if the beginning of the log is removed, here or elsewhere.
-#include "replog/protocol/configuration_codec.hpp"
 #include "tests/unit/replog/replica.hpp"
 
 using namespace cluster;
