@@ -142,11 +142,14 @@ void measure_batch(const Settings& settings, ServedCluster& cluster, JobSpec job
   const auto begun = Clock::now();
   cluster.ask<wire::Done>(wire::SubmitJobRequest{job});
   wait_until("the batch ends", [&] { return cluster.agents().ended() >= before + tasks; });
+  const double taken = seconds_since(begun);
   std::printf(
       "{\"bench\":\"%s\",\"masters\":%u,\"agents\":%u,\"tasks\":%u,\"per_s\":%.0f,"
-      "\"leader_cpu_us\":%.1f,\"target\":{\"per_s\":10000}}\n",
-      job.name.c_str(), settings.masters, settings.agents, tasks, tasks / seconds_since(begun),
-      (processor_micros(leader) - cpu) / tasks);
+      "\"leader_cpu_us\":%.1f,\"leader_mb\":%.0f,\"same_leader\":%s,"
+      "\"target\":{\"per_s\":10000}}\n",
+      job.name.c_str(), settings.masters, settings.agents, tasks, tasks / taken,
+      (processor_micros(leader) - cpu) / tasks, memory_mb(leader),
+      cluster.process(cluster.leader()) == leader ? "true" : "false");
 }
 
 void measure_array(const Settings& settings, ServedCluster& cluster) {

@@ -43,6 +43,11 @@ struct JobTuning {
   // About so many launches may be in progress, which is less than the master accepts. Others follow
   // when half of them are committed.
   std::size_t launching_max = 8'000;
+  // A task takes less time to launch than its reports take to handle. So no round begins while more
+  // messages of agents wait: tasks that have long ended would pile up in the state. The wait is
+  // limited, because one agent could otherwise keep all others without work.
+  std::size_t backlog_max = 1'000;
+  Duration backlog_wait_max = std::chrono::seconds(5);
 };
 
 // The instances that wait, and their total number.
@@ -92,6 +97,10 @@ class JobCore {
   // True if waiting instances may find a place now. Call `place` then, and also whenever agents or
   // their free resources have changed.
   bool wants_places() const;
+  // True if `place` should wait, because the master has so many messages of agents to handle.
+  bool waits_for_master(Time now, std::size_t backlog) const {
+    return backlog > tuning_.backlog_max && now < placed_at_ + tuning_.backlog_wait_max;
+  }
   void place(Time now, const Market&, JobEffects&);
 
   // Returns the first `limit` instances that are to be launched but are not yet, for one job or for
@@ -189,6 +198,7 @@ class JobCore {
   Time look_at_{};
   JobQueueKey served_;            // The job that was served last; the next round starts after it.
   Time next_round_ = time_never;  // When waiting instances may find a place without any news.
+  Time placed_at_ = Time::min();  // When the last round began.
   Time kill_at_ = time_never;
 
   struct Counts {

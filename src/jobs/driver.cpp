@@ -190,6 +190,7 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
   if (std::exchange(seen_, registry_.applied()) != registry_.applied()) {
     return core.postpone_round();
   }
+  if (core_.waits_for_master(at.now, master_.backlog())) return core.postpone_round();
   is_round_requested_ = false;
   const Time begun = host_.now();
   const auto facts_of = [&core](const AgentId& id) {

@@ -76,6 +76,7 @@ bool JobCore::wants_places() const {
 }
 
 void JobCore::place(Time now, const Market& market, JobEffects& effects) {
+  placed_at_ = now;
   wall_ = clock_.wall + std::chrono::duration_cast<WallTime::duration>(now - clock_.now);
   if (holds_.awaited() && !instances_.has_demand()) holds_.await(std::nullopt);
   effects.withdrawn = holds_.limit_offers(market.allocator);

@@ -405,6 +405,8 @@ MasterDriver::~MasterDriver() = default;
 
 bool MasterDriver::is_leading() const { return impl_->core != nullptr; }
 
+std::size_t MasterDriver::backlog() const { return impl_->arrived.size(); }
+
 void MasterDriver::on_leading(std::function<void(bool leading)> observer) {
   observer(is_leading());
   impl_->observers.push_back(std::move(observer));

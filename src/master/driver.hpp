@@ -37,6 +37,9 @@ class MasterDriver {
   // True while the core runs: this master handles messages instead of redirecting them.
   bool is_leading() const;
 
+  // Returns how many inputs of agents have arrived and are not handled yet.
+  std::size_t backlog() const;
+
   // Calls `observer` on the node thread with the current value, and after each change.
   void on_leading(std::function<void(bool leading)> observer);
 

@@ -217,6 +217,21 @@ TEST_CASE("launches wait while the master has many of them", "[jobs]") {
   CHECK(world.placed().size() == 2);
 }
 
+TEST_CASE("rounds wait for a master that is behind with its agents, but not for ever", "[jobs]") {
+  const JobTuning tuning;
+  JobWorld world;
+  world.add_agent("a", "cpus:10");
+  world.submit(job_of("j", JobKind::batch, {stage_of("s", 20)}));
+  world.offer("a", "cpus:10");
+  const auto waits = [&](Duration later, std::size_t backlog) {
+    return world.core->waits_for_master(world.now + later, backlog);
+  };
+
+  CHECK_FALSE(waits(seconds(1), tuning.backlog_max));
+  CHECK(waits(seconds(1), tuning.backlog_max + 1));
+  CHECK_FALSE(waits(tuning.backlog_wait_max, tuning.backlog_max + 1));
+}
+
 TEST_CASE("a new leader restarts a task of a job that ran completely", "[jobs]") {
   JobWorld world;
   world.add_agent("a", "cpus:10");
