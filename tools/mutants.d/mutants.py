@@ -77,8 +77,11 @@ MUTANTS = [
     ("a candidate is content with one promise too few", "src/replog/protocol/preparation.cpp",
      "  return count >= configuration_.quorum();", "  return count + 1 >= configuration_.quorum();"),
     ("a candidate uses an old ballot again", "src/replog/protocol/core/core_election.cpp",
-     "std::uint64_t round = std::max(highest_, acceptor_.promised()).round + 1;",
-     "std::uint64_t round = std::max<std::uint64_t>(std::max(highest_, acceptor_.promised()).round, 1);"),
+     "{.round = highest.round + 1,", "{.round = std::max<std::uint64_t>(highest.round, 1),"),
+    ("a ballot is chosen without the terms of the log", "src/replog/protocol/core/core_election.cpp",
+     ", ballot_of(settled_term_)}", "}", (), ("core_members_test",)),
+    ("a candidate leads after entries of a later term", "src/replog/protocol/core/core_election.cpp",
+     "if (last_term > term_of(ballot_)) {", "if (false) {", (), ("core_members_test",)),
     # The leader counts the wrong majority.
     ("a choice needs one less than a quorum", "src/replog/protocol/configuration.hpp",
      "static_cast<std::ptrdiff_t>(quorum() - 1)",

@@ -169,10 +169,15 @@ bool Pipeline::has_all(NodeId member) const {
 }
 
 Position Pipeline::agreed_end(Position chosen_end) const {
-  return configuration_.reached_by_quorum([&](NodeId member) {
-    // Ignore claims about positions that were never sent.
-    return std::min(progress_.at(member).held.contiguous_end(chosen_end), next_);
-  });
+  // Each position may have another quorum: a member's gap ends where others have filled it.
+  for (Position from = chosen_end;;) {
+    const Position end = configuration_.reached_by_quorum([&](NodeId member) {
+      // Ignore claims about positions that were never sent.
+      return std::min(progress_.at(member).held.contiguous_end(from), next_);
+    });
+    if (end <= from || end == next_) return end;
+    from = end;
+  }
 }
 
 std::vector<Origin> Pipeline::settle(Position end) {

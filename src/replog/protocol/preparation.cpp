@@ -99,6 +99,12 @@ const LogEntry* Preparation::best(Position at) const {
   return found == best_.end() ? nullptr : &found->second;
 }
 
+std::uint64_t Preparation::highest_term() const {
+  std::uint64_t term = 0;
+  for (const auto& [at, entry] : best_) term = std::max(term, entry.value.term);
+  return term;
+}
+
 std::vector<Value> Preparation::open_values(Position first, std::uint64_t term) const {
   std::vector<const LogEntry*> entries;
   for (Position at = first; at < end_; at = at.next()) entries.push_back(best(at));

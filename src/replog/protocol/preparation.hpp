@@ -44,6 +44,7 @@ class Preparation {
   Position chosen_end() const { return chosen_end_; }
   Position end() const { return end_; }
   const LogEntry* best(Position at) const;
+  std::uint64_t highest_term() const;  // Among the best entries; 0 if none has a term.
 
   // Returns what must be proposed at [first, end()). `term` is the term of the last settled entry
   // before `first`.

@@ -36,6 +36,10 @@ inline std::uint64_t term_of(const Ballot& ballot) {
   return (ballot.round << 16) | ballot.member.value();
 }
 
+inline Ballot ballot_of(std::uint64_t term) {
+  return {.round = term >> 16, .member = NodeId(term & member_id_max)};
+}
+
 inline std::string to_field(const Ballot& ballot) {
   return std::to_string(ballot.round) + "." + std::to_string(ballot.member.value());
 }

@@ -401,3 +401,64 @@ TEST_CASE(
 
   CHECK(member.core.role() == Role::leader);
 }
+
+TEST_CASE("a voter that has promised nothing leads a later term than its entries have",
+          "[replog][core]") {
+  Recovered recovered = settled(members_of({{one, MemberRole::voter}}, 3), 9);
+  recovered.chosen_term = term_of(ballot(4, 2));
+  Replica member(std::move(recovered));
+
+  member.tick(1ms);
+
+  REQUIRE(member.core.leadership().is_self);
+  CHECK(member.core.leadership().term == term_of(ballot(5)));
+}
+
+TEST_CASE("a candidate gives up if a promise shows an entry of a later term", "[replog][core]") {
+  const bool is_called_chosen = GENERATE(false, true);
+  const Ballot later = ballot(4, 3);
+  Replica member;
+  const auto campaign = [&] {
+    return member.step([&](Effects& effects) { member.core.on_campaign(member.now, effects); });
+  };
+  campaign();
+
+  const Effects effects = member.hear(
+      two,
+      Promised{.ballot = ballot(1),
+               .granted = true,
+               .promised = ballot(1),
+               .chosen_end = Position(is_called_chosen ? 2 : 1),
+               .first = Position(1),
+               .next = Position(2),
+               .end = Position(2),
+               .entries = {{Position(1), later, Value{Kind::data, Bytes("a"), term_of(later)}}}});
+
+  CHECK(sent<Accept>(effects.now).empty());
+  CHECK(member.core.role() == Role::follower);
+  CHECK(sent<Prepare>(campaign().now).at(0).second.ballot == ballot(5));
+}
+
+TEST_CASE("a learner answers a heartbeat only when its disk has what it knows", "[replog][core]") {
+  const MemberRole role = GENERATE(MemberRole::learner, MemberRole::voter);
+  Replica member(settled(members_of({{one, role}, {two, MemberRole::voter}}, 3), 1));
+
+  const Effects effects = member.hear(two, Replica::beat(ballot(1, 2), 1));
+
+  CHECK(sent<HeartbeatResponse>(effects.then).size() == (role == MemberRole::learner ? 1 : 0));
+  CHECK(sent<HeartbeatResponse>(effects.now).size() == (role == MemberRole::voter ? 1 : 0));
+}
+
+TEST_CASE("without a leader, entries are asked of the member that offered them last",
+          "[replog][core]") {
+  const MemberRole role = GENERATE(MemberRole::voter, MemberRole::witness);
+  Replica member(settled(
+      members_of({{one, MemberRole::voter}, {two, MemberRole::voter}, {three, role}}, 4), 1));
+  member.hear(two, LearnResponse{.entries = {}, .chosen_end = Position(9)});
+
+  member.hear(three, LearnResponse{.entries = {}, .chosen_end = Position(9)});
+
+  const auto asked_for = sent<Learn>(member.tick(1ms).now);
+  REQUIRE(asked_for.size() == 1);
+  CHECK(asked_for[0].first == (role == MemberRole::voter ? three : two));
+}

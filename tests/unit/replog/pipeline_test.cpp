@@ -177,3 +177,16 @@ TEST_CASE("nothing follows an entry that sets the members before it is said to g
   pipeline.go_on();
   CHECK(pipeline.take(Position(3)).at(0).values == std::vector<Value>{value_of("after")});
 }
+
+TEST_CASE("positions are chosen although each has another quorum", "[replog][pipeline]") {
+  Pipeline pipeline = pipeline_of(4);
+  pipeline.take(Position(1));
+
+  pipeline.accepted(one, Position(1), Position(5), now);
+  pipeline.accepted(three, Position(2), Position(3), now);
+  pipeline.accepted(two, Position(3), Position(4), now);
+  CHECK(pipeline.agreed_end(Position(1)) == Position(1));
+
+  pipeline.accepted(two, Position(1), Position(2), now);
+  CHECK(pipeline.agreed_end(Position(1)) == Position(4));
+}

@@ -163,6 +163,7 @@ class Core {
   void become_follower(Time, std::string_view why, Effects&);
   void follow(Time, NodeId leader, Ballot, Effects&);
   void note_ballot(Ballot);
+  Ballot next_ballot() const;
   void postpone_election(Time);
   void tell_leadership(Effects&);
 

@@ -8,6 +8,13 @@ namespace cluster::replog {
 
 void Core::note_ballot(Ballot ballot) { highest_ = std::max(highest_, ballot); }
 
+// The terms of chosen entries count like promises: a newcomer may hold such entries and have
+// promised nothing.
+Ballot Core::next_ballot() const {
+  const Ballot highest = std::max({highest_, acceptor_.promised(), ballot_of(settled_term_)});
+  return {.round = highest.round + 1, .member = options_.self};
+}
+
 void Core::postpone_election(Time now) {
   auto least = static_cast<std::uint64_t>(options_.election_timeout.count());
   election_at_ = now + Duration(random_.between(least, 2 * least));
@@ -62,7 +69,7 @@ void Core::start_pre_vote(Time now, Effects& effects) {
   votes_.clear();
   votes_[options_.self] = true;
   if (votes_.size() >= configuration_.quorum()) return start_prepare(now, effects);
-  Ballot wish{.round = std::max(highest_, acceptor_.promised()).round + 1, .member = options_.self};
+  const Ballot wish = next_ballot();
   for (NodeId voter : configuration_.voters()) {
     if (voter != options_.self) effects.now.push_back(Send{voter, PreVote{wish}});
   }
@@ -93,13 +100,13 @@ void Core::on(Time now, NodeId from, const PreVoteResponse& response, Effects& e
 }
 
 void Core::start_prepare(Time now, Effects& effects) {
-  std::uint64_t round = std::max(highest_, acceptor_.promised()).round + 1;
-  if (round > round_max) {
+  const Ballot ballot = next_ballot();
+  if (ballot.round > round_max) {
     // Elections never reach such a round, so a message must have contained it.
     log_.error("cannot be elected: rounds have run out", "highest", highest_);
     return postpone_election(now);
   }
-  ballot_ = Ballot{.round = round, .member = options_.self};
+  ballot_ = ballot;
   note_ballot(ballot_);
   role_ = Role::candidate;
   leader_ = NodeId{};
@@ -223,6 +230,12 @@ void Core::on_prepared(Time now, Effects& effects) {
     counters_.learned += 1;
   }
   advance(now, preparation.chosen_end(), effects);
+  // New voters may have learned entries without promising the ballots that chose them.
+  const std::uint64_t last_term = std::max(settled_term_, preparation.highest_term());
+  if (last_term > term_of(ballot_)) {
+    note_ballot(ballot_of(last_term));
+    return become_follower(now, "the log has entries of a later term", effects);
+  }
   if (role_ == Role::leader) pipeline_->skip_to(chosen_end_);
   // Other members decide about the positions that follow, so `follow_configuration` asks them
   // first.

@@ -52,13 +52,15 @@ void Core::on(Time now, NodeId from, const Heartbeat& beat, Effects& effects) {
   }
   learn_by_ballot(now, from, beat.ballot, beat.chosen_end, effects);
   bool rests = granted && options_.may_rest && rests_with(now, from, beat);
-  effects.now.push_back(Send{from, HeartbeatResponse{.ballot = beat.ballot,
-                                                     .granted = granted,
-                                                     .promised = lowest,
-                                                     .sequence = beat.sequence,
-                                                     .chosen_end = held_end(),
-                                                     .grants_lease = grants_lease,
-                                                     .rests = rests}});
+  // A learner is promoted on this answer, so its membership must be on its disk by then.
+  std::vector<Action>& when = configuration_.has_voter(options_.self) ? effects.now : effects.then;
+  when.push_back(Send{from, HeartbeatResponse{.ballot = beat.ballot,
+                                              .granted = granted,
+                                              .promised = lowest,
+                                              .sequence = beat.sequence,
+                                              .chosen_end = held_end(),
+                                              .grants_lease = grants_lease,
+                                              .rests = rests}});
 }
 
 // Entries that were accepted at a ballot are what its leader proposed. So if that leader says that
@@ -138,10 +140,10 @@ void Core::on(Time now, NodeId from, const LearnResponse& response, Effects& eff
   }
   bool has_moved = end > chosen_end_;
   advance(now, end, effects);
-  if (response.chosen_end > known_chosen_end_) {
-    known_chosen_end_ = response.chosen_end;
-    teller_ = from;
-  }
+  // The member that told of these entries first may be gone. A witness cannot teach them.
+  const bool can_teach = response.chosen_end > chosen_end_ && !configuration_.is_witness(from);
+  if (can_teach || response.chosen_end > known_chosen_end_) teller_ = from;
+  known_chosen_end_ = std::max(known_chosen_end_, response.chosen_end);
   if (has_moved && chosen_end_ < known_chosen_end_) ask_to_learn(now, effects);
 }
 
