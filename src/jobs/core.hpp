@@ -184,7 +184,7 @@ class JobCore {
   Holds holds_;
   master::Timestamp clock_;  // As of the last input that had both times.
   WallTime wall_;            // That of the last round.
-  // Stages without placement rules for which no agent had room.
+  // Stages without placement rules for which no agent had room in the last round.
   std::set<StageKey> starved_;
   // The services and jobs whose tasks keep others from being placed, by placement rules.
   std::set<std::string> awaited_jobs_;

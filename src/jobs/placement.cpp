@@ -16,6 +16,8 @@ namespace cluster::jobs {
 struct JobCore::Round {
   const Market& market;
   JobEffects& effects;
+  // A stage stays starved only if this round checks it, because no later round sees these changes.
+  std::set<StageKey> were_starved;
   // The stages of which more may be placed. The first one comes last. Launches only make them
   // fewer.
   std::map<JobQueueKey, std::vector<std::size_t>> open{};
@@ -95,9 +97,7 @@ void JobCore::place(Time now, const Market& market, JobEffects& effects) {
   room_maker_.review(now, waiting_of, market, effects.evictions);
   if (!instances_.has_demand()) return;
   rooms_.begin(now, market);
-  std::erase_if(starved_,
-                [this](const StageKey& stage) { return !instances_.jobs().contains(stage.first); });
-  Round round{.market = market, .effects = effects};
+  Round round{.market = market, .effects = effects, .were_starved = std::exchange(starved_, {})};
   for (auto& [importance, jobs] : jobs_in_turn()) serve(now, jobs, round);
   if (!is_limited_) {
     make_room(now, round);
@@ -323,6 +323,7 @@ const AgentRecord* JobCore::choose(Time now, const StageKey& stage, Round& round
   const JobRecord& record = instances_.record(stage.first);
   const StageSpec& spec = record.spec.stages[stage.second];
   if (!registry::missing_secret(registry_, spec.settings).empty()) return nullptr;
+  starved_.insert(round.were_starved.extract(stage));
   // Nothing that has changed since can help.
   if (starved_.contains(stage) && !rooms_.has_new(spec.resources)) return nullptr;
   StageAgents* agents = round.agents.find(stage);

@@ -240,4 +240,31 @@ TEST_CASE("instances that a service gets later wait once", "[scheduler][jobs]") 
   CHECK(world.core->pending(world.now).total == 3);
 }
 
+TEST_CASE("an instance finds room that became free in a round that passed it over",
+          "[scheduler][jobs]") {
+  JobWorld world;
+  world.apply(RaiseFormat{.format = 8, .by = "test"});
+  world.add_agent("a1", all_of_agent);
+  world.add_agent("drained", all_of_agent);
+  world.apply(SetService{
+      .agent = AgentId("drained"), .service = AgentRecord::Service::draining, .at = world.wall});
+  world.submit(job_of("web", JobKind::service, {stage_of("main", 1)}));
+  world.submit(job_of("large", JobKind::batch, {stage_of("main", 1, "cpus:100")}));
+  world.offer("drained", all_of_agent);
+  REQUIRE(world.placed_ids().empty());
+  const auto want = [&](bool is_wanted) {
+    world.apply(SetInstances{.job = JobId("web"),
+                             .ranges = {{.first = 0, .count = 1, .is_wanted = is_wanted}},
+                             .at = world.wall});
+  };
+
+  want(false);
+  world.offer("a1", all_of_agent);
+  REQUIRE(world.placed_ids().empty());
+  want(true);
+  world.place();
+
+  CHECK(world.placed_ids() == Ids{"web.main.0.1"});
+}
+
 }  // namespace cluster::jobs
