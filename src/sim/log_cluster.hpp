@@ -114,6 +114,8 @@ class LogCluster {
   // Runs until `until`, or until `is_done` returns true. Returns false if an invariant was
   // violated.
   bool step_until(Time until, const std::function<bool()>& is_done = {});
+  // Tells the checker what the member knows to be chosen. This also happens after each step.
+  void look_at(LogMember&);
 
   // Does nothing for a spare that was not admitted.
   void start(LogMember&);
@@ -171,7 +173,6 @@ class LogCluster {
   void count_message(const LogMember& from, const replog::Message&, bool is_doubled);
   void count_metrics(const LogMember&);
   void note(std::uint64_t what, std::uint64_t number);
-  void look_at(LogMember&);
 
   LogClusterOptions options_;
   World world_;

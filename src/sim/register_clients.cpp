@@ -146,10 +146,12 @@ bool RegisterClients::apply_until(LogMember& member, Position end) {
   if (machine.incarnation != member.incarnation) {
     machine = Machine{.incarnation = member.incarnation, .next = Position(1), .registers = {}};
   }
+  cluster_.look_at(member);  // It may have chosen and forgotten entries in this very step.
   // Entries that were forgotten before they were applied here would come with a snapshot.
   Position kept_from = std::min(member.driver->snapshot().range.first, end);
   for (; machine.next < kept_from; machine.next = machine.next.next()) {
     const replog::Value* value = cluster_.checker().chosen(machine.next);
+    CLUSTER_CHECK(value != nullptr, "only chosen entries are forgotten", machine.next);
     if (value->kind != replog::Kind::data) continue;
     run_command(std::string(value->data.view()), machine.registers);
   }

@@ -43,6 +43,12 @@ bool is_spread_over_zones(const StageSpec& stage) {
                            &PlacementRule::rule) != stage.settings.placement.end();
 }
 
+// The end of an instance that the service has stopped excuses no further stop.
+bool is_loss(const ClusterState& state, const JobRecord& job, const TaskKey& key) {
+  const TaskRecord* task = state.find(key);
+  return task == nullptr || is_wanted(job.tasks.front()[task->job->index]);
+}
+
 }  // namespace
 
 ServiceUsers::ServiceUsers(World& world, TaskCluster& cluster, Coverage& coverage, bool has_volumes)
@@ -229,7 +235,7 @@ void ServiceUsers::on_entry(Position at, const std::vector<ClusterEvent>& events
     if (event.kind == ClusterEvent::Kind::agent_lost) on_lost(state, event.agent);
     const JobRecord* job = event.job ? state.find(event.job) : nullptr;
     if (job == nullptr || job->spec.service.empty()) continue;
-    if (event.kind == ClusterEvent::Kind::task_ended) {
+    if (event.kind == ClusterEvent::Kind::task_ended && is_loss(state, *job, event.task)) {
       services_[job->spec.service].losses.push_back(world_.now());
     }
     if (event.kind == ClusterEvent::Kind::instances_changed) on_stop(state, *job);
@@ -299,20 +305,20 @@ void ServiceUsers::on_stop(const ClusterState& state, const JobRecord& job) {
     return coverage_.count("an instance was stopped before another one replaced it", stopped);
   }
   // An entry that is applied while nobody leads was proposed before the election, however long that
-  // took. Its leader is not to blame for processes that have ended since.
-  const bool is_inherited = cluster_.leader() == nullptr;
+  // took.
+  const Time since = (cluster_.leader() == nullptr ? led_at_ : world_.now()) - blindness;
   std::uint32_t left = 0;
   for (const ServiceVersion& version : known->record.versions) {
     const JobRecord* one = state.find(JobId(version.job));
     if (one == nullptr || !is_used(known->record, version.number)) continue;
     for (const JobTask& task : one->tasks.front()) {
       const auto ended = ended_at_.find({jobs_framework(), task.task});
-      const bool has_ended_since = is_inherited && task.state == JobTask::State::launched &&
-                                   ended != ended_at_.end() && ended->second >= led_at_;
-      left += is_wanted(task) && (serves(task) || has_ended_since) ? 1 : 0;
+      // If the leader had known of the end, that would stand before the stop in the log.
+      const bool has_ended_unseen = task.state == JobTask::State::launched &&
+                                    ended != ended_at_.end() && ended->second >= since;
+      left += is_wanted(task) && (serves(task) || has_ended_unseen) ? 1 : 0;
     }
   }
-  const Time since = (is_inherited ? led_at_ : world_.now()) - blindness;
   std::erase_if(service.losses, [since](Time at) { return at < since; });
   const std::uint32_t least =
       service.changed < since ? service.least : std::min(service.least, service.least_before);
