@@ -18,6 +18,8 @@ using Action = wire::ServiceAction;
 constexpr const char* names[] = {"db", "web"};
 // So long it may take until the leader knows of a loss and its next stop is applied.
 constexpr Duration blindness = seconds(5);
+// The report of a start reaches the leader within this time, unless something fails.
+constexpr Duration report_delay = milliseconds(20);
 
 // A rule that keeps as many instances as share this load: `ServiceUsers::answer` tells it.
 constexpr const char* load_url = "http://load";
@@ -55,7 +57,7 @@ ServiceUsers::ServiceUsers(World& world, TaskCluster& cluster, Coverage& coverag
     : world_(world), cluster_(cluster), coverage_(coverage), has_volumes_(has_volumes) {
   for (SimAgent& agent : cluster.agents()) {
     agent.machine->on_process = [this](const TaskKey& key, bool is_running) {
-      if (!is_running) ended_at_[key] = world_.now();
+      (is_running ? started_at_ : ended_at_)[key] = world_.now();
     };
   }
   act();
@@ -279,6 +281,15 @@ void ServiceUsers::on_launch(const ClusterState& state, const JobRecord& job) {
   }
 }
 
+// True if the leader could know that the instance ran when it proposed to stop it.
+bool ServiceUsers::had_started(const JobTask& task) {
+  const SimMaster* leader = cluster_.leader();
+  if (leader == nullptr) return true;
+  const Duration since_proposal = leader->host->wall_now() - task.retired_at;
+  const Time proposed = world_.now() - std::clamp(since_proposal, Duration::zero(), blindness);
+  return started_at_.at({jobs_framework(), task.task}) + report_delay <= proposed;
+}
+
 // Compares which instances are wanted with what was wanted before.
 void ServiceUsers::on_stop(const ClusterState& state, const JobRecord& job) {
   const std::string& name = job.spec.service;
@@ -295,7 +306,8 @@ void ServiceUsers::on_stop(const ClusterState& state, const JobRecord& job) {
   before.resize(tasks.size());
   std::uint32_t stopped = 0;
   for (std::size_t i = 0; i < tasks.size(); ++i) {
-    stopped += before[i] && !is_wanted(tasks[i]) && serves(tasks[i]) ? 1 : 0;
+    const bool is_stopped = before[i] && !is_wanted(tasks[i]) && serves(tasks[i]);
+    stopped += is_stopped && had_started(tasks[i]) ? 1 : 0;
     before[i] = is_wanted(tasks[i]);
   }
   const auto& known = find(state, name);

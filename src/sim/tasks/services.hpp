@@ -64,6 +64,7 @@ class ServiceUsers final : public ServiceWorkload {
   void on_record(const ClusterState&, const ServiceRecord* before, const ServiceRecord&);
   void on_lost(const ClusterState&, const AgentId&);
   void on_launch(const ClusterState&, const JobRecord&);
+  bool had_started(const JobTask&);
   void on_stop(const ClusterState&, const JobRecord&);
   // True if instances of the current version can run for ever.
   bool has_good_version(const ClusterState&, const ServiceRecord&) const;
@@ -77,8 +78,8 @@ class ServiceUsers final : public ServiceWorkload {
   const bool has_volumes_;
   std::map<std::string, Service> services_;
   Position newest_;
-  Time led_at_{};                     // When an entry was last applied while somebody led.
-  std::map<TaskKey, Time> ended_at_;  // When the processes of tasks have ended.
+  Time led_at_{};  // When an entry was last applied while somebody led.
+  std::map<TaskKey, Time> started_at_, ended_at_;  // The processes of tasks.
   bool is_stopped_ = false;
   bool is_removing_ = false;
   std::size_t proposals_ = 0;
