@@ -34,11 +34,12 @@ Disks disks_of(LogCluster& cluster, const LogMember& victim) {
   return disks;
 }
 
-bool is_whole(const Disk& disk, Position at) {
-  auto held = disk.entries.find(at);
-  return at < disk.kept_from ||
+// Another term's value at the same position is no copy.
+bool has_copy(const Disk& disk, const replog::LogEntry& entry) {
+  auto held = disk.entries.find(entry.position);
+  return entry.position < disk.kept_from ||
          (held != disk.entries.end() && !held->second.value.is_payload_omitted &&
-          !disk.damaged.contains(at));
+          held->second.value.is_same_as(entry.value) && !disk.damaged.contains(entry.position));
 }
 
 }  // namespace
@@ -60,9 +61,11 @@ std::size_t flip_bits(LogCluster& cluster, LogMember& member) {
     std::uint64_t first = disk.entries.begin()->first.value();
     if (cluster.random().chance(1, 2) && last > 6) first = std::max(first, last - 6);
     Position at(cluster.random().between(first, last + 1));
-    bool is_safe = !has_changes || std::any_of(disks.others.begin(), disks.others.end(),
-                                               [&](const Disk* one) { return is_whole(*one, at); });
-    if (is_safe && disk.entries.contains(at) && disk.damaged.insert(at).second) flipped += 1;
+    const auto held = disk.entries.find(at);
+    if (held == disk.entries.end()) continue;
+    const auto is_spare = [&](const Disk* one) { return has_copy(*one, held->second); };
+    const bool is_safe = !has_changes || std::ranges::any_of(disks.others, is_spare);
+    if (is_safe && disk.damaged.insert(at).second) flipped += 1;
   }
   return flipped;
 }
