@@ -462,3 +462,19 @@ TEST_CASE("without a leader, entries are asked of the member that offered them l
   REQUIRE(asked_for.size() == 1);
   CHECK(asked_for[0].first == (role == MemberRole::voter ? three : two));
 }
+
+TEST_CASE("damaged entries are also asked of a leader that has removed itself", "[replog][core]") {
+  Recovered recovered = settled(
+      members_of({{one, MemberRole::voter}, {three, MemberRole::witness}}, 4), 9, {range(4, 5)});
+  recovered.promised = ballot(6, 2);
+  Replica member(std::move(recovered));
+
+  std::set<NodeId> asked_members;
+  for (int i = 0; i < 2; ++i) {
+    for (const auto& [to, request] : sent<Learn>(member.tick(1s).now)) {
+      if (request.from == Position(4)) asked_members.insert(to);
+    }
+  }
+
+  CHECK(asked_members.contains(two));
+}

@@ -39,6 +39,11 @@ void Core::on_damage(Time now, Position at, Effects& effects) {
 void Core::ask_for_repair(Time now, Effects& effects) {
   std::vector<NodeId> peers;
   for_each_peer([&](NodeId peer) { peers.push_back(peer); });
+  // A leader that has removed itself may have the only sound copy, and no other leads without it.
+  const NodeId last_leader = std::max(leader_ballot_, acceptor_.promised()).member;
+  if (last_leader && last_leader != options_.self && !configuration_.has(last_leader)) {
+    peers.push_back(last_leader);
+  }
   NodeId to = repair_.next_peer(now, peers);
   if (!to) return;
   if (role_ == Role::leader && repair_.is_in_vain(peers.size())) {
