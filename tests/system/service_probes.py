@@ -107,10 +107,13 @@ class MachinesTest(unittest.TestCase):
     def serve(self, name: str, machine: int, mode: str, allow_from: list[str]) -> str:
         """Returns the machine's address and port of the instance."""
         self.cluster.deploy(server(name, machine, mode, allow_from))
-        for number in (1, 2, 3):
-            until(lambda at=number: f" {name} " in self.read(f"m{at}/services/hosts"), 30, "it has addresses")
+        self.await_addresses(name)
         instance = self.cluster.instances(name)[0]
         return f"{instance['address']}:{instance['ports'][0]['port']}"
+
+    def await_addresses(self, name: str) -> None:
+        for number in (1, 2, 3):
+            until(lambda at=number: f" {name} " in self.read(f"m{at}/services/hosts"), 30, "it has addresses")
 
     def read(self, path: str) -> str:
         try:

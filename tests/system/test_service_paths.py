@@ -52,7 +52,7 @@ class ServicePathsTest(MachinesTest):
             name = "beside"
             kind = "sidecar"
             command = ["sleep", "1000"]''')
-        until(lambda: " pod " in self.read("m1/services/hosts"), 30, "it has an address")
+        self.await_addresses("pod")
         self.assertEqual(self.probe("user", 1, "host", "pod:5432"), ["yes"])
         self.cluster.end_services()
         self.assertEqual(processes_of(f"{self.cluster.base}/m3/tasks"), [])
