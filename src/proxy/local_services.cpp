@@ -377,9 +377,11 @@ Result<void> LocalServices::tell_haproxy(const std::vector<Listener>& changed) {
   is_configured_ = false;
   std::vector<Listener> listeners;
   for (const auto& [place, listener] : proxied_) listeners.push_back(listener);
+  traffic_.read_haproxy(haproxy_, kernel_.has_value());
   auto done = haproxy_.configure(
       plan_.configure(listeners, {.mark = mark, .is_root = is_root_, .id = id}), id);
   if (!done) return done;
+  traffic_.on_haproxy_configured();
   all_used_at_ = now;
   open_.clear();
   for (const Listener& listener : listeners) open_.insert(place_of(listener));

@@ -37,14 +37,22 @@ void TrafficMeter::measure(const AddressBook& book, const Haproxy& haproxy, bool
   if (auto traffic = has_kernel ? kernel_traffic(book) : std::nullopt) {
     counts_.add(now, "kernel", *std::move(traffic));
   }
-  if (const auto table = haproxy.statistics()) {
-    TrafficByName traffic = read_haproxy_counters(*table);
-    if (has_kernel) {
-      for (auto& [name, one] : traffic) one.connections = 0;
-    }
-    counts_.add(now, "haproxy", std::move(traffic));
-  }
+  read_haproxy(haproxy, has_kernel);
   static_cast<void>(agentlib::set_service_traffic(directory_, counts_.lines(now)));
+}
+
+void TrafficMeter::read_haproxy(const Haproxy& haproxy, bool has_kernel) {
+  const auto table = haproxy.statistics();
+  if (!table) return;
+  TrafficByName traffic = read_haproxy_counters(*table);
+  if (has_kernel) {
+    for (auto& [name, one] : traffic) one.connections = 0;
+  }
+  counts_.add(std::chrono::steady_clock::now(), "haproxy", std::move(traffic));
+}
+
+void TrafficMeter::on_haproxy_configured() {
+  counts_.add(std::chrono::steady_clock::now(), "haproxy", {});
 }
 
 }  // namespace cluster::proxy

@@ -20,6 +20,9 @@ class TrafficMeter {
   // Does nothing if the last time was some seconds ago. `has_kernel`: all connections pass the
   // kernel's table, also those that HAProxy carries.
   void measure(const AddressBook&, const Haproxy&, bool has_kernel);
+  // A new configuration sets the counters of HAProxy to 0, so they are read before it.
+  void read_haproxy(const Haproxy&, bool has_kernel);
+  void on_haproxy_configured();
 
  private:
   const std::string directory_;

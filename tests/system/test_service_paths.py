@@ -66,6 +66,7 @@ class ServicePathsTest(MachinesTest):
         self.serve("counted", 1, "host", [])
         for machine in (2, 3):  # The kernel counts on one, and HAProxy on the other.
             self.assertEqual(self.probe("user", machine, "host", *["counted:5432"] * 3), ["yes"] * 3)
+        self.serve("later", 1, "host", [])  # HAProxy is reloaded for it, and forgets its counters.
         until(lambda: counted() == (6, 0), 40, "the connections are counted")
 
         # An instance that is not ready keeps the service's address.
