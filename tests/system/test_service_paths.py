@@ -67,7 +67,8 @@ class ServicePathsTest(MachinesTest):
         for machine in (2, 3):  # The kernel counts on one, and HAProxy on the other.
             self.assertEqual(self.probe("user", machine, "host", *["counted:5432"] * 3), ["yes"] * 3)
         self.serve("later", 1, "host", [])  # HAProxy is reloaded for it, and forgets its counters.
-        until(lambda: counted() == (6, 0), 40, "the connections are counted")
+        # The kernel counts a SYN again that is repeated, as after meeting an earlier connection in TIME_WAIT.
+        until(lambda: counted() in ((6, 0), (7, 0), (8, 0)), 40, "the connections are counted")
 
         # An instance that is not ready keeps the service's address.
         path = f"{self.cluster.base}/not-ready"
