@@ -92,7 +92,7 @@ Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterO
   to.content = head->content;
   auto made = NewCluster::begin(to, head->cluster);
   if (!made) return std::move(made).error();
-  const Ballot ballot = ballot_beyond(head->term >> 16, options.member);
+  const Ballot ballot = ballot_beyond(ballot_of(head->term).round, options.member);
   const NodeId ids_end(options.member.value() + 1);
   if (auto set = made->set_base(head->first, head->term); !set) return std::move(set).error();
 
