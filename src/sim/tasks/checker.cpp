@@ -55,6 +55,7 @@ void TaskChecker::check_limits(const ClusterState& state) {
 }
 
 void TaskChecker::launched(const TaskKey& key) {
+  logger_.info("launch committed", "task", key.task);
   Life& life = lives_[key];
   if (life.is_open) violated(name_of(key) + " was launched again before its end");
   life.launches += 1;
@@ -76,6 +77,8 @@ void TaskChecker::ended(const TaskKey& key, const ClusterState& state) {
   }
   if (record == nullptr) return violated(name_of(key) + " ended and is not recorded");
   life.end = record->status;
+  logger_.info("end committed", "task", key.task, "state", to_string(life.end.state), "reason",
+               life.end.reason);
   if (life.end.reason == "evicted") ++evicted_;
   if (life.end.state == TaskState::lost) return;  // Nobody knows whether it runs.
   if (life.is_running) {
@@ -91,6 +94,7 @@ void TaskChecker::ended(const TaskKey& key, const ClusterState& state) {
 }
 
 void TaskChecker::on_process_started(const TaskKey& key, std::uint32_t restarts) {
+  logger_.info("process started", "task", key.task, "restarts", restarts);
   Life& life = lives_[key];
   if (life.is_running) violated(name_of(key) + " runs twice at the same time");
   if (restarts == 0) life.starts += 1;
@@ -105,6 +109,7 @@ void TaskChecker::on_process_started(const TaskKey& key, std::uint32_t restarts)
 }
 
 void TaskChecker::on_process_ended(const TaskKey& key, std::optional<TaskExit> exit) {
+  logger_.info("process ended", "task", key.task);
   Life& life = lives_[key];
   life.is_running = false;
   life.exit = exit;

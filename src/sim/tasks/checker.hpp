@@ -17,8 +17,10 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "cluster/logger.hpp"
 #include "model/commands.hpp"
 #include "registry/state/cluster_state.hpp"
 #include "sim/tasks/batches.hpp"
@@ -27,6 +29,9 @@ namespace cluster::sim {
 
 class TaskChecker {
  public:
+  // The logger gets the launches and ends that are committed, and those of processes.
+  explicit TaskChecker(Logger logger = {}) : logger_(std::move(logger)) {}
+
   // Returns the first violation as a sentence, or none.
   const std::optional<std::string>& violation() const { return violation_; }
   void violated(std::string what) {
@@ -68,6 +73,7 @@ class TaskChecker {
   void ended(const TaskKey&, const ClusterState&);
   void check_limits(const ClusterState&);
 
+  const Logger logger_;
   std::optional<std::string> violation_;
   std::map<Position, std::array<std::uint64_t, 2>> digests_;
   Position newest_;

@@ -26,7 +26,10 @@ AgentId id_of(const SimAgent& agent) {
 }  // namespace
 
 TaskCluster::TaskCluster(World& world, Network& network, TaskClusterOptions options)
-    : world_(world), network_(network), options_(std::move(options)) {
+    : world_(world),
+      network_(network),
+      options_(std::move(options)),
+      checker_(options_.logger ? options_.logger("checker") : Logger()) {
   std::uint64_t process = options_.first_process;
   const auto describe = [&](auto& one, const char* kind, std::size_t number) {
     one.name = kind + std::to_string(number);
@@ -60,6 +63,7 @@ std::vector<Endpoint> TaskCluster::endpoints() const {
 }
 
 Process& TaskCluster::boot(const ProcessOptions& options) {
+  options.logger.info("boots");
   return *processes_.emplace_back(std::make_unique<Process>(world_, network_, options));
 }
 
@@ -166,6 +170,7 @@ void TaskCluster::raise_format() {
 
 void TaskCluster::crash(SimMaster& master) {
   if (!std::exchange(master.is_up, false)) return;
+  master.process.logger.info("dies");
   master.host->kill();
   master.core = nullptr;
   master.schedules.reset();
@@ -215,6 +220,7 @@ void TaskCluster::start(SimAgent& agent) {
 
 void TaskCluster::crash(SimAgent& agent) {
   if (!std::exchange(agent.is_up, false)) return;
+  agent.process.logger.info("dies");
   agent.host->kill();
   agent.driver.reset();
   agent.prober.reset();
