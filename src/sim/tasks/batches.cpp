@@ -162,6 +162,11 @@ std::string BatchRules::problem_of_end(const JobRecord& job, const TaskRecord& r
     batches_[job.spec.id].succeeded.emplace(ref.stage, ref.index);
   }
   const TaskStatus& end = record.status;
+  // The exit code of an evicted task may be its answer to the signal.
+  if (end.reason == "evicted") {
+    if (task.state != TaskIs::failed) return {};
+    return name_of_piece(job, ref) + " has failed for good because it was evicted";
+  }
   const bool is_final = !job.spec.stages[ref.stage].settings.retry_on.empty() &&
                         end.state == TaskState::failed && end.exit && end.exit->code > 1;
   const bool goes_on = job.state == JobState::active && task.state == TaskIs::waiting &&
