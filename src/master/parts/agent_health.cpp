@@ -16,7 +16,9 @@ constexpr Duration unclear_pause_max = std::chrono::seconds(10);
 void AgentHealth::report(std::vector<wire::AgentProblem> problems, Time now) {
   const bool was_blocked = says_blocked();
   reported_ = std::move(problems);
-  if (was_blocked && !says_blocked()) end_pause(now);
+  if (!was_blocked || says_blocked()) return;
+  end_pause(now);
+  failures_ = std::min(failures_, 1u);
 }
 
 bool AgentHealth::says_blocked() const {

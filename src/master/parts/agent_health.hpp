@@ -22,7 +22,7 @@ namespace cluster::master {
 class AgentHealth {
  public:
   // Replaces the problems that the agent reports. If the agent says that it can launch tasks again,
-  // a pause ends too.
+  // a pause ends too, and the failures so far count as one: their cause is gone.
   void report(std::vector<wire::AgentProblem> problems, Time now);
 
   // Records that the agent `dropped` a task. Launches that were already in progress when the pause

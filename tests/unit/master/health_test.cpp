@@ -93,7 +93,16 @@ TEST_CASE("an agent that has space again is not avoided for its failed launches 
   fail_to_launch(world, agent, framework, "t4");
   world.agent_says(agent, wire::AgentCondition{{no_space}});
   world.agent_says(agent, wire::AgentCondition{});
-  CHECK(offered(world, framework) == std::set<std::string>{"a"});
+
+  SECTION("it is offered at once") {
+    CHECK(offered(world, framework) == std::set<std::string>{"a"});
+  }
+  SECTION("they do not make the pause after another failure long") {
+    fail_to_launch(world, agent, framework, "t5", "supervisor");
+    CHECK(offered(world, framework).empty());
+    pass(world, agent, 4s);
+    CHECK(offered(world, framework) == std::set<std::string>{"a"});
+  }
 }
 
 TEST_CASE("an agent may say so when it registers, and is told that it may say so later",
