@@ -168,7 +168,7 @@ void Tasks::drop(const Timestamp& at, const wire::RunTask& run, const AgentProbl
                                .agent = agent_,
                                .at = at.wall}};
   told.push_back({.framework = key.framework, .status = row.status});
-  tasks_.emplace(key, Task{.row = row});
+  tasks_.emplace(key, Task{.row = row, .is_stored = false});
 }
 
 void Tasks::on(const Timestamp& at, const wire::KillAgentTask& request, Effects& effects,

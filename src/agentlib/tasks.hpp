@@ -80,7 +80,8 @@ class Tasks {
   void resume_kills(Time now, Effects&);
 
   Time deadline() const;  // When to call `on_time`.
-  // Returns the latest status of each task that came from a master.
+  // Returns the latest status of each task that came from a master, for a registration. That may
+  // arrive when the next process of this agent runs, so it lacks what that process would not know.
   std::vector<wire::AgentTask> known() const;
   // Returns the updates of the masters' tasks or, with `hosts`, of the host's own.
   std::vector<wire::AgentUpdate> unacknowledged(bool hosts) const;
@@ -109,6 +110,7 @@ class Tasks {
     std::optional<HealthChecks> checks{};  // While its process runs.
     TaskId executor{};  // Runs the task instead of a process of its own; empty: none.
     bool is_executor = false;
+    bool is_stored = true;  // False after `drop`.
   };
 
   static Time due_of(const Task&);

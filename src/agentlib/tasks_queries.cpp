@@ -9,7 +9,7 @@ std::vector<wire::AgentTask> Tasks::known() const {
   std::vector<wire::AgentTask> all;
   all.reserve(tasks_.size());
   for (const auto& [key, task] : tasks_) {
-    if (is_hosts(key)) continue;
+    if (is_hosts(key) || !task.is_stored) continue;
     all.push_back({.framework = key.framework, .status = task.row.status});
   }
   return all;

@@ -53,7 +53,7 @@ struct RegisterAgentRequest {
   Endpoint endpoint;  // The endpoint of its admin lane.
   Resources total;
   std::string isolation;
-  std::vector<AgentTask> tasks;  // Every task that it may not forget yet.
+  std::vector<AgentTask> tasks;  // Every task in its checkpoint.
   std::vector<AgentProblem> problems{};
   // Supported features, and missing ones with the reason. Empty for agents that know no settings.
   std::vector<AgentFeature> features{};

@@ -121,6 +121,7 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   if (session.agent && session.agent != request.agent) {
     return refuse(Errc::protocol, "the session belongs to agent " + session.agent.value());
   }
+  if (parts_.sessions.drop_if_older(at, id, agents_[request.agent].newest_session, effects)) return;
 
   if (const SessionId old = agents_[request.agent].session; old && old != id) {
     // The agent reconnected before we noticed that its old session had ended.
@@ -131,6 +132,7 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   session.agent = request.agent;
   Agent& agent = agents_[request.agent];
   agent.session = id;
+  agent.newest_session = session.number;
   agent.heard = at.now;
   agent.reconciled = false;
   agent.told_enforced.reset();

@@ -79,8 +79,9 @@ class Agents {
 
  private:
   struct Agent {
-    SessionId session;        // 0: away.
-    bool reconciled = false;  // AgentRegistered was sent on `session`.
+    SessionId session;                 // 0: away.
+    std::uint64_t newest_session = 0;  // See `Sessions::drop_if_older`.
+    bool reconciled = false;           // AgentRegistered was sent on `session`.
     std::optional<wire::RegisterAgentRequest> registering;  // Set while its command is in progress.
     Time heard{};         // When it was last heard, or when it went away.
     bool losing = false;  // A LoseAgent command is in progress.

@@ -98,15 +98,17 @@ void Frameworks::on(Timestamp at, SessionId id, const wire::Subscribe& call, Eff
 
   const FrameworkId framework = call.framework ? call.framework : new_id();
   Framework& link = frameworks_[framework];
+  if (parts_.sessions.drop_if_older(at, id, link.newest_session, effects)) return;
   if (link.session && link.session != id) {
     const SessionId old = link.session;
     parts_.sessions.find(old)->framework = FrameworkId();
-    on_away(at, framework, effects);
+    disconnect(at, framework, effects);
     end_session(at, old, Errc::fenced, "another scheduler has subscribed as " + framework.value(),
                 effects);
   }
   session.framework = framework;
   link.session = id;
+  link.newest_session = session.number;
   link.subscribed = false;
   link.away_until = time_never;
   link.info = call.info;
@@ -207,7 +209,7 @@ void Frameworks::complete_subscription(Timestamp at, const FrameworkId& id, Effe
   parts_.offers.on_change(at);
 }
 
-void Frameworks::on_away(Timestamp at, const FrameworkId& id, Effects& effects) {
+void Frameworks::disconnect(Timestamp at, const FrameworkId& id, Effects& effects) {
   Framework& link = frameworks_.at(id);
   link.session = SessionId();
   link.subscribed = false;
@@ -215,6 +217,11 @@ void Frameworks::on_away(Timestamp at, const FrameworkId& id, Effects& effects) 
   parts_.allocator.set_framework_active(id, false);
   parts_.reserves.remove(id);
   parts_.offers.rescind_of(at, id, effects);
+}
+
+void Frameworks::on_away(Timestamp at, const FrameworkId& id, Effects& effects) {
+  disconnect(at, id, effects);
+  Framework& link = frameworks_.at(id);
   const FrameworkRecord* record = parts_.state.find(id);
   if (!record) {
     if (!link.registering) frameworks_.erase(id);

@@ -70,11 +70,12 @@ class Frameworks {
  private:
   struct Framework {
     SessionId session;
-    bool subscribed = false;     // Subscribed was sent on `session`.
-    bool registering = false;    // A RegisterFramework command is in progress.
-    bool removing = false;       // A RemoveFramework command is in progress.
-    bool is_caught_up = false;   // `streams` includes the ends of earlier terms.
-    bool disconnecting = false;  // A DisconnectFramework command is in progress.
+    std::uint64_t newest_session = 0;  // See `Sessions::drop_if_older`.
+    bool subscribed = false;           // Subscribed was sent on `session`.
+    bool registering = false;          // A RegisterFramework command is in progress.
+    bool removing = false;             // A RemoveFramework command is in progress.
+    bool is_caught_up = false;         // `streams` includes the ends of earlier terms.
+    bool disconnecting = false;        // A DisconnectFramework command is in progress.
     Time away_since{};
     Time away_until = time_never;  // The framework is removed at this time.
     std::size_t launches = 0;      // Number of launches in progress.
@@ -96,6 +97,8 @@ class Frameworks {
   void set_caller(Framework&, Caller shown, Caller caller) const;
   void complete_subscription(Timestamp, const FrameworkId&, Effects&);
   void on_registration_refused(Timestamp, const FrameworkId&, const std::string& why, Effects&);
+  // Takes the session and the offers away. Unlike `on_away`, it starts no failover timeout.
+  void disconnect(Timestamp, const FrameworkId&, Effects&);
   void remove(Timestamp, const FrameworkId&, Effects&);
   void kill(Timestamp, const TaskKey&, Effects&);
   // Passes a message on to an executor. It is lost while the executor or its agent is away.

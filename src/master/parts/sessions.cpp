@@ -10,7 +10,8 @@
 namespace cluster::master {
 
 void Sessions::open(Timestamp at, SessionId id, Lane lane, SessionPeer peer) {
-  sessions_[id] = Session{.lane = lane, .heard = at.now, .peer = std::move(peer)};
+  sessions_[id] =
+      Session{.lane = lane, .number = ++opened_, .heard = at.now, .peer = std::move(peer)};
 }
 
 Session* Sessions::find(SessionId id) {
@@ -30,6 +31,13 @@ void Sessions::forget(Timestamp at, SessionId id, Effects& effects) {
 void Sessions::drop(Timestamp at, SessionId id, Effects& effects) {
   effects.close(id);
   forget(at, id, effects);
+}
+
+bool Sessions::drop_if_older(Timestamp at, SessionId id, std::uint64_t newest, Effects& effects) {
+  if (sessions_.at(id).number >= newest) return false;
+  parts_.logger.info("outdated session", "session", id);
+  drop(at, id, effects);
+  return true;
 }
 
 void Sessions::protocol_error(Timestamp at, SessionId id, const Error& error, Effects& effects) {

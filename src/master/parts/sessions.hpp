@@ -23,6 +23,7 @@ struct SessionPeer {
 
 struct Session {
   Lane lane{};
+  std::uint64_t number = 0;  // A session that was opened later has a higher one.
   Time heard{};
   AgentId agent;          // The agent that is registered, or is registering, on this session.
   FrameworkId framework;  // The framework that is subscribed, or is subscribing, on this session.
@@ -41,6 +42,10 @@ class Sessions {
   void forget(Timestamp, SessionId, Effects&);
   // Closes and forgets the session.
   void drop(Timestamp, SessionId, Effects&);
+  // Call it when a peer identifies itself. `newest` is the number of the last session on which it
+  // did. On an older one the message was delayed: it says what is no longer true, and its sender
+  // may be dead. A peer that is alive dials again. Returns true if the session was dropped.
+  bool drop_if_older(Timestamp, SessionId, std::uint64_t newest, Effects&);
   // Handles a message that the session's lane does not allow: sends the error and closes the
   // session.
   void protocol_error(Timestamp, SessionId, const Error&, Effects&);
@@ -53,6 +58,7 @@ class Sessions {
  private:
   const Parts& parts_;
   std::map<SessionId, Session> sessions_;
+  std::uint64_t opened_ = 0;
 };
 
 }  // namespace cluster::master

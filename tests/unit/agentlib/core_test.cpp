@@ -227,6 +227,31 @@ TEST_CASE("while its disk is full an agent drops new tasks, without writing anyt
   CHECK_FALSE(world.hear(4, run_task(shell_task("next", "true"))).changes.empty());
 }
 
+TEST_CASE("a registration lacks the refusals that a restarted agent would not know",
+          "[agentlib][core]") {
+  CoreWorld world;
+  world.registered();
+  world.hear(1, run_task(shell_task("stored", "true")));
+  Effects effects;
+  world.core.on_disk_full(at_ms(2), "no room", effects);
+  world.hear(3, run_task(shell_task("refused", "true")));
+  world.core.on_link_close(at_ms(4), world.link, Error{Errc::closed, "closed"}, effects);
+  world.wake(5000);
+
+  const Effects opened = world.open(5000);
+
+  REQUIRE(opened.then.size() == 1);
+  const auto& request =
+      std::get<wire::RegisterAgentRequest>(std::get<Send>(opened.then[0]).message);
+  REQUIRE(request.tasks.size() == 1);
+  CHECK(request.tasks[0].status.task == TaskId("stored"));
+  // A master that has answered talks to this very process.
+  const Effects answered =
+      world.hear(5001, wire::AgentRegistered{.cluster = home, .term = 4, .ping_interval = 1s});
+  const Action refusal = told(world.link, status_of(world.core, "refused"));
+  CHECK(std::ranges::count(answered.then, refusal) == 1);
+}
+
 TEST_CASE(
     "an agent tells its problems when it registers, and when they change, to masters that know",
     "[agentlib][core]") {

@@ -37,6 +37,23 @@ TEST_CASE("a second session of an agent replaces the first", "[master][agents]")
   CHECK(world.offers(framework).size() == 1);
 }
 
+TEST_CASE("a registration that arrives after a later one changes nothing", "[master][agents]") {
+  World world;
+  const SessionId late = world.open(Lane::agent);
+  const auto [agent, framework] = world.running();
+  const bool is_away = GENERATE(false, true);
+  if (is_away) world.hang_up(agent);
+  auto request = world.description("a", "cpus:4;mem:1000");
+  request.tasks = {{FrameworkId("f"), World::status("t", TaskState::dropped, 1)}};
+
+  world.agent_says(late, request);
+
+  CHECK(world.proposed.empty());
+  CHECK_FALSE(world.is_open(late));
+  CHECK(world.is_open(agent) == !is_away);
+  CHECK(world.heard<wire::AgentRefused>(late).empty());
+}
+
 TEST_CASE("a master that stood still takes nobody for lost", "[master][agents]") {
   World world;
   const SessionId agent = world.agent("a");

@@ -52,6 +52,29 @@ TEST_CASE("a second subscription takes the framework over and the first hears so
   CHECK(world.offers(second).size() == 1);
 }
 
+TEST_CASE("a subscription that arrives after a later one does not take the framework over",
+          "[master][frameworks]") {
+  World world;
+  const SessionId late = world.open(Lane::scheduler);
+  const SessionId living = world.framework();
+
+  world.scheduler_says(late, wire::Subscribe{.framework = FrameworkId("f"), .name = "test"});
+
+  CHECK(world.is_open(living));
+  CHECK(world.proposed.empty());
+  CHECK_FALSE(world.is_open(late));
+  CHECK(world.heard<wire::SchedulerError>(late).empty());  // If it is alive, it dials again.
+}
+
+TEST_CASE("a framework without a failover timeout survives that it is taken over",
+          "[master][frameworks]") {
+  World world;
+  world.framework("f", 0s);
+  const SessionId second = world.framework("f", 0s);
+  CHECK(world.is_open(second));
+  CHECK(world.state.find(FrameworkId("f"))->state != FrameworkRecord::State::removed);
+}
+
 TEST_CASE("calls before subscription, and malformed subscriptions, end the session",
           "[master][frameworks]") {
   World world;
