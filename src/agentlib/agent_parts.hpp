@@ -6,12 +6,16 @@
 #include <string>
 
 #include "agentlib/access/task_commands.hpp"
-#include "agentlib/core.hpp"
+#include "agentlib/executor/executor_link.hpp"
 #include "cluster/agent.hpp"
 #include "model/access.hpp"
 #include "model/records.hpp"
 
 namespace cluster {
+
+namespace agentlib {
+class AgentCore;
+}
 
 // Everything is valid until the agent is destroyed.
 struct AgentParts {

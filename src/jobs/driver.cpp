@@ -151,7 +151,7 @@ void JobScheduler::keep_bookings() {
                                   master::Timestamp, master::Core* core, master::Effects& effects) {
     if (core == nullptr) return;
     for (const BookingEffects::Departure& one : wishes.departures) {
-      if (core->agents().can_evict(one.agent)) core->evict(one.task, one.why, effects);
+      if (core->can_evict(one.agent)) core->evict(one.task, one.why, effects);
     }
     for (const BookingEffects::Proposal& one : wishes.proposals) {
       effects.propose(one.command, lifeline_.guard([this, booking = one.booking](
@@ -194,10 +194,9 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
   is_round_requested_ = false;
   const Time begun = host_.now();
   const auto facts_of = [&core](const AgentId& id) {
-    const master::Agents& agents = core.agents();
-    return AgentFacts{.features = agents.shared_features(id),
-                      .has_problem = !agents.caution(id).empty(),
-                      .can_evict = agents.can_evict(id)};
+    return AgentFacts{.features = core.features(id),
+                      .has_problem = !core.caution(id).empty(),
+                      .can_evict = core.can_evict(id)};
   };
   const Market market{.allocator = core.allocator(), .facts_of = facts_of, .has_time = [&] {
                         return host_.now() < begun + round_max;

@@ -14,28 +14,25 @@
 // between calls; after each command that changes it, `applied` must be called before the next one.
 //
 // The core passes each input to the part that is responsible for it: sessions, agents, frameworks,
-// offers, tasks. Requests of operators' tools are in src/operator.
+// offers, tasks. Other layers see the parts only through this class, so a change of a part compiles
+// nothing else again. Requests of operators' tools are in src/operator.
 #pragma once
 
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "master/live_view.hpp"
 #include "master/parts/absences.hpp"
-#include "master/parts/access.hpp"
-#include "master/parts/activity.hpp"
-#include "master/parts/agents.hpp"
-#include "master/parts/frameworks.hpp"
-#include "master/parts/offers.hpp"
-#include "master/parts/operations.hpp"
 #include "master/parts/parts.hpp"
-#include "master/parts/reserves.hpp"
-#include "master/parts/sessions.hpp"
-#include "master/parts/tasks.hpp"
+#include "master/session_peer.hpp"
 
 namespace cluster::master {
+
+class OfferBook;
 
 class Core {
  public:
@@ -43,6 +40,7 @@ class Core {
   // noted before its term.
   Core(const ClusterState& state, MasterOptions options, Logger logger, std::uint64_t term,
        Timestamp, Counters counters, Absences absences = {});
+  ~Core();
   Core(const Core&) = delete;
   Core& operator=(const Core&) = delete;
 
@@ -63,76 +61,64 @@ class Core {
   // Ends the term: redirects every session to `leader` and closes it.
   void stop(std::optional<Endpoint> leader, Effects&);
 
-  // Returns the registered agents of which nothing is offered because of their problems, with the
-  // reasons; empty for agents that are not connected.
-  std::map<AgentId, std::string> held_back_agents(Timestamp at) const {
-    return agents_.held_back(at);
-  }
-  // True if the task is being launched or has not ended.
-  bool is_alive(const TaskKey& key) const { return tasks_.is_alive(key); }
+  // True if the agent is registered, or the framework subscribed, on a session.
+  bool is_connected(const AgentId&) const;
+  bool is_connected(const FrameworkId&) const;
+  // Returns the address from which the agent is connected; empty if it is not.
+  std::string origin_of(const AgentId&) const;
   // Returns the framework that is subscribed, or subscribing, on a session; none if there is none.
-  FrameworkId framework_of(SessionId id) {
-    const Session* session = sessions_.find(id);
-    return session == nullptr ? FrameworkId() : session->framework;
-  }
+  FrameworkId framework_of(SessionId) const;
+
+  // See `Agents` for these.
+  std::map<AgentId, std::string> held_back_agents(Timestamp) const;
+  std::vector<wire::AgentProblem> problems_of(const AgentId&, Time now) const;
+  std::string caution(const AgentId&) const;
+  bool may_have_strays(const AgentId&) const;
+  bool can_evict(const AgentId&) const;
+  Shared<std::vector<AgentFeature>> features(const AgentId&) const;
+  std::map<AgentId, Shared<std::vector<AgentFeature>>> all_features() const;
+
+  // True if the task is being launched or has not ended.
+  bool is_alive(const TaskKey&) const;
   // Returns the task's status, which includes its agent's latest report.
-  TaskStatus status_of(const TaskRecord& task) const { return tasks_.status_of(task); }
+  TaskStatus status_of(const TaskRecord&) const;
   // Tells the agent again to kill a task.
-  void repeat_kill(const TaskKey& key, Effects& effects) { tasks_.send_kill(key, effects); }
+  void repeat_kill(const TaskKey&, Effects&);
+  const OfferBook& outstanding_offers() const;
   // Returns what this leader knows beyond the state. The call is cheap, however many tasks run.
   LiveView view(Timestamp);
 
   // The following functions are for the job scheduler of this process (src/jobs). It claims what
   // its tasks need at the beginning of each round of offers, and `claim_first` is called for that.
-  void set_first(Offers::ClaimFirst claim_first) { offers_.set_first(std::move(claim_first)); }
+  void set_first(std::function<void(Timestamp, Effects&)> claim_first);
   void request_round(Timestamp, Effects&);
-  void postpone_round() { offers_.postpone(); }
-  void delay_next_round(Duration time) { offers_.delay_next(time); }
-  Allocator& allocator() { return allocator_; }
-  const Agents& agents() const { return agents_; }
+  void postpone_round();
+  void delay_next_round(Duration);
+  Allocator& allocator() { return parts_.allocator; }
   // Takes back what frameworks were offered of the agent.
-  void withdraw_offers(Timestamp at, const AgentId& agent, Effects& effects) {
-    offers_.rescind_of(at, agent, effects);
-  }
-  void launch_claimed(Timestamp at, const FrameworkId& framework, const AgentId& agent,
-                      const TaskSpec& task, const Account& account, Effects& effects) {
-    offers_.launch_claimed(at, framework, agent, task, account, effects);
-  }
-  void evict(const TaskKey& key, const std::string& why, Effects& effects) {
-    tasks_.evict(key, why, effects);
-  }
+  void withdraw_offers(Timestamp, const AgentId&, Effects&);
+  void launch_claimed(Timestamp, const FrameworkId&, const AgentId&, const TaskSpec&,
+                      const Account&, Effects&);
+  void evict(const TaskKey&, const std::string& why, Effects&);
 
-  Activity& activity() { return activity_; }
-  const Activity& activity() const { return activity_; }
-  const Counters& counters() const { return counters_; }
-  const Absences& absences() const { return absences_; }
+  std::uint64_t term() const { return parts_.term; }
+  Activity& activity() { return parts_.activity; }
+  const Activity& activity() const { return parts_.activity; }
+  const Counters& counters() const { return parts_.counters; }
+  const Absences& absences() const { return parts_.absences; }
   Metrics metrics() const;
-  const Allocator& allocator() const { return allocator_; }
+  const Allocator& allocator() const { return parts_.allocator; }
   // For `broken_invariant` (master/invariants.hpp).
   const Parts& parts() const { return parts_; }
 
  private:
+  struct Owned;
+
   void on_event(Timestamp, const ClusterEvent&, Effects&);
   void check_timeouts(Timestamp, Effects&);
 
-  const ClusterState& state_;
-  const MasterOptions options_;
-  const Logger logger_;
-  Counters counters_;
-  Allocator allocator_;
-  Absences absences_;
-  const Parts parts_;
-
-  Sessions sessions_;
-  Agents agents_;
-  Frameworks frameworks_;
-  Offers offers_;
-  Tasks tasks_;
-  Reserves reserves_;
-  Operations operations_;
-  Activity activity_;
-  Refusals refusals_;
-
+  const std::unique_ptr<Owned> owned_;  // What `parts_` refers to.
+  const Parts& parts_;
   Time next_check_ = time_never;     // When to check timeouts and send pings.
   Time last_resumed_ = Time::min();  // Silence before this time is ignored.
 };

@@ -8,6 +8,7 @@
 #include "master/follower.hpp"
 #include "master/parts/access.hpp"
 #include "master/parts/proposals.hpp"
+#include "master/parts/sessions.hpp"
 #include "model/caller.hpp"
 #include "registry/driver.hpp"
 #include "registry/state/command_codec.hpp"

@@ -1,6 +1,8 @@
 // A request of an operator's tool, and the way to respond to it.
 #pragma once
 
+#include <chrono>
+#include <cstddef>
 #include <functional>
 #include <optional>
 #include <stop_token>
@@ -20,6 +22,11 @@ struct Request {
   Caller caller{};
   std::string token{};    // The id of the token that says who the caller is; empty: none does.
   bool is_plain = false;  // It came over a network in plain text.
+};
+
+struct RequestLimits {
+  std::size_t pending_max = 10'000;                  // Requests that wait, all together.
+  Duration job_wait_max = std::chrono::seconds(60);  // Maximum waiting time of a GetJob.
 };
 
 // Called once with the response, on any thread. A failed request gets a `wire::Failure`.

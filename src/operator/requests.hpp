@@ -22,11 +22,6 @@
 
 namespace cluster::operators {
 
-struct RequestLimits {
-  std::size_t pending_max = 10'000;                  // Requests that wait, all together.
-  Duration job_wait_max = std::chrono::seconds(60);  // Maximum waiting time of a GetJob.
-};
-
 struct Query {
   wire::AdminBody body;
   Reply reply;

@@ -9,6 +9,7 @@
 #include "operator/access.hpp"
 #include "operator/queries/state_metrics.hpp"
 #include "operator/queries/visible_counts.hpp"
+#include "operator/requests.hpp"
 #include "registry/state/access_control.hpp"
 
 namespace cluster::operators {
@@ -63,6 +64,8 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
         answer_queries();
       }));
 }
+
+Service::~Service() = default;
 
 void Service::lead(bool leading) {
   if (requests_) {
@@ -188,6 +191,10 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
   return status;
 }
 
+bool Service::has_readers() const {
+  return !readers_.empty() || (requests_ && requests_->has_queries());
+}
+
 void Service::answer_queries() {
   set_alarm();
   if (is_answering_ || !requests_ || !has_readers()) return;
@@ -235,7 +242,7 @@ View Service::view_for(const std::vector<Query>& queries, master::Timestamp at,
     }
   }
   if (!readers_.empty() || is_about_tasks) {
-    for (const auto& [id, offer] : core.parts().offers.outstanding().all()) {
+    for (const auto& [id, offer] : core.outstanding_offers().all()) {
       view.offers.push_back(offer);
     }
   }

@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "base/bytes/secret_box.hpp"
 #include "cluster/log.hpp"
 #include "cluster/metrics.hpp"
 #include "master/driver.hpp"
@@ -27,13 +28,16 @@
 #include "operator/peer_watch.hpp"
 #include "operator/queries/queries.hpp"
 #include "operator/queries/query_thread.hpp"
+#include "operator/request.hpp"
 #include "operator/request_listener.hpp"
-#include "operator/requests.hpp"
 #include "registry/driver.hpp"
 #include "registry/service/key_service.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::operators {
+
+class Requests;
+struct Query;
 
 // The parts of a master that answer requests. They must outlive the service.
 struct ServiceParts {
@@ -65,6 +69,7 @@ class Service {
  public:
   // Starts serving the admin lane of the listener.
   Service(runtime::Host&, runtime::ListenerId, ServiceParts, ServiceOptions);
+  ~Service();
   Service(const Service&) = delete;
   Service& operator=(const Service&) = delete;
 
@@ -104,7 +109,7 @@ class Service {
   // Everybody may find the leader, but the counts have only what the sender may see.
   wire::MasterStatus status_for(const Caller& sender);
   void answer_queries();
-  bool has_readers() const { return !readers_.empty() || (requests_ && requests_->has_queries()); }
+  bool has_readers() const;
   View view_for(const std::vector<Query>&, master::Timestamp, master::Core&) const;
   void set_alarm();
 

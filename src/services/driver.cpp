@@ -34,7 +34,7 @@ void ServiceManager::settle() {
     std::unordered_map<AgentId, bool> connected;  // Many instances share an agent.
     const auto is_connected = [&](const AgentId& agent) {
       const auto [known, is_new] = connected.try_emplace(agent);
-      if (is_new) known->second = static_cast<bool>(master->parts().agents.session_of(agent));
+      if (is_new) known->second = master->is_connected(agent);
       return known->second;
     };
     const auto status_of = [&](const TaskRecord& task) -> std::optional<TaskStatus> {
@@ -42,11 +42,10 @@ void ServiceManager::settle() {
       if (!is_connected(task.agent)) return std::nullopt;
       return master->status_of(task);
     };
-    const master::Agents& agents = master->parts().agents;
     core_.settle(
         at, status_of, is_connected, wishes,
-        {.features = [&] { return agents.all_features(); },
-         .may_have_strays = [&](const AgentId& id) { return agents.may_have_strays(id); }});
+        {.features = [&] { return master->all_features(); },
+         .may_have_strays = [&](const AgentId& id) { return master->may_have_strays(id); }});
     for (ServiceEffects::Proposal& proposal : wishes.proposals) {
       effects.propose(
           std::move(proposal.command),

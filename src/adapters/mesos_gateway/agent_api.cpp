@@ -38,7 +38,7 @@ class MesosAgentApi final : public AgentApi {
                                 .total = agent.resources(),
                                 .isolation = agent.isolation(),
                                 .attributes = context.options.attributes},
-                     .directory = agentlib::AgentParts::core(agent).options().directory,
+                     .directory = agentlib::AgentParts::directory(agent),
                      .started = context.host.wall_now()};
     if (facts.record.hostname.empty()) facts.record.hostname = agentlib::system_hostname();
     facts.record.attributes[http_attribute] = to_string(context.http);

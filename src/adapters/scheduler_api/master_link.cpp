@@ -233,7 +233,7 @@ struct MasterLink::Session : std::enable_shared_from_this<Session> {
                   const AskedTask& asked) {
     const Reconciled found = look_up(parts, core, role, asked);
     const bool is_vague = found.status && found.status->state == TaskState::staging;
-    if (!is_vague || !found.agent || core.parts().agents.session_of(found.agent)) tell(found);
+    if (!is_vague || !found.agent || core.is_connected(found.agent)) tell(found);
   }
 
   // Removes launches with the id of a known task, and the other tasks of their groups.

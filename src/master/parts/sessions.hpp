@@ -6,20 +6,13 @@
 #include <optional>
 
 #include "master/parts/parts.hpp"
+#include "master/session_peer.hpp"
 
 namespace cluster::master {
 
 // Sessions of schedulers in this process have ids that no transport gives out.
 inline constexpr std::uint64_t first_inner_session = std::uint64_t{1} << 63;
 inline bool is_inner(SessionId id) { return id.value() >= first_inner_session; }
-
-// A connection shows this of its other end.
-struct SessionPeer {
-  // Nobody else can read its messages: it uses TLS, or both ends are on this machine.
-  bool is_private = true;
-  bool has_certificate = false;
-  Caller caller{};
-};
 
 struct Session {
   Lane lane{};

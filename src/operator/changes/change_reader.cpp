@@ -77,20 +77,18 @@ class ChangeReader::Rows {
     if (const TasksOfAgent* its = state_.tasks_of(id)) {
       for (const HeldResources& one : its->held) held.add(one.resources, one.tasks);
     }
-    const master::Agents& agents = core_.parts().agents;
     put(id, wire::AgentRow{.record = *agent,
-                           .connected = static_cast<bool>(agents.session_of(id)),
+                           .connected = core_.is_connected(id),
                            .used = held.used(),
                            .tasks = held.tasks(),
-                           .problems = agents.problems_of(id, at_.now)});
+                           .problems = core_.problems_of(id, at_.now)});
   }
 
   void add(const FrameworkId& id) {
     const FrameworkRecord* framework = state_.find(id);
     if (framework == nullptr) return sees_all_ ? remove(id) : give_up();
     if (!may_see(registry::object_of(*framework))) return;
-    wire::FrameworkRow row{.record = *framework,
-                           .connected = static_cast<bool>(core_.parts().frameworks.session_of(id))};
+    wire::FrameworkRow row{.record = *framework, .connected = core_.is_connected(id)};
     const HeldByRole& all = *reader_.holdings_;
     for (auto held = all.lower_bound({id, ""}); held != all.end() && held->first.first == id;
          ++held) {

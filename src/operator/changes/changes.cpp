@@ -67,7 +67,7 @@ void Changes::lead(bool leading) {
   if (!leading) return;
   master_.act(lifeline_.guard([this](master::Timestamp at, master::Core* core, master::Effects&) {
     if (core == nullptr) return;
-    reader_ = std::make_unique<ChangeReader>(registry_.state(), log_, cluster_, core->parts().term,
+    reader_ = std::make_unique<ChangeReader>(registry_.state(), log_, cluster_, core->term(),
                                              count_service_);
     core->activity().observe(
         lifeline_.guard([this](const master::LiveChange& change) { on_live(change); }));

@@ -81,18 +81,14 @@ void Instances::answer_due() {
   master_.act(lifeline_.guard([this](master::Timestamp at, master::Core* core, master::Effects&) {
     if (is_sending_ || core == nullptr || !waits_) return;
     std::vector<InstanceAnswer> answers = waits_->answer_due(
-        at.now,
-        {.state = registry_.state(),
-         .status_of = [core](const TaskRecord& task) { return core->status_of(task); },
-         .has_reported =
-             [core](const AgentId& agent) {
-               return static_cast<bool>(core->parts().agents.session_of(agent));
-             },
-         .address_of = [&](const AgentRecord& agent) { return address_of(*core, agent); },
-         .limits_clients =
-             [core](const AgentId& agent) {
-               return unmet_need({"allow_from"}, core->parts().agents.features(agent)).empty();
-             }});
+        at.now, {.state = registry_.state(),
+                 .status_of = [core](const TaskRecord& task) { return core->status_of(task); },
+                 .has_reported = [core](const AgentId& agent) { return core->is_connected(agent); },
+                 .address_of = [&](const AgentRecord& agent) { return address_of(*core, agent); },
+                 .limits_clients =
+                     [core](const AgentId& agent) {
+                       return unmet_need({"allow_from"}, core->features(agent).get()).empty();
+                     }});
     const Time now = host_.now();
     waits_->rest(now + (now - at.now) * share);
     std::size_t rows = 0;
@@ -120,12 +116,8 @@ void Instances::answer_due() {
 // an address, and that from which the agent has connected leads to the machine, too.
 std::string Instances::address_of(const master::Core& core, const AgentRecord& agent) {
   if (is_address(agent.endpoint.host)) return agent.endpoint.host;
-  const auto& sessions = core.parts().sessions.all();
-  const auto session = sessions.find(core.parts().agents.session_of(agent.id));
-  if (session != sessions.end()) {
-    std::string from = host_of(session->second.peer.caller.from);
-    if (is_address(from) && !from.empty()) addresses_[agent.id] = std::move(from);
-  }
+  std::string from = host_of(core.origin_of(agent.id));
+  if (is_address(from) && !from.empty()) addresses_[agent.id] = std::move(from);
   const auto known = addresses_.find(agent.id);
   return known == addresses_.end() ? agent.endpoint.host : known->second;
 }

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "master/parts/activity.hpp"
 #include "operator/json/object_json.hpp"
 #include "operator/queries/standing.hpp"
 #include "operator/queries/tasks_of_view.hpp"

@@ -263,8 +263,8 @@ SimMaster* TaskCluster::leader() {
   SimMaster* found = nullptr;
   std::uint64_t term = 0;
   for (SimMaster& master : masters_) {
-    if (master.core == nullptr || master.core->parts().term <= term) continue;
-    term = master.core->parts().term;
+    if (master.core == nullptr || master.core->term() <= term) continue;
+    term = master.core->term();
     found = &master;
   }
   return found;

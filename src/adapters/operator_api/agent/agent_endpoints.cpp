@@ -10,6 +10,7 @@
 #include "adapters/operator_api/page_response.hpp"
 #include "adapters/operator_api/paths.hpp"
 #include "agentlib/agent_parts.hpp"
+#include "agentlib/core.hpp"
 #include "base/text/json_writer.hpp"
 
 namespace cluster::gateway {

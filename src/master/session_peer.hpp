@@ -1,0 +1,15 @@
+// What a connection to a master shows of its other end.
+#pragma once
+
+#include "model/access.hpp"
+
+namespace cluster::master {
+
+struct SessionPeer {
+  // Nobody else can read its messages: it uses TLS, or both ends are on this machine.
+  bool is_private = true;
+  bool has_certificate = false;
+  Caller caller{};
+};
+
+}  // namespace cluster::master
