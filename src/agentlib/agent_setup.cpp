@@ -11,6 +11,7 @@
 #include "base/random.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/text/hex.hpp"
 
 namespace cluster::agentlib {
 
@@ -81,13 +82,7 @@ AgentSupport support_of_launcher(const TaskLauncher& launcher) {
 
 }  // namespace
 
-AgentId make_agent_id() {
-  static constexpr char digits[] = "0123456789abcdef";
-  std::uint64_t number = system_random();
-  std::string id = "agent-";
-  for (int shift = 60; shift >= 0; shift -= 4) id += digits[(number >> shift) & 15];
-  return AgentId(std::move(id));
-}
+AgentId make_agent_id() { return AgentId("agent-" + hex_of(system_random())); }
 
 Result<void> check_options(const AgentOptions& options) {
   if (options.directory.empty()) {

@@ -1,9 +1,9 @@
 #include "forming/beginning.hpp"
 
-#include <cstdio>
 #include <utility>
 
 #include "base/random.hpp"
+#include "base/text/hex.hpp"
 #include "cluster/members.hpp"
 #include "forming/note_file.hpp"
 #include "replog/storage/directory.hpp"
@@ -17,12 +17,6 @@ Error wrong(std::string what) { return Error{Errc::invalid_argument, std::move(w
 
 bool is_wildcard(const std::string& host) {
   return host.empty() || host == "0.0.0.0" || host == "::";
-}
-
-std::string hex(ClusterUid cluster) {
-  char text[17];
-  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(cluster.value()));
-  return text;
 }
 
 ClusterUid cluster_of(const Note& note) {
@@ -59,8 +53,8 @@ Result<Beginning> go_on(Beginning begun, const replog::Identity& identity,
     auto token = parse_join_token(join->token);
     if (token && token->cluster != identity.cluster) {
       return Error{Errc::wrong_cluster, begun.options.directory + " belongs to cluster " +
-                                            hex(identity.cluster) + ", and the token to " +
-                                            hex(token->cluster) +
+                                            hex_of(identity.cluster.value()) +
+                                            ", and the token to " + hex_of(token->cluster.value()) +
                                             "; use another, empty directory, or no token"};
     }
   }

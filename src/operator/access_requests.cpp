@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/bytes/sha256.hpp"
+#include "base/text/hex.hpp"
 #include "operator/queries/group_names.hpp"
 #include "operator/requests.hpp"
 #include "registry/state/access_control.hpp"
@@ -25,13 +26,6 @@ std::string comma_list(const std::vector<std::string>& names) {
   std::string list;
   for (const std::string& name : names) list += (list.empty() ? "" : ", ") + name;
   return list;
-}
-
-std::string digits_of(std::uint64_t number) {
-  static constexpr char digits[] = "0123456789abcdef";
-  std::string text;
-  for (int shift = 60; shift >= 0; shift -= 4) text += digits[number >> shift & 15];
-  return text;
 }
 
 }  // namespace
@@ -84,9 +78,9 @@ void Requests::on(const Call& call, const wire::MakeTokenRequest& make) {
     return call.reply(
         failure(Errc::invalid_argument, "a token lasts from one second to ten years"));
   }
-  const std::string id = digits_of(random_());
+  const std::string id = hex_of(random_());
   std::string secret;
-  for (int i = 0; i < 4; ++i) secret += digits_of(random_());
+  for (int i = 0; i < 4; ++i) secret += hex_of(random_());
   Sha256 sum;
   sum.add(secret);
   std::vector<std::string> groups;

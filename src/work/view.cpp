@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cstdio>
 
+#include "base/text/hex.hpp"
 #include "work/codec.hpp"
 
 namespace cluster::work {
@@ -14,12 +14,6 @@ constexpr ByteView spec_part = "spec/";
 constexpr ByteView table_part = "table/";
 constexpr ByteView report_part = "report/";
 constexpr std::size_t lease_size = 16;
-
-std::string text_of(LeaseId lease) {
-  char text[lease_size + 1];
-  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(lease.value()));
-  return text;
-}
 
 LeaseId lease_of(ByteView text) {
   std::uint64_t value = 0;
@@ -59,14 +53,14 @@ Place place_of(ByteView key) {
 }  // namespace
 
 std::string member_key(LeaseId member) {
-  return key_prefix + std::string(member_part) + text_of(member);
+  return key_prefix + std::string(member_part) + hex_of(member.value());
 }
 std::string spec_key(const std::string& kind) { return key_prefix + std::string(spec_part) + kind; }
 std::string table_key(const std::string& kind) {
   return key_prefix + std::string(table_part) + kind;
 }
 std::string report_key(LeaseId member, const std::string& kind) {
-  return key_prefix + std::string(report_part) + text_of(member) + "/" + kind;
+  return key_prefix + std::string(report_part) + hex_of(member.value()) + "/" + kind;
 }
 
 const Report::Held* KindView::held_by(LeaseId member, std::uint32_t piece, Revision token) const {

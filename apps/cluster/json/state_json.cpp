@@ -12,7 +12,7 @@
 namespace cluster::app {
 namespace {
 
-std::string hex_of(const std::array<std::uint64_t, 2>& digest) {
+std::string digest_text(const std::array<std::uint64_t, 2>& digest) {
   return fmt::format("{:016x}{:016x}", digest[0], digest[1]);
 }
 
@@ -140,7 +140,7 @@ std::string short_text(const Json& value) {
 Json json_of(const registry::SharedState& both) {
   const ClusterState& state = both.cluster;
   Json json = {{"applied", both.applied().value()},
-               {"digest", hex_of(both.digest())},
+               {"digest", digest_text(both.digest())},
                {"cluster", to_hex(state.cluster())},
                {"frameworks_made", state.frameworks_made()}};
   for_each_table([&](const TableInfo& info,

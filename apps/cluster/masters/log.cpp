@@ -7,6 +7,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "base/text/hex.hpp"
 #include "cli.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "text.hpp"
@@ -144,16 +145,6 @@ std::string shown(ByteView data) {
     text += is_plain ? std::string(1, c) : fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
   }
   return data.size() > shown_bytes ? text + "..." : text;
-}
-
-std::string hex_of(ByteView data) {
-  static constexpr char digits[] = "0123456789abcdef";
-  std::string text;
-  for (char c : data) {
-    text += digits[static_cast<unsigned char>(c) >> 4];
-    text += digits[static_cast<unsigned char>(c) & 15];
-  }
-  return text;
 }
 
 void print_entry(const LogEntry& entry, bool json) {

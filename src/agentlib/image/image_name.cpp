@@ -2,12 +2,13 @@
 
 #include <algorithm>
 
+#include "base/text/hex.hpp"
+
 namespace cluster::agentlib {
 
 namespace {
 
 constexpr std::string_view lowercase_digits = "abcdefghijklmnopqrstuvwxyz0123456789";
-constexpr std::string_view hex_digits = "0123456789abcdef";
 
 bool consists_of(std::string_view text, std::string_view allowed) {
   return !text.empty() && text.find_first_not_of(allowed) == std::string_view::npos;

@@ -35,7 +35,9 @@ std::string stamp_of(const ImageName& name) {
 }
 
 std::string record_of(const ImageName& name) { return sha256_hex(to_string(name)); }
-std::string hex_of(const std::string& digest) { return digest.substr(digest.find(':') + 1); }
+std::string without_algorithm(const std::string& digest) {
+  return digest.substr(digest.find(':') + 1);
+}
 
 }  // namespace
 
@@ -52,12 +54,12 @@ std::string ImageRecords::path_of(const ImageName& name) const {
 }
 
 std::string ImageRecords::manifest_of(const std::string& digest) const {
-  return directory_ + "/manifests/" + hex_of(digest);
+  return directory_ + "/manifests/" + without_algorithm(digest);
 }
 
 // The image's further layer: see directory_layer.hpp.
 std::string ImageRecords::directories_of(const std::string& digest) const {
-  return directory_ + "/directories/" + hex_of(digest);
+  return directory_ + "/directories/" + without_algorithm(digest);
 }
 
 std::optional<ImageRecords::KnownName> ImageRecords::find_name(const ImageName& name) const {
@@ -171,7 +173,8 @@ Result<void> ImageRecords::save_image(const PulledImage& image) const {
   put_field(record, "manifest", image.manifest);
   put_field(record, "config", image.config);
   put_field(record, "directories", *has_own ? "own" : "none");
-  const int code = write_file(directory_ + "/manifests", hex_of(image.digest), record, {});
+  const int code =
+      write_file(directory_ + "/manifests", without_algorithm(image.digest), record, {});
   return code == 0 ? Result<void>() : system_error("write to " + directory_, code);
 }
 

@@ -20,6 +20,7 @@
 #include "agentlib/guard/guard.hpp"
 #include "agentlib/process/references.hpp"
 #include "agentlib/process/task_result.hpp"
+#include "base/text/hex.hpp"
 #include "base/text/lower_case.hpp"
 #include "base/text/signal_name.hpp"
 
@@ -188,10 +189,7 @@ std::string cgroup_name(const TaskKey& key) {
   for (char c : key.framework.value() + "/" + key.task.value()) {
     hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3u;
   }
-  static constexpr char digits[] = "0123456789abcdef";
-  std::string name = key.task.value().substr(0, 100) + "-";
-  for (int shift = 60; shift >= 0; shift -= 4) name += digits[(hash >> shift) & 15];
-  return name;
+  return key.task.value().substr(0, 100) + "-" + hex_of(hash);
 }
 
 int write_orders(const std::string& run_directory, const LaunchOrder& order) {

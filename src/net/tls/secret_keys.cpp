@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/hex.hpp"
 #include "net/text_file.hpp"
 #include "net/tls/hmac.hpp"
 #include "net/tls/openssl.hpp"
@@ -29,16 +30,6 @@ const unsigned char* octets(ByteView bytes) {
   return reinterpret_cast<const unsigned char*>(bytes.data());
 }
 unsigned char* octets(std::string& bytes) { return reinterpret_cast<unsigned char*>(bytes.data()); }
-
-std::string digits_of(ByteView bytes) {
-  static constexpr char digits[] = "0123456789abcdef";
-  std::string text;
-  for (const char c : bytes) {
-    text += digits[static_cast<unsigned char>(c) >> 4];
-    text += digits[static_cast<unsigned char>(c) & 15];
-  }
-  return text;
-}
 
 // Returns the bytes, or "" if the line is no key.
 std::string key_in(std::string_view line) {
@@ -73,7 +64,7 @@ Result<std::vector<SecretKey>> read_keys(const std::string& path) {
                        ": each line must be a key of 64 hexadecimal digits, as `openssl rand "
                        "-hex 32` prints it"};
     }
-    std::string name = digits_of(hmac_sha256(key, "cluster secrets: name of the key")).substr(0, 8);
+    std::string name = hex_of(hmac_sha256(key, "cluster secrets: name of the key")).substr(0, 8);
     keys.push_back({std::move(name), std::move(key)});
   }
   if (keys.empty()) return Error{Errc::invalid_argument, path + " has no key"};
@@ -176,7 +167,7 @@ Result<std::string> make_secret_key() {
   OpensslUse use;
   std::string key(key_size, '\0');
   if (!use || RAND_bytes(octets(key), key_size) != 1) return no_cipher();
-  return digits_of(key) + "\n";
+  return hex_of(key) + "\n";
 }
 
 }  // namespace cluster::net

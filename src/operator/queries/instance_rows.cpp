@@ -1,7 +1,6 @@
 #include "operator/queries/instance_rows.hpp"
 
 #include <algorithm>
-#include <cstdio>
 #include <map>
 #include <optional>
 #include <string_view>
@@ -10,6 +9,7 @@
 
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_fields.hpp"
+#include "base/text/hex.hpp"
 #include "operator/queries/client_machines.hpp"
 #include "registry/common/row_hash.hpp"
 #include "registry/state/access_objects.hpp"
@@ -254,11 +254,7 @@ InstanceList list_instances(const InstanceSources& sources, const wire::GetInsta
   return Lister(sources, request, rights, clients).list();
 }
 
-std::string cursor_of(const registry::Digest& digest) {
-  char text[20];
-  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(digest[0]));
-  return text;
-}
+std::string cursor_of(const registry::Digest& digest) { return hex_of(digest[0]); }
 
 const std::string& group_of(const JobRecord& job) {
   if (!job.spec.service.empty()) return job.spec.service;

@@ -3,12 +3,12 @@
 #pragma once
 
 #include <algorithm>
-#include <cstdio>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/text/hex.hpp"
 #include "cluster/keys.hpp"
 
 namespace cluster::registry {
@@ -21,10 +21,7 @@ inline std::string lock_prefix(const std::string& name) { return "lock/" + name 
 inline std::string election_prefix(const std::string& name) { return "election/" + name + "/"; }
 
 inline std::string place_of(char mark, LeaseId lease) {
-  char text[place_size + 1];
-  std::snprintf(text, sizeof text, "%c-%016llx", mark,
-                static_cast<unsigned long long>(lease.value()));
-  return text;
+  return std::string{mark, '-'} + hex_of(lease.value());
 }
 
 // Checks the whole key: a name may contain slashes, so a key with one name's prefix may belong to

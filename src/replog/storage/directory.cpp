@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/bytes/crc32c.hpp"
+#include "base/text/hex.hpp"
 #include "replog/storage/disk_error.hpp"
 #include "replog/storage/file_mark.hpp"
 
@@ -58,12 +59,6 @@ template <class Stored>
 std::uint32_t crc_of_record(const Stored& stored) {
   const char* at = reinterpret_cast<const char*>(&stored) + sizeof(stored.checksum);
   return crc32c(ByteView(at, sizeof(stored) - sizeof(stored.checksum)));
-}
-
-std::string hex(std::uint64_t number) {
-  char text[17];
-  std::snprintf(text, sizeof(text), "%016llx", static_cast<unsigned long long>(number));
-  return text;
 }
 
 const char* name_of(std::uint32_t kind) {
@@ -269,8 +264,8 @@ Result<void> Directory::check(const Identity& expected) {
   auto wrong = [&](const std::string& how) { return Error{Errc::wrong_cluster, path_ + how}; };
   identity_ = identity_of(stored);
   if (expected.cluster && expected.cluster != identity_.cluster) {
-    return wrong(" belongs to cluster " + hex(stored.cluster) + ", not to " +
-                 hex(expected.cluster.value()) + "; use that cluster's id or another directory");
+    return wrong(" belongs to cluster " + hex_of(stored.cluster) + ", not to " +
+                 hex_of(expected.cluster.value()) + "; use that cluster's id or another directory");
   }
   if (expected.member && expected.member != identity_.member) {
     return wrong(" is member " + std::to_string(stored.member) + "'s, not member " +
@@ -285,7 +280,7 @@ Result<void> Directory::check(const Identity& expected) {
   if (auto fits = check_content(path_, identity_.content, expected.content); !fits) return fits;
   if (found->is_copy) {
     return wrong(" is a copy of the directory of member " + std::to_string(stored.member) +
-                 " of cluster " + hex(stored.cluster) +
+                 " of cluster " + hex_of(stored.cluster) +
                  "; a copy never votes, since it does not know what the original promised after "
                  "it was taken. Remove the member and add a new one with an empty directory; or, "
                  "if the original is gone for good and this is its very last state, adopt it" +

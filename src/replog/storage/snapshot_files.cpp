@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/bytes/crc32c.hpp"
+#include "base/text/hex.hpp"
 #include "replog/storage/disk_error.hpp"
 
 namespace cluster::replog {
@@ -329,9 +330,7 @@ class DirectoryFiles final : public SnapshotFiles {
 
  private:
   std::string path_of(std::uint64_t id) const {
-    char name[17];
-    std::snprintf(name, sizeof(name), "%016llx", static_cast<unsigned long long>(id));
-    return directory_ + "/" + name + ".snapshot";
+    return directory_ + "/" + hex_of(id) + ".snapshot";
   }
 
   std::string directory_;

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdio>
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/text/hex.hpp"
 #include "base/text/json_writer.hpp"
 #include "base/text/url_encoding.hpp"
 #include "gateway/authentication.hpp"
@@ -25,12 +25,6 @@ constexpr std::string_view place = "{value}";  // In a cookie whose value is not
 
 std::string with_value(std::string cookie, const std::string& value) {
   return cookie.replace(cookie.find(place), place.size(), value);
-}
-
-std::string hex_of(ClusterUid cluster) {
-  char text[20];
-  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(cluster.value()));
-  return text;
 }
 
 // Returns the groups that a token can name. If there are too many, those that have grants are kept.
@@ -107,8 +101,8 @@ void Sessions::describe(const WebCall& call) const {
     if (rights.allows_some(right)) names.push_back(to_string(right));
   }
   write_texts("rights", names);
-  out.field("cluster",
-            settings_.cluster_name.empty() ? hex_of(state.cluster()) : settings_.cluster_name);
+  out.field("cluster", settings_.cluster_name.empty() ? hex_of(state.cluster().value())
+                                                      : settings_.cluster_name);
   out.field("version", status.version);
   out.field("master", status.self.value());
   out.field("sees_all", rights.allows(Right::view, {}));
