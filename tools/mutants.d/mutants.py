@@ -375,7 +375,7 @@ MUTANTS = [
     ("a restored state does not know which agents are unreachable", "src/registry/state/state_snapshot.cpp",
      "    void index(const AgentRecord& row) { RegistryApply::index(state, row); }\n", "",
      (), ("registry/state_snapshot_test",)),
-    ("a restored state does not count launched pieces", "src/registry/state/state_snapshot.cpp",
+    ("a restored state does not count launched instances", "src/registry/state/state_snapshot.cpp",
      "          RegistryApply::index(state, row);\n", "",
      (), ("registry/state_snapshot_test",)),
     ("a task that has ended goes on holding what it held", "src/registry/state/apply.cpp",

@@ -54,15 +54,15 @@ void add_result(Json& json, const JobTask& task) {
   if (!task.output->result.empty()) json["result"] = std::string(task.output->result.view());
 }
 
-Json piece_json(const JobTask& piece) {
-  Json json = {{"state", word_of(piece.state)},
-               {"attempt", piece.attempt},
-               {"failures", piece.failures},
-               {"losses", piece.losses},
-               {"task", piece.task.value()}};
-  if (!is_wanted(piece)) json["retired_at"] = iso_text(piece.retired_at);
-  add_result(json, piece);
-  add_exit(json, piece.exit);
+Json instance_json(const JobTask& instance) {
+  Json json = {{"state", word_of(instance.state)},
+               {"attempt", instance.attempt},
+               {"failures", instance.failures},
+               {"losses", instance.losses},
+               {"task", instance.task.value()}};
+  if (!is_wanted(instance)) json["retired_at"] = iso_text(instance.retired_at);
+  add_result(json, instance);
+  add_exit(json, instance.exit);
   return json;
 }
 
@@ -93,7 +93,7 @@ Json stage_json(const JobRecord& job, std::size_t number, const JobDetails& deta
   const bool is_known = number < job.tasks.size();
   if (is_known && job.tasks[number].size() == 1) add_result(json, job.tasks[number][0]);
   if (details.tasks) {
-    json["pieces"] = is_known ? list_json(job.tasks[number], piece_json) : Json::array();
+    json["pieces"] = is_known ? list_json(job.tasks[number], instance_json) : Json::array();
   }
   if (details.settings) json["settings"] = settings_json(stage.settings);
   if (!details.commands) return json;

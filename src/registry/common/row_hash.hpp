@@ -31,7 +31,7 @@ enum class RowKind : std::uint64_t {
   history = 4,
   job_spec = 5,
   job = 6,
-  piece = 7,
+  instance = 7,
   frameworks_made = 8,
   key = 9,
   key_change = 10,

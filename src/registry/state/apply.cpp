@@ -263,7 +263,7 @@ void RegistryApply::on(const LaunchTask& command) {
   Account account = account_of(state_, row);
   const TaskRecord& made = file(state_, std::move(row), of_agent, account);
   tell(Kind::task_launched, made, std::move(account));
-  if (made.job) piece_launched(*made.job, made);
+  if (made.job) instance_launched(*made.job, made);
 }
 
 Account RegistryApply::account_of(const ClusterState& state, const TaskRecord& task) {
@@ -348,7 +348,7 @@ void RegistryApply::end(const TaskKey& key, TaskEvent event, const TaskStatus& s
   state_.ended_tasks_.insert(task.key);
   const AgentId agent = task.agent;
   tell(Kind::task_ended, task, std::move(account));
-  if (task.job) piece_ended(task);
+  if (task.job) instance_ended(task);
   if (*next == TaskPhase::history) to_history(key);
   count_drained(agent);
 }

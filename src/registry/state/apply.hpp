@@ -109,9 +109,9 @@ struct RegistryApply {
 
   // Jobs (apply_jobs.cpp).
   std::string problem_of_ref(const JobRef&) const;
-  void piece_launched(const JobRef&, const TaskRecord&);
-  void piece_ended(const TaskRecord&);
-  void change_piece(const JobId&, std::size_t stage, std::size_t index, auto change);
+  void instance_launched(const JobRef&, const TaskRecord&);
+  void instance_ended(const TaskRecord&);
+  void change_instance(const JobId&, std::size_t stage, std::size_t index, auto change);
   void settle(const JobId&, WallTime);  // Ends the job if it has reached its end.
   void end_job(const JobId&, JobState, WallTime);
   void change_job(const JobId& job, auto body) {

@@ -1,10 +1,10 @@
 // A job's progress. It is updated by the same entry that launches or ends one of its tasks, so the
 // two can never disagree.
 //
-//   piece:  waiting -> launched -> succeeded | failed | waiting again
-//   job:    active -> succeeded                 every piece of a batch has succeeded
-//           active -> stopping -> failed        a piece has failed for good, and none is launched
-//           active -> stopping -> stopped       it was told to stop, and none is launched
+//   instance:  waiting -> launched -> succeeded | failed | waiting again
+//   job:    active -> succeeded                 every instance of a batch has succeeded
+//           active -> stopping -> failed        an instance has failed for good, and none is
+//           launched active -> stopping -> stopped       it was told to stop, and none is launched
 //
 // Since format 9, the outcomes of its stages decide about a batch (apply_batches.cpp).
 #include <algorithm>
@@ -18,7 +18,8 @@
 
 namespace cluster {
 
-void RegistryApply::change_piece(const JobId& id, std::size_t stage, std::size_t index, auto body) {
+void RegistryApply::change_instance(const JobId& id, std::size_t stage, std::size_t index,
+                                    auto body) {
   JobRecord& job = *tables_.jobs.change(id);
   registry::subtract(state_.digest_, registry::row_of(job, stage, index));
   job.tasks[stage].change(index, body);
@@ -30,22 +31,22 @@ std::string RegistryApply::problem_of_ref(const JobRef& ref) const {
   if (job == nullptr) return "no such job is known";
   if (job->state != JobState::active) return "the job is " + std::string(to_string(job->state));
   if (ref.stage >= job->tasks.size() || ref.index >= job->tasks[ref.stage].size()) {
-    return "the job has no such piece";
+    return "the job has no such instance";
   }
-  const JobTask& piece = job->tasks[ref.stage][ref.index];
-  if (!is_wanted(piece)) return "this instance is not wanted any more";
-  if (piece.state != JobTask::State::waiting) return "this piece of the job does not wait";
-  if (ref.attempt == 0 || ref.attempt - 1 != piece.attempt) {
-    return "the next attempt of this piece is another one";
+  const JobTask& instance = job->tasks[ref.stage][ref.index];
+  if (!is_wanted(instance)) return "this instance is not wanted any more";
+  if (instance.state != JobTask::State::waiting) return "this instance of the job does not wait";
+  if (ref.attempt == 0 || ref.attempt - 1 != instance.attempt) {
+    return "the next attempt of this instance is another one";
   }
   return job->stages.empty() ? "" : problem_of_stage(*job, ref.stage);
 }
 
-void RegistryApply::piece_launched(const JobRef& ref, const TaskRecord& task) {
-  change_piece(ref.job, ref.stage, ref.index, [&](JobTask& piece) {
-    piece.state = JobTask::State::launched;
-    piece.attempt = ref.attempt;
-    piece.task = task.key.task;
+void RegistryApply::instance_launched(const JobRef& ref, const TaskRecord& task) {
+  change_instance(ref.job, ref.stage, ref.index, [&](JobTask& instance) {
+    instance.state = JobTask::State::launched;
+    instance.attempt = ref.attempt;
+    instance.task = task.key.task;
   });
   ClusterState::JobCounts& counts = state_.job_counts_[ref.job];
   ++counts.launched;
@@ -84,51 +85,53 @@ struct PieceEnd {
 // Records the end of one task of a job. Ends count as successes or failures only while the job is
 // active: a task that is killed because the job stops or its agent drains has not failed. A
 // `dropped` task never ran.
-void end_piece(JobTask& piece, const PieceEnd& end) {
+void end_instance(JobTask& instance, const PieceEnd& end) {
   const TaskStatus& status = end.status;
   const bool has_format_8 = end.format >= 8;
   // Since format 8, agents that need revocable resources back do not use up attempts.
   const bool is_evicted =
       (end.is_draining && status.state == TaskState::killed) ||
       (has_format_8 && status.state == TaskState::failed && status.reason == "evicted");
-  piece.exit = status.exit;
-  piece.ended_at = status.at;
-  piece.state = JobTask::State::waiting;
-  if (!is_wanted(piece)) return;
-  if (end.is_batch && status.state == TaskState::finished) piece.state = JobTask::State::succeeded;
+  instance.exit = status.exit;
+  instance.ended_at = status.at;
+  instance.state = JobTask::State::waiting;
+  if (!is_wanted(instance)) return;
+  if (end.is_batch && status.state == TaskState::finished)
+    instance.state = JobTask::State::succeeded;
   if (!end.is_active) return;
   const std::uint32_t attempts_max = end.stage.attempts_max;
   const bool is_lost = is_lost_run(status, has_format_8);
   if (is_evicted || is_lost || status.state == TaskState::dropped) {
-    ++piece.losses;
+    ++instance.losses;
     if (!has_format_8 || !is_lost) return;
-    ++piece.lost_runs;
-    if (end.is_batch && piece.lost_runs >= losses_max(attempts_max)) {
-      piece.state = JobTask::State::failed;
+    ++instance.lost_runs;
+    if (end.is_batch && instance.lost_runs >= losses_max(attempts_max)) {
+      instance.state = JobTask::State::failed;
     }
     return;
   }
   if (status.state == TaskState::failed || status.state == TaskState::error ||
       status.state == TaskState::killed) {
-    ++piece.failures;
-    const bool is_last = piece.failures >= attempts_max ||
+    ++instance.failures;
+    const bool is_last = instance.failures >= attempts_max ||
                          (end.format >= 9 && !is_retried(end.stage.settings.retry_on, status));
-    if (end.is_batch && is_last) piece.state = JobTask::State::failed;
+    if (end.is_batch && is_last) instance.state = JobTask::State::failed;
   }
 }
 
 // Keeps what later stages need of a task that has succeeded.
-void keep_output(JobTask& piece, const StageSpec& stage, const TaskStatus& status) {
+void keep_output(JobTask& instance, const StageSpec& stage, const TaskStatus& status) {
   // An array has so many tasks that nothing else is kept of them.
-  if (is_array(stage)) piece = JobTask{.state = piece.state, .attempt = piece.attempt};
+  if (is_array(stage)) instance = JobTask{.state = instance.state, .attempt = instance.attempt};
   const bool has_files = !stage.settings.outputs.empty();
-  piece.output = StageOutput{.agent = has_files ? status.agent : AgentId(), .result = status.data};
+  instance.output =
+      StageOutput{.agent = has_files ? status.agent : AgentId(), .result = status.data};
 }
 
-std::string why_failed(const StageSpec& stage, std::uint32_t index, const JobTask& piece,
+std::string why_failed(const StageSpec& stage, std::uint32_t index, const JobTask& instance,
                        const TaskStatus& status, bool has_format_8) {
   const bool is_lost = is_lost_run(status, has_format_8);
-  const std::uint32_t times = is_lost ? piece.lost_runs : piece.failures;
+  const std::uint32_t times = is_lost ? instance.lost_runs : instance.failures;
   std::string text = "task " + std::to_string(index) + " of stage " + stage.name;
   text += is_lost ? " was lost " : " failed ";
   text += times == 1 ? "once: " : std::to_string(times) + " times, at last: ";
@@ -146,13 +149,13 @@ std::string why_failed(const StageSpec& stage, std::uint32_t index, const JobTas
 
 }  // namespace
 
-void RegistryApply::piece_ended(const TaskRecord& task) {
+void RegistryApply::instance_ended(const TaskRecord& task) {
   const JobRef ref = *task.job;
   const JobRecord* job = tables_.jobs.change(ref.job);
   CLUSTER_CHECK(job != nullptr, "a job outlives its launched tasks", ref.job);
   const JobTask& before = job->tasks[ref.stage][ref.index];
   CLUSTER_CHECK(before.state == JobTask::State::launched && before.task == task.key.task,
-                "a launched task is the one that its piece waits for", ref.job, task.key.task);
+                "a launched task is the one that its instance waits for", ref.job, task.key.task);
   const bool has_stages = !job->stages.empty();
   const bool is_active = job->state == JobState::active &&
                          (!has_stages || job->stages[ref.stage].outcome == Outcome::open);
@@ -164,21 +167,22 @@ void RegistryApply::piece_ended(const TaskRecord& task) {
     status.message = "the results of this job have over 4 MiB together; use outputs instead";
   }
 
-  change_piece(ref.job, ref.stage, ref.index, [&](JobTask& piece) {
+  change_instance(ref.job, ref.stage, ref.index, [&](JobTask& instance) {
     const StageSpec& stage = job->spec.stages[ref.stage];
-    end_piece(piece, {.status = status,
-                      .stage = stage,
-                      .is_batch = job->spec.kind == JobKind::batch,
-                      .is_active = is_active,
-                      .is_draining = state_.draining_.contains(task.agent),
-                      .format = state_.format_});
-    if (has_stages && piece.state == JobTask::State::succeeded) keep_output(piece, stage, status);
+    end_instance(instance, {.status = status,
+                            .stage = stage,
+                            .is_batch = job->spec.kind == JobKind::batch,
+                            .is_active = is_active,
+                            .is_draining = state_.draining_.contains(task.agent),
+                            .format = state_.format_});
+    if (has_stages && instance.state == JobTask::State::succeeded)
+      keep_output(instance, stage, status);
   });
-  const JobTask& piece = job->tasks[ref.stage][ref.index];
-  const bool has_failed = piece.state == JobTask::State::failed;
+  const JobTask& instance = job->tasks[ref.stage][ref.index];
+  const bool has_failed = instance.state == JobTask::State::failed;
   --counts.launched;
-  if (piece.state == JobTask::State::succeeded) --counts.open;
-  if (has_stages) counts.result_size += piece.output->result.size();
+  if (instance.state == JobTask::State::succeeded) --counts.open;
+  if (has_stages) counts.result_size += instance.output->result.size();
 
   change_job(ref.job, [&](JobRecord& row) {
     if (!has_failed) return;
@@ -204,7 +208,7 @@ void RegistryApply::settle(const JobId& id, WallTime now) {
     }
     return std::ranges::any_of(job.tasks, [](const JobTasks& stage) {
       return std::ranges::any_of(
-          stage, [](const JobTask& piece) { return piece.state == JobTask::State::failed; });
+          stage, [](const JobTask& instance) { return instance.state == JobTask::State::failed; });
     });
   };
   const bool is_active = job.state == JobState::active;
@@ -338,7 +342,7 @@ void RegistryApply::on(const SetInstances& command) {
     }
     for (std::size_t i = range.first; i < std::min(end, job.tasks.front().size()); ++i) {
       if (is_wanted(job.tasks.front()[i]) == range.is_wanted) continue;
-      change_piece(command.job, 0, i, [&](JobTask& task) {
+      change_instance(command.job, 0, i, [&](JobTask& task) {
         task.retired_at = range.is_wanted ? WallTime{} : command.at;
       });
     }

@@ -230,7 +230,7 @@ Digest row_of(const JobRecord& job, std::size_t stage, std::size_t index) {
   const JobTask& task = job.tasks[stage][index];
   // Arrays have very many tasks that have not begun.
   if (!job.stages.empty() && task == JobTask()) return {};
-  RowHash hash(RowKind::piece);
+  RowHash hash(RowKind::instance);
   hash.add(job.spec.id).add(std::uint64_t{stage}).add(std::uint64_t{index}).add(number(task.state));
   hash.add(std::uint64_t{task.attempt}).add(std::uint64_t{task.failures});
   hash.add(std::uint64_t{task.losses}).add(task.task);

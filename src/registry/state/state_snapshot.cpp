@@ -312,11 +312,11 @@ struct RegistrySnapshot {
       for (const auto& [task, of_agent] : tasks) {
         const JobRef& ref = *task->job;
         if (ref.stage >= job.tasks.size() || ref.index >= job.tasks[ref.stage].size()) {
-          problem = "has a task of an unknown piece of a job";
+          problem = "has a task of an unknown instance of a job";
           return;
         }
-        const JobTask& piece = job.tasks[ref.stage][ref.index];
-        if (piece.state != JobTask::State::launched || piece.task != task->key.task) {
+        const JobTask& instance = job.tasks[ref.stage][ref.index];
+        if (instance.state != JobTask::State::launched || instance.task != task->key.task) {
           problem = "has a task that its job knows nothing of";
         }
         // The same value, which now shares its text.
@@ -340,7 +340,7 @@ struct RegistrySnapshot {
     void finish() {
       const auto is_known = [&](const AgentId& agent) { return state.find(agent) != nullptr; };
       if (!state.tasks_of_agents_.all_agents(is_known)) problem = "has a task of an unknown agent";
-      if (!launched.empty()) problem = "has a task of an unknown piece of a job";
+      if (!launched.empty()) problem = "has a task of an unknown instance of a job";
       const bool has_admin = std::ranges::any_of(
           state.tables_.grants, [](const auto& item) { return is_for_permissions(item.second); });
       if (!state.tables_.grants.empty() && !has_admin)

@@ -88,7 +88,7 @@ static_assert(sizeof(SegmentHeader) <= sector_bytes);
 enum class RecordKind : std::uint8_t {
   entry = 0,
   configuration = 1,  // The payload is the encoded configuration.
-  catalog = 2,        // The payload is the index of the previous segment (`Piece`s).
+  catalog = 2,        // The payload is the index of the previous segment (`Extent`s).
 };
 
 struct Row {

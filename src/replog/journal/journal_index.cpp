@@ -8,17 +8,17 @@
 namespace cluster::replog::journal {
 namespace {
 
-// Returns the part of `piece` inside [first, end), which must overlap it.
-Piece part(Piece piece, std::uint64_t first, std::uint64_t end) {
-  first = std::max(first, piece.first);
-  end = std::min(end, piece.end());
-  CLUSTER_CHECK(first < end, "a part of a piece is not empty", first, end);
-  auto skipped = static_cast<std::uint32_t>(first - piece.first);
-  if (piece.shape == Piece::one_group) piece.record += skipped;
-  if (piece.shape == Piece::one_each) piece.block += skipped * piece.blocks;
-  piece.first = first;
-  piece.count = static_cast<std::uint32_t>(end - first);
-  return piece;
+// Returns the part of `extent` inside [first, end), which must overlap it.
+Extent part(Extent extent, std::uint64_t first, std::uint64_t end) {
+  first = std::max(first, extent.first);
+  end = std::min(end, extent.end());
+  CLUSTER_CHECK(first < end, "a part of an extent is not empty", first, end);
+  auto skipped = static_cast<std::uint32_t>(first - extent.first);
+  if (extent.shape == Extent::one_group) extent.record += skipped;
+  if (extent.shape == Extent::one_each) extent.block += skipped * extent.blocks;
+  extent.first = first;
+  extent.count = static_cast<std::uint32_t>(end - first);
+  return extent;
 }
 
 void append_range(std::vector<PositionRange>& ranges, std::uint64_t first, std::uint64_t end) {
@@ -37,47 +37,47 @@ void Index::count(std::uint32_t segment, int by) {
   if ((at->second += by) == 0) uses_.erase(at);
 }
 
-void Index::put(const Piece& piece) {
-  if (piece.count == 0) return;
-  if (!pieces_.empty() && piece.first < pieces_.back().end()) return replace(piece);
-  if (extend_last(piece)) return;
-  count(piece.segment, 1);
-  pieces_.push_back(piece);
+void Index::put(const Extent& extent) {
+  if (extent.count == 0) return;
+  if (!extents_.empty() && extent.first < extents_.back().end()) return replace(extent);
+  if (extend_last(extent)) return;
+  count(extent.segment, 1);
+  extents_.push_back(extent);
 }
 
-bool Index::extend_last(const Piece& piece) {
-  if (pieces_.empty()) return false;
-  Piece& last = pieces_.back();
-  if (last.end() != piece.first || last.segment != piece.segment || last.damaged() ||
-      piece.damaged() || last.blocks != piece.blocks || last.record != 0 || piece.record != 0) {
+bool Index::extend_last(const Extent& extent) {
+  if (extents_.empty()) return false;
+  Extent& last = extents_.back();
+  if (last.end() != extent.first || last.segment != extent.segment || last.damaged() ||
+      extent.damaged() || last.blocks != extent.blocks || last.record != 0 || extent.record != 0) {
     return false;
   }
-  auto is_lone = [](const Piece& p) { return p.count == 1 || p.shape == Piece::one_each; };
-  if (!is_lone(last) || !is_lone(piece)) return false;
-  if (last.block + last.count * last.blocks != piece.block) return false;
-  last.shape = Piece::one_each;
-  last.count += piece.count;
+  auto is_lone = [](const Extent& p) { return p.count == 1 || p.shape == Extent::one_each; };
+  if (!is_lone(last) || !is_lone(extent)) return false;
+  if (last.block + last.count * last.blocks != extent.block) return false;
+  last.shape = Extent::one_each;
+  last.count += extent.count;
   return true;
 }
 
-void Index::replace(const Piece& piece) {
-  auto first = pieces_.begin() + (at_or_after(piece.first) - pieces_.cbegin());
+void Index::replace(const Extent& extent) {
+  auto first = extents_.begin() + (at_or_after(extent.first) - extents_.cbegin());
   auto last = first;
-  std::vector<Piece> kept;
+  std::vector<Extent> kept;
   bool is_put = false;
-  for (; last != pieces_.end() && last->first < piece.end(); ++last) {
-    if (last->first < piece.first) kept.push_back(part(*last, last->first, piece.first));
-    if (last->end() > piece.end()) {
-      kept.push_back(piece);
+  for (; last != extents_.end() && last->first < extent.end(); ++last) {
+    if (last->first < extent.first) kept.push_back(part(*last, last->first, extent.first));
+    if (last->end() > extent.end()) {
+      kept.push_back(extent);
       is_put = true;
-      kept.push_back(part(*last, piece.end(), last->end()));
+      kept.push_back(part(*last, extent.end(), last->end()));
     }
     count(last->segment, -1);
   }
-  if (!is_put) kept.push_back(piece);
-  for (const Piece& each : kept) count(each.segment, 1);
-  auto at = pieces_.erase(first, last);
-  pieces_.insert(at, kept.begin(), kept.end());
+  if (!is_put) kept.push_back(extent);
+  for (const Extent& each : kept) count(each.segment, 1);
+  auto at = extents_.erase(first, last);
+  extents_.insert(at, kept.begin(), kept.end());
 }
 
 void Index::put_damaged(PositionRange range, std::uint32_t segment, std::uint32_t block,
@@ -91,47 +91,47 @@ void Index::put_damaged(PositionRange range, std::uint32_t segment, std::uint32_
          .block = block,
          .blocks = blocks,
          .record = 0,
-         .shape = Piece::is_damaged});
+         .shape = Extent::is_damaged});
     at = end;
   }
 }
 
 void Index::drop_before(Position to) {
-  while (!pieces_.empty() && pieces_.front().first < to.value()) {
-    Piece& front = pieces_.front();
+  while (!extents_.empty() && extents_.front().first < to.value()) {
+    Extent& front = extents_.front();
     if (front.end() > to.value()) {
       front = part(front, to.value(), front.end());
       return;
     }
     count(front.segment, -1);
-    pieces_.pop_front();
+    extents_.pop_front();
   }
 }
 
-Index::Pieces::const_iterator Index::at_or_after(std::uint64_t position) const {
-  return std::upper_bound(pieces_.begin(), pieces_.end(), position,
-                          [](std::uint64_t at, const Piece& piece) { return at < piece.end(); });
+Index::Extents::const_iterator Index::at_or_after(std::uint64_t position) const {
+  return std::upper_bound(extents_.begin(), extents_.end(), position,
+                          [](std::uint64_t at, const Extent& extent) { return at < extent.end(); });
 }
 
-Piece Index::find(Position at, Position end) const {
+Extent Index::find(Position at, Position end) const {
   auto found = at_or_after(at.value());
-  if (found == pieces_.end() || found->first >= end.value()) return {};
+  if (found == extents_.end() || found->first >= end.value()) return {};
   return part(*found, at.value(), end.value());
 }
 
-Piece Index::find_before(Position end) const {
+Extent Index::find_before(Position end) const {
   auto after =
-      std::lower_bound(pieces_.begin(), pieces_.end(), end.value(),
-                       [](const Piece& piece, std::uint64_t at) { return piece.first < at; });
-  if (after == pieces_.begin()) return {};
-  const Piece& found = *std::prev(after);
+      std::lower_bound(extents_.begin(), extents_.end(), end.value(),
+                       [](const Extent& extent, std::uint64_t at) { return extent.first < at; });
+  if (after == extents_.begin()) return {};
+  const Extent& found = *std::prev(after);
   return part(found, found.first, end.value());
 }
 
-std::vector<Piece> Index::in_segment(std::uint32_t segment, PositionRange range) const {
-  std::vector<Piece> found;
+std::vector<Extent> Index::in_segment(std::uint32_t segment, PositionRange range) const {
+  std::vector<Extent> found;
   for (auto at = at_or_after(range.first.value());
-       at != pieces_.end() && at->first < range.end.value(); ++at) {
+       at != extents_.end() && at->first < range.end.value(); ++at) {
     if (at->segment == segment) found.push_back(*at);
   }
   return found;
@@ -139,8 +139,8 @@ std::vector<Piece> Index::in_segment(std::uint32_t segment, PositionRange range)
 
 std::vector<PositionRange> Index::damaged() const {
   std::vector<PositionRange> ranges;
-  for (const Piece& piece : pieces_) {
-    if (piece.damaged()) append_range(ranges, piece.first, piece.end());
+  for (const Extent& extent : extents_) {
+    if (extent.damaged()) append_range(ranges, extent.first, extent.end());
   }
   return ranges;
 }
@@ -148,7 +148,7 @@ std::vector<PositionRange> Index::damaged() const {
 std::vector<PositionRange> Index::gaps(PositionRange range) const {
   std::vector<PositionRange> ranges;
   std::uint64_t expected = range.first.value();
-  for (auto at = at_or_after(expected); at != pieces_.end() && at->first < range.end.value();
+  for (auto at = at_or_after(expected); at != extents_.end() && at->first < range.end.value();
        ++at) {
     append_range(ranges, expected, at->first);
     expected = at->end();

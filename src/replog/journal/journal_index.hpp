@@ -1,6 +1,6 @@
-// Maps each position to the place of its newest entry, in pieces of consecutive positions. A piece
-// takes 32 bytes. Each group needs at most one, and none if it continues the previous group, as
-// single appends do. Pure.
+// Maps each position to the place of its newest entry, in extents of consecutive positions. An
+// extent takes 32 bytes. Each group needs at most one, and none if it continues the previous group,
+// as single appends do. Pure.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 namespace cluster::replog::journal {
 
 // Stored in catalogs: never change this layout.
-struct Piece {
+struct Extent {
   std::uint64_t first = 0;
   std::uint32_t count = 0;
   std::uint32_t segment = 0;
@@ -31,38 +31,38 @@ struct Piece {
 
   std::uint64_t end() const { return first + count; }
   bool damaged() const { return shape == is_damaged; }
-  friend bool operator==(const Piece&, const Piece&) = default;
+  friend bool operator==(const Extent&, const Extent&) = default;
 };
-static_assert(sizeof(Piece) == 32);
+static_assert(sizeof(Extent) == 32);
 
 class Index {
  public:
-  // Adds a piece, which replaces earlier pieces at the same positions.
-  void put(const Piece&);
+  // Adds an extent, which replaces earlier extents at the same positions.
+  void put(const Extent&);
   void put_damaged(PositionRange, std::uint32_t segment, std::uint32_t block, std::uint32_t blocks);
   void drop_before(Position);
 
-  // Returns the part of a piece that begins at `at`, or at the first known position after it, and
-  // ends at `end` at the latest. Returns an empty piece if there is none.
-  Piece find(Position at, Position end) const;
-  // Returns the part of a piece that ends at `end`, or at the last known position before it.
-  Piece find_before(Position end) const;
+  // Returns the part of an extent that begins at `at`, or at the first known position after it, and
+  // ends at `end` at the latest. Returns an empty extent if there is none.
+  Extent find(Position at, Position end) const;
+  // Returns the part of an extent that ends at `end`, or at the last known position before it.
+  Extent find_before(Position end) const;
   bool uses(std::uint32_t segment) const { return uses_.contains(segment); }
-  // Returns the pieces that lie in the segment and overlap the range.
-  std::vector<Piece> in_segment(std::uint32_t segment, PositionRange) const;
+  // Returns the extents that lie in the segment and overlap the range.
+  std::vector<Extent> in_segment(std::uint32_t segment, PositionRange) const;
   std::vector<PositionRange> damaged() const;
   // Returns the parts of the range for which no entry is known.
   std::vector<PositionRange> gaps(PositionRange) const;
-  std::size_t pieces() const { return pieces_.size(); }
+  std::size_t extents() const { return extents_.size(); }
 
  private:
-  using Pieces = std::deque<Piece>;
-  Pieces::const_iterator at_or_after(std::uint64_t position) const;
-  bool extend_last(const Piece&);
-  void replace(const Piece&);
+  using Extents = std::deque<Extent>;
+  Extents::const_iterator at_or_after(std::uint64_t position) const;
+  bool extend_last(const Extent&);
+  void replace(const Extent&);
   void count(std::uint32_t segment, int by);
 
-  Pieces pieces_;  // Sorted, without overlaps.
+  Extents extents_;  // Sorted, without overlaps.
   std::map<std::uint32_t, std::int64_t> uses_;
 };
 

@@ -199,7 +199,7 @@ class JournalReader {
       }
       add_segment(sequence, at->second);
       if (*catalog) {
-        for (const Piece& piece : **catalog) recovery_.index.put(piece);
+        for (const Extent& extent : **catalog) recovery_.index.put(extent);
       }
       if (*catalog && !options_.reads_everything) continue;
       if (auto read = scan_sealed(sequence, at->second, catalog->has_value()); !read) return read;
@@ -229,24 +229,24 @@ class JournalReader {
   std::vector<PositionRange> held_in(const Segment& segment, const FoundGroup& group) {
     std::vector<PositionRange> held;
     if (group.is_sound()) return held;
-    auto is_in = [&](const Piece& piece) {
-      return piece.segment == segment.sequence && piece.block >= group.block &&
-             piece.block < group.block + group.blocks && !piece.damaged();
+    auto is_in = [&](const Extent& extent) {
+      return extent.segment == segment.sequence && extent.block >= group.block &&
+             extent.block < group.block + group.blocks && !extent.damaged();
     };
     PositionRange range = group.has_rows || !group.is_exact ? anything() : group.positions;
     std::vector<std::uint64_t> damaged;
     for (std::uint32_t i : group.damaged_rows) damaged.push_back(group.rows[i].position);
     for (Position at = range.first; at < range.end;) {
-      Piece piece = recovery_.index.find(at, range.end);
-      if (piece.count == 0) break;
-      if (piece.segment != segment.sequence) {
-        at = Position(piece.end());
+      Extent extent = recovery_.index.find(at, range.end);
+      if (extent.count == 0) break;
+      if (extent.segment != segment.sequence) {
+        at = Position(extent.end());
         continue;
       }
-      if (piece.shape == Piece::one_each) piece.count = 1;
-      at = Position(piece.end());
-      if (!is_in(piece)) continue;
-      for (Position each(piece.first); each < at; each = each.next()) {
+      if (extent.shape == Extent::one_each) extent.count = 1;
+      at = Position(extent.end());
+      if (!is_in(extent)) continue;
+      for (Position each(extent.first); each < at; each = each.next()) {
         bool is_lost = !group.has_rows ||
                        std::find(damaged.begin(), damaged.end(), each.value()) != damaged.end();
         if (is_lost) held.push_back({each, each.next()});
@@ -261,8 +261,8 @@ class JournalReader {
 
   // Returns nothing if the catalog is damaged. Also reads the configuration, which the first group
   // of a segment repeats.
-  Result<std::optional<std::vector<Piece>>> catalog_of(std::uint64_t sequence) {
-    std::optional<std::vector<Piece>> none;
+  Result<std::optional<std::vector<Extent>>> catalog_of(std::uint64_t sequence) {
+    std::optional<std::vector<Extent>> none;
     auto next = opened_.find(sequence + 1);
     if (next == opened_.end() || !next->second.header) return none;
     const SegmentHeader& segment = *next->second.header;
@@ -276,14 +276,14 @@ class JournalReader {
     if (!got) return std::move(got).error();
     auto rows = parse_rows(*header, group.view());
     if (!rows) return none;
-    std::optional<std::vector<Piece>> pieces;
+    std::optional<std::vector<Extent>> extents;
     for (const Row& row : *rows) {
       ByteView payload = group.view(row.offset, row.bytes);
       if (!is_sound(row, payload)) continue;
       if (row.record == static_cast<std::uint8_t>(RecordKind::catalog) &&
-          row.position == sequence && payload.size() % sizeof(Piece) == 0) {
-        pieces.emplace(payload.size() / sizeof(Piece));
-        if (!payload.empty()) std::memcpy(pieces->data(), payload.data(), payload.size());
+          row.position == sequence && payload.size() % sizeof(Extent) == 0) {
+        extents.emplace(payload.size() / sizeof(Extent));
+        if (!payload.empty()) std::memcpy(extents->data(), payload.data(), payload.size());
       }
       if (row.record == static_cast<std::uint8_t>(RecordKind::configuration) &&
           recovery_.configuration.empty() &&
@@ -292,19 +292,19 @@ class JournalReader {
         recovery_.configuration = Bytes(payload);
       }
     }
-    return pieces;
+    return extents;
   }
 
   // Records the loss of a whole segment whose file or headers are gone.
-  void lose(std::uint64_t sequence, const std::optional<std::vector<Piece>>& catalog) {
+  void lose(std::uint64_t sequence, const std::optional<std::vector<Extent>>& catalog) {
     Finding finding{.file = segment_name(sequence),
                     .positions = {},
                     .what = opened_.contains(sequence) ? "both headers of the segment are damaged"
                                                        : "the file is missing"};
     auto number = static_cast<std::uint32_t>(sequence);
     if (catalog) {
-      for (const Piece& piece : *catalog) {
-        finding.positions.push_back({Position(piece.first), Position(piece.end())});
+      for (const Extent& extent : *catalog) {
+        finding.positions.push_back({Position(extent.first), Position(extent.end())});
       }
     } else {
       finding.positions.push_back(anything());

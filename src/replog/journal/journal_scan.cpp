@@ -155,30 +155,30 @@ SegmentScan scan_segment(ByteView segment, const SegmentHeader& header, std::uin
   return Scanner(segment, header).run(next_group);
 }
 
-std::vector<Piece> pieces_of(const std::vector<Row>& rows, std::uint32_t segment,
-                             std::uint32_t block, std::uint32_t blocks) {
-  std::vector<Piece> pieces;
+std::vector<Extent> extents_of(const std::vector<Row>& rows, std::uint32_t segment,
+                               std::uint32_t block, std::uint32_t blocks) {
+  std::vector<Extent> extents;
   for (std::uint32_t i = 0; i < rows.size(); ++i) {
     if (rows[i].record != static_cast<std::uint8_t>(RecordKind::entry)) continue;
-    if (!pieces.empty() && pieces.back().end() == rows[i].position &&
-        pieces.back().record + pieces.back().count == i) {
-      pieces.back().count += 1;
+    if (!extents.empty() && extents.back().end() == rows[i].position &&
+        extents.back().record + extents.back().count == i) {
+      extents.back().count += 1;
     } else {
-      pieces.push_back({.first = rows[i].position,
-                        .count = 1,
-                        .segment = segment,
-                        .block = block,
-                        .blocks = blocks,
-                        .record = i});
+      extents.push_back({.first = rows[i].position,
+                         .count = 1,
+                         .segment = segment,
+                         .block = block,
+                         .blocks = blocks,
+                         .record = i});
     }
   }
-  return pieces;
+  return extents;
 }
 
 void put_group(Index& index, const FoundGroup& group, std::uint32_t segment, PositionRange all) {
   if (group.has_rows) {
-    for (const Piece& piece : pieces_of(group.rows, segment, group.block, group.blocks)) {
-      index.put(piece);
+    for (const Extent& extent : extents_of(group.rows, segment, group.block, group.blocks)) {
+      index.put(extent);
     }
     for (std::uint32_t i : group.damaged_rows) {
       Position at(group.rows[i].position);

@@ -56,9 +56,9 @@ inline constexpr std::uint64_t some_group = ~std::uint64_t{0};
 // one.
 SegmentScan scan_segment(ByteView segment, const SegmentHeader& header, std::uint64_t next_group);
 
-// Returns the pieces of the index for the entries among `rows`.
-std::vector<Piece> pieces_of(const std::vector<Row>& rows, std::uint32_t segment,
-                             std::uint32_t block, std::uint32_t blocks);
+// Returns the extents of the index for the entries among `rows`.
+std::vector<Extent> extents_of(const std::vector<Row>& rows, std::uint32_t segment,
+                               std::uint32_t block, std::uint32_t blocks);
 
 // Adds a group's entries and its damaged positions to the index. `all`: the positions that a group
 // may have held if nothing is known of it.

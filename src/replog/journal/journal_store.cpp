@@ -190,14 +190,14 @@ Result<void> JournalStore::start_segment(GroupWriter* group, GroupHeader* header
   const std::uint64_t sequence =
       contents_.segments.empty() ? 1 : contents_.segments.rbegin()->first + 1;
   head_.begin();
-  std::vector<Piece> pieces;
+  std::vector<Extent> extents;
   if (!contents_.segments.empty()) {
     const Segment& sealed = contents_.segments.rbegin()->second;
-    pieces =
+    extents =
         contents_.index.in_segment(static_cast<std::uint32_t>(sealed.sequence), sealed.positions);
     head_.add(
         RecordKind::catalog, sealed.sequence,
-        ByteView(reinterpret_cast<const char*>(pieces.data()), pieces.size() * sizeof(Piece)));
+        ByteView(reinterpret_cast<const char*>(extents.data()), extents.size() * sizeof(Extent)));
   }
   if (!contents_.configuration.empty())
     head_.add(RecordKind::configuration, 0, contents_.configuration.view());
@@ -320,8 +320,8 @@ void JournalStore::publish(const GroupHeader& header) {
   Segment& active = contents_.segments.rbegin()->second;
   active.written_end = end_block_;
   auto number = static_cast<std::uint32_t>(active.sequence);
-  for (const Piece& piece : pieces_of(group_.rows(), number, header.block, header.blocks)) {
-    contents_.index.put(piece);
+  for (const Extent& extent : extents_of(group_.rows(), number, header.block, header.blocks)) {
+    contents_.index.put(extent);
   }
   if (header.first != header.end) {
     Position first(header.first), end(header.end);

@@ -8,18 +8,18 @@
 namespace cluster::replog::journal {
 namespace {
 
-std::uint32_t row_of(const Piece& piece, Position at) {
-  if (piece.shape == Piece::one_each) return piece.record;
-  return piece.record + static_cast<std::uint32_t>(at.value() - piece.first);
+std::uint32_t row_of(const Extent& extent, Position at) {
+  if (extent.shape == Extent::one_each) return extent.record;
+  return extent.record + static_cast<std::uint32_t>(at.value() - extent.first);
 }
 
 }  // namespace
 
 View::Spot View::find(Position at, Position end) const {
   std::shared_lock lock(contents_.mutex);
-  Spot spot{.piece = contents_.index.find(at, end), .file = nullptr};
-  if (spot.piece.count == 0 || spot.piece.damaged()) return spot;
-  const Segment& segment = contents_.segments.at(spot.piece.segment);
+  Spot spot{.extent = contents_.index.find(at, end), .file = nullptr};
+  if (spot.extent.count == 0 || spot.extent.damaged()) return spot;
+  const Segment& segment = contents_.segments.at(spot.extent.segment);
   spot.file = segment.file;
   spot.nonce = segment.nonce;
   spot.blocks = segment.blocks;
@@ -28,24 +28,24 @@ View::Spot View::find(Position at, Position end) const {
 }
 
 Result<LogEntry> View::entry_at(const Spot& spot, Position at, Cursor& cursor) const {
-  if (!cursor.reader || cursor.segment != spot.piece.segment) {
+  if (!cursor.reader || cursor.segment != spot.extent.segment) {
     cursor.reader.emplace(spot.file, spot.nonce, spot.blocks, cursor.from);
-    cursor.segment = spot.piece.segment;
+    cursor.segment = spot.extent.segment;
   }
-  auto index = static_cast<std::uint32_t>(at.value() - spot.piece.first);
-  std::uint32_t block = spot.piece.block;
-  if (spot.piece.shape == Piece::one_each) block += index * spot.piece.blocks;
-  if (!cursor.reader->load(block, spot.piece.blocks, spot.written_end)) {
+  auto index = static_cast<std::uint32_t>(at.value() - spot.extent.first);
+  std::uint32_t block = spot.extent.block;
+  if (spot.extent.shape == Extent::one_each) block += index * spot.extent.blocks;
+  if (!cursor.reader->load(block, spot.extent.blocks, spot.written_end)) {
     return Error{Errc::corrupt,
                  "the group of log entry " + std::to_string(at.value()) + " cannot be read"};
   }
-  return cursor.reader->entry(row_of(spot.piece, at), at);
+  return cursor.reader->entry(row_of(spot.extent, at), at);
 }
 
 // Returns whether the entry still belongs there. The segment may have been retired meanwhile.
 bool View::is_still_at(const Spot& spot, Position at) const {
   Spot now = find(at, at.next());
-  return now.piece.count != 0 && now.file == spot.file;
+  return now.extent.count != 0 && now.file == spot.file;
 }
 
 Result<StoredEntries> View::read(Position first, Position end, std::size_t bytes_max) const {
@@ -54,13 +54,13 @@ Result<StoredEntries> View::read(Position first, Position end, std::size_t bytes
   std::size_t bytes = 0;
   for (Position at = first; at < end && (bytes < bytes_max || found.entries.empty());) {
     Spot spot = find(at, end);
-    if (spot.piece.count == 0) break;
-    at = Position(spot.piece.first);
-    if (spot.piece.damaged()) {
+    if (spot.extent.count == 0) break;
+    at = Position(spot.extent.first);
+    if (spot.extent.damaged()) {
       found.damaged = at;
       return found;
     }
-    for (; at.value() < spot.piece.end() && (bytes < bytes_max || found.entries.empty());
+    for (; at.value() < spot.extent.end() && (bytes < bytes_max || found.entries.empty());
          at = at.next()) {
       auto entry = entry_at(spot, at, cursor);
       if (!entry) {
@@ -81,22 +81,22 @@ Result<RangeCheck> View::check(Position first, Position end, std::size_t bytes_m
   std::uint64_t& bytes = checked.bytes;
   for (Position at = first; at < end;) {
     Spot spot = find(at, end);
-    Position next = spot.piece.count == 0 ? end : Position(spot.piece.first);
+    Position next = spot.extent.count == 0 ? end : Position(spot.extent.first);
     if (at < next) checked.missing.push_back({at, next});
-    if (spot.piece.count == 0) break;
+    if (spot.extent.count == 0) break;
     at = next;
     bool is_retired = false;
-    for (; at.value() < spot.piece.end() && !is_retired; at = at.next()) {
+    for (; at.value() < spot.extent.end() && !is_retired; at = at.next()) {
       if (bytes >= bytes_max) {
         checked.end = at;
         return checked;
       }
-      auto entry = spot.piece.damaged() ? Result<LogEntry>(Error{Errc::corrupt, {}})
-                                        : entry_at(spot, at, cursor);
+      auto entry = spot.extent.damaged() ? Result<LogEntry>(Error{Errc::corrupt, {}})
+                                         : entry_at(spot, at, cursor);
       bytes += sizeof(Row) + (entry ? entry->value.data.size() : 0);
       if (entry) {
         checked.checksum = checksum_value(checked.checksum, *entry);
-      } else if (spot.piece.damaged() || is_still_at(spot, at)) {
+      } else if (spot.extent.damaged() || is_still_at(spot, at)) {
         checked.damaged.push_back(at);
       } else {
         is_retired = true;
@@ -114,16 +114,16 @@ Position View::window_start(Position chosen_end, std::size_t window_bytes) const
   Position first = chosen_end;
   std::size_t bytes = 0;
   while (bytes < window_bytes) {
-    Piece piece = contents_.index.find_before(first);
-    if (piece.count == 0) break;
-    first = Position(piece.first);
-    if (piece.damaged()) continue;
-    const std::size_t group_bytes = piece.blocks * block_bytes;
+    Extent extent = contents_.index.find_before(first);
+    if (extent.count == 0) break;
+    first = Position(extent.first);
+    if (extent.damaged()) continue;
+    const std::size_t group_bytes = extent.blocks * block_bytes;
     const std::size_t entry_bytes =
-        piece.shape == Piece::one_each ? group_bytes : group_bytes / piece.count + 1;
+        extent.shape == Extent::one_each ? group_bytes : group_bytes / extent.count + 1;
     const std::size_t wanted = (window_bytes - bytes + entry_bytes - 1) / entry_bytes;
-    const std::size_t taken = std::min<std::size_t>(piece.count, wanted);
-    first = Position(piece.end() - taken);
+    const std::size_t taken = std::min<std::size_t>(extent.count, wanted);
+    first = Position(extent.end() - taken);
     bytes += taken * entry_bytes;
   }
   return first;
@@ -137,13 +137,13 @@ Result<void> View::read_from(Position first, Recovered& recovered) {
     for (LogEntry& entry : read->entries) recovered.entries.push_back(std::move(entry));
     if (!read->damaged) return {};
     // Skip the rest of a range that is known to be damaged.
-    Piece piece = contents_.index.find(read->damaged, no_end);
-    if (!piece.damaged()) {
-      contents_.index.put_damaged({read->damaged, read->damaged.next()}, piece.segment, piece.block,
-                                  piece.blocks);
-      piece.count = 1;
+    Extent extent = contents_.index.find(read->damaged, no_end);
+    if (!extent.damaged()) {
+      contents_.index.put_damaged({read->damaged, read->damaged.next()}, extent.segment,
+                                  extent.block, extent.blocks);
+      extent.count = 1;
     }
-    at = Position(piece.end());
+    at = Position(extent.end());
   }
 }
 
@@ -182,8 +182,8 @@ Result<Recovered> View::recover(std::size_t window_bytes) {
 std::uint64_t View::space(Position first, Position end) const {
   if (first >= end) return 0;
   std::shared_lock lock(contents_.mutex);
-  const Piece begin = contents_.index.find(first, end);
-  const Piece last = contents_.index.find_before(end);
+  const Extent begin = contents_.index.find(first, end);
+  const Extent last = contents_.index.find_before(end);
   if (begin.count == 0 || last.count == 0) return 0;
   std::uint64_t bytes = 0;
   for (auto at = contents_.segments.lower_bound(begin.segment);

@@ -45,9 +45,9 @@ class View {
   std::uint64_t space(Position first, Position end) const;
 
  private:
-  // The place of a piece in a segment. The file stays readable while this object exists.
+  // The place of an extent in a segment. The file stays readable while this object exists.
   struct Spot {
-    Piece piece;
+    Extent extent;
     std::shared_ptr<const File> file;
     std::uint64_t nonce = 0;
     std::uint32_t blocks = 0;

@@ -35,8 +35,8 @@ class JournalView final : public Store {
   StoreUsage usage() const override { return {bytes_, 0}; }
 
   Position first() const {
-    journal::Piece piece = contents_.index.find(Position(1), no_end);
-    return Position(piece.first);
+    journal::Extent extent = contents_.index.find(Position(1), no_end);
+    return Position(extent.first);
   }
   Position end() const { return Position(contents_.index.find_before(no_end).end()); }
 

@@ -70,7 +70,7 @@ bool has_fatal_failure(const JobRecord& job) {
   return false;
 }
 
-std::string name_of_piece(const JobRecord& job, const JobRef& ref) {
+std::string name_of_instance(const JobRecord& job, const JobRef& ref) {
   return "task " + std::to_string(ref.index) + " of stage " + job.spec.stages[ref.stage].name +
          " of batch " + job.spec.id.value();
 }
@@ -136,7 +136,7 @@ std::string BatchRules::problem_of(const std::vector<ClusterEvent>& events,
 
 std::string BatchRules::problem_of_launch(const JobRecord& job, const JobRef& ref) {
   const StageSpec& stage = job.spec.stages[ref.stage];
-  const std::string begins = name_of_piece(job, ref) + " begins, ";
+  const std::string begins = name_of_instance(job, ref) + " begins, ";
   const auto known = batches_.find(job.spec.id);
   const bool is_named = known != batches_.end() && known->second.named.contains(ref.stage);
   if (!is_named && !is_condition_met(job, stage)) {
@@ -165,14 +165,14 @@ std::string BatchRules::problem_of_end(const JobRecord& job, const TaskRecord& r
   // The exit code of an evicted task may be its answer to the signal.
   if (end.reason == "evicted") {
     if (task.state != TaskIs::failed) return {};
-    return name_of_piece(job, ref) + " has failed for good because it was evicted";
+    return name_of_instance(job, ref) + " has failed for good because it was evicted";
   }
   const bool is_final = !job.spec.stages[ref.stage].settings.retry_on.empty() &&
                         end.state == TaskState::failed && end.exit && end.exit->code > 1;
   const bool goes_on = job.state == JobState::active && task.state == TaskIs::waiting &&
                        job.stages[ref.stage].outcome == Outcome::open;
   if (!is_final || !goes_on) return {};
-  return name_of_piece(job, ref) + " will run again after exit code " +
+  return name_of_instance(job, ref) + " will run again after exit code " +
          std::to_string(end.exit->code) + ", which is not in retry_on";
 }
 

@@ -277,8 +277,8 @@ TEST_CASE("a piece is launched once at a time, and by its next attempt", "[regis
   auto refusal = [&](JobRef ref) { return world.refusal(launch(key("f", "x"), "a1", ref)); };
 
   CHECK_THAT(refusal({JobId("k"), 0, 0, 1}), Contains("no such job"));
-  CHECK_THAT(refusal({JobId("j"), 1, 0, 1}), Contains("no such piece"));
-  CHECK_THAT(refusal({JobId("j"), 0, 1, 1}), Contains("no such piece"));
+  CHECK_THAT(refusal({JobId("j"), 1, 0, 1}), Contains("no such instance"));
+  CHECK_THAT(refusal({JobId("j"), 0, 1, 1}), Contains("no such instance"));
   CHECK_THAT(refusal({JobId("j"), 0, 0, 2}), Contains("next attempt"));
   CHECK_THAT(refusal({JobId("j"), 0, 0, 0}), Contains("next attempt"));
   world.launch_piece(0, 0);
