@@ -251,8 +251,9 @@ class EndTest(unittest.TestCase):
                 settings = ("--set", f'network={{ mode = "{mode}", names = true }}',
                             "--set", f'placement=[{{ attribute = "agent", value = "{agent["id"]}" }}]')
                 with self.subTest(agent=number, mode=mode):
-                    allowed = cluster("run", "--name", "shop", *settings, "--", "python3", "-c", ask)
-                    self.assertIn("db.1.", allowed.stdout, allowed.stderr)
+                    # The service has its address before the agent hears that the instance is ready.
+                    shop = ("run", "--name", "shop", *settings, "--", "python3", "-c", ask)
+                    until(lambda run=shop: "db.1." in cluster(*run).stdout, 60, "shop is allowed")
                     other = cluster("run", "--name", "other", *settings, "--", "python3", "-c", ask)
                     self.assertIn("ConnectionRefusedError", other.stderr)
 
