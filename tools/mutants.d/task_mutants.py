@@ -13,6 +13,16 @@ MASTER = [
     ("the resources of a refused launch leak", "src/master/parts/tasks.cpp",
      "  parts_.allocator.recover(key.framework, task->agent, task->resources, Time::min(),\n"
      "                           launches_.at(task->agent).at(key).account);\n", ""),
+    ("a registration that arrives late replaces a later one", "src/master/parts/sessions.cpp",
+     "  if (sessions_.at(id).number >= newest) return false;\n",
+     "  if (sessions_.at(id).number > 0 || newest == 0) return false;\n",
+     (), ("master/agents_test",)),
+    ("a framework that is taken over counts as away", "src/master/parts/frameworks.cpp",
+     "    disconnect(at, framework, effects);\n", "    on_away(at, framework, effects);\n",
+     (), ("master/frameworks_test",)),
+    ("launches that failed on a full disk count for ever", "src/master/parts/agent_health.cpp",
+     "  failures_ = std::min(failures_, 1u);\n", "",
+     (), ("master/health_test",)),
     ("a launch of an earlier leader is not charged", "src/master/parts/tasks.cpp",
      "    parts_.allocator.charge(key.framework, event.agent, event.resources, event.account);\n",
      "",
@@ -50,6 +60,9 @@ MASTER = [
 ]
 
 AGENT = [
+    ("an agent registers with what it has not stored", "src/agentlib/tasks_queries.cpp",
+     " || !task.is_stored", "",
+     (), ("agentlib/core_test",)),
     ("a task is started before it is written", "src/agentlib/tasks.cpp",
      "  effects.then.push_back(\n      Launch{", "  effects.now.push_back(\n      Launch{"),
     ("an agent forgets its tasks when it restarts", "src/agentlib/core.cpp",
