@@ -138,8 +138,8 @@ void write(registry::TaskKey::Builder out, const TaskKey& value) {
   out.setTask(to_text(value.task.value()));
 }
 
-// Either part may be empty: a request may omit the framework, and a piece that waits has no task
-// yet.
+// Either part may be empty: a request may omit the framework, and an instance that waits has no
+// task yet.
 TaskKey read(Decoding& decoding, registry::TaskKey::Reader in) {
   return {.framework = read_optional_id<FrameworkId>(decoding, in.getFramework(), "framework"),
           .task = read_optional_id<TaskId>(decoding, in.getTask(), "task")};

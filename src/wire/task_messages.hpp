@@ -76,8 +76,8 @@ struct GetChanges {
   friend bool operator==(const GetChanges&, const GetChanges&) = default;
 };
 
-// A task, or a piece of a job that is not launched; then `agent` is empty, and `why` says what the
-// piece waits for.
+// A task, or an instance of a job that is not launched; then `agent` is empty, and `why` says what
+// the instance waits for.
 struct TaskRow {
   TaskKey key;
   std::string name;

@@ -2,9 +2,9 @@
 // two can never disagree.
 //
 //   instance:  waiting -> launched -> succeeded | failed | waiting again
-//   job:    active -> succeeded                 every instance of a batch has succeeded
-//           active -> stopping -> failed        an instance has failed for good, and none is
-//           launched active -> stopping -> stopped       it was told to stop, and none is launched
+//   job:       active -> succeeded            every instance of a batch has succeeded
+//              active -> stopping -> failed   an instance has failed for good, and none is launched
+//              active -> stopping -> stopped  it was told to stop, and none is launched
 //
 // Since format 9, the outcomes of its stages decide about a batch (apply_batches.cpp).
 #include <algorithm>
@@ -73,7 +73,7 @@ bool is_lost_run(const TaskStatus& status, bool has_format_8) {
   return has_format_8 && status.state == TaskState::failed && status.reason == "machine_memory";
 }
 
-struct PieceEnd {
+struct InstanceEnd {
   const TaskStatus& status;
   const StageSpec& stage;
   bool is_batch = false;
@@ -85,7 +85,7 @@ struct PieceEnd {
 // Records the end of one task of a job. Ends count as successes or failures only while the job is
 // active: a task that is killed because the job stops or its agent drains has not failed. A
 // `dropped` task never ran.
-void end_instance(JobTask& instance, const PieceEnd& end) {
+void end_instance(JobTask& instance, const InstanceEnd& end) {
   const TaskStatus& status = end.status;
   const bool has_format_8 = end.format >= 8;
   // Since format 8, agents that need revocable resources back do not use up attempts.
@@ -96,8 +96,9 @@ void end_instance(JobTask& instance, const PieceEnd& end) {
   instance.ended_at = status.at;
   instance.state = JobTask::State::waiting;
   if (!is_wanted(instance)) return;
-  if (end.is_batch && status.state == TaskState::finished)
+  if (end.is_batch && status.state == TaskState::finished) {
     instance.state = JobTask::State::succeeded;
+  }
   if (!end.is_active) return;
   const std::uint32_t attempts_max = end.stage.attempts_max;
   const bool is_lost = is_lost_run(status, has_format_8);
@@ -175,8 +176,9 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
                             .is_active = is_active,
                             .is_draining = state_.draining_.contains(task.agent),
                             .format = state_.format_});
-    if (has_stages && instance.state == JobTask::State::succeeded)
+    if (has_stages && instance.state == JobTask::State::succeeded) {
       keep_output(instance, stage, status);
+    }
   });
   const JobTask& instance = job->tasks[ref.stage][ref.index];
   const bool has_failed = instance.state == JobTask::State::failed;

@@ -1,4 +1,5 @@
 // The laws of a task's life.
+#include "master/parts/update_stream.hpp"
 #include "tests/unit/master/world.hpp"
 
 namespace cluster::master::test {
