@@ -7,6 +7,7 @@
 #include <string>
 
 #include "master/driver.hpp"
+#include "master/parts/activity.hpp"
 #include "operator/changes/instance_waits.hpp"
 #include "operator/queries/query_thread.hpp"
 #include "operator/request.hpp"
