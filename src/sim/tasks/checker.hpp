@@ -50,6 +50,7 @@ class TaskChecker {
     const auto life = lives_.find(key);
     return life != lives_.end() && life->second.is_running;
   }
+  const Logger& logger() const { return logger_; }
   BatchRules& batches() { return batches_; }
   std::uint64_t ended() const { return ended_; }      // The number of committed ends.
   std::uint64_t evicted() const { return evicted_; }  // These tasks made room for others.

@@ -237,7 +237,9 @@ void ServiceUsers::on_entry(Position at, const std::vector<ClusterEvent>& events
     if (event.kind == ClusterEvent::Kind::agent_lost) on_lost(state, event.agent);
     const JobRecord* job = event.job ? state.find(event.job) : nullptr;
     if (job == nullptr || job->spec.service.empty()) continue;
-    if (event.kind == ClusterEvent::Kind::task_ended && is_loss(state, *job, event.task)) {
+    const bool is_over = event.kind == ClusterEvent::Kind::task_ended ||
+                         event.kind == ClusterEvent::Kind::task_kill_requested;
+    if (is_over && is_loss(state, *job, event.task) && lost_.insert(event.task).second) {
       services_[job->spec.service].losses.push_back(world_.now());
     }
     if (event.kind == ClusterEvent::Kind::instances_changed) on_stop(state, *job);
@@ -247,6 +249,8 @@ void ServiceUsers::on_entry(Position at, const std::vector<ClusterEvent>& events
 
 void ServiceUsers::on_record(const ClusterState& state, const ServiceRecord* before,
                              const ServiceRecord& service) {
+  const Logger& logger = cluster_.checker().logger();
+  if (logger.is_on(LogLevel::debug)) logger.debug("service changed", "record", to_json(service));
   if (const auto& deployment = service.deployment) {
     coverage_.count("a deployment was " + std::string(to_string(deployment->state)));
   }
@@ -294,6 +298,11 @@ bool ServiceUsers::had_started(const JobTask& task) {
 void ServiceUsers::on_stop(const ClusterState& state, const JobRecord& job) {
   const std::string& name = job.spec.service;
   Service& service = services_[name];
+  // A drain whose time is over kills instances, also those on agents that do not hear it yet.
+  const auto is_doomed = [&](const JobTask& task) {
+    const TaskRecord* record = state.find(TaskKey{jobs_framework(), task.task});
+    return record != nullptr && record->kill_requested;
+  };
   const auto serves = [&](const JobTask& task) {
     const TaskKey key{jobs_framework(), task.task};
     const TaskRecord* record = state.find(key);
@@ -306,8 +315,10 @@ void ServiceUsers::on_stop(const ClusterState& state, const JobRecord& job) {
   before.resize(tasks.size());
   std::uint32_t stopped = 0;
   for (std::size_t i = 0; i < tasks.size(); ++i) {
-    const bool is_stopped = before[i] && !is_wanted(tasks[i]) && serves(tasks[i]);
+    const bool is_stopped =
+        before[i] && !is_wanted(tasks[i]) && serves(tasks[i]) && !is_doomed(tasks[i]);
     stopped += is_stopped && had_started(tasks[i]) ? 1 : 0;
+    if (is_stopped) cluster_.checker().logger().info("instance retired", "task", tasks[i].task);
     before[i] = is_wanted(tasks[i]);
   }
   const auto& known = find(state, name);
@@ -328,7 +339,7 @@ void ServiceUsers::on_stop(const ClusterState& state, const JobRecord& job) {
       // If the leader had known of the end, that would stand before the stop in the log.
       const bool has_ended_unseen = task.state == JobTask::State::launched &&
                                     ended != ended_at_.end() && ended->second >= since;
-      left += is_wanted(task) && (serves(task) || has_ended_unseen) ? 1 : 0;
+      left += is_wanted(task) && !is_doomed(task) && (serves(task) || has_ended_unseen) ? 1 : 0;
     }
   }
   std::erase_if(service.losses, [since](Time at) { return at < since; });

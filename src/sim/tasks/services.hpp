@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -80,6 +81,7 @@ class ServiceUsers final : public ServiceWorkload {
   Position newest_;
   Time led_at_{};  // When an entry was last applied while somebody led.
   std::map<TaskKey, Time> started_at_, ended_at_;  // The processes of tasks.
+  std::set<TaskKey> lost_;  // Each is a loss once: when its kill is requested, or at its end.
   bool is_stopped_ = false;
   bool is_removing_ = false;
   std::size_t proposals_ = 0;
