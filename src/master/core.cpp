@@ -65,8 +65,9 @@ Core::Core(const ClusterState& state, MasterOptions options, Logger logger, std:
     : owned_(std::make_unique<Owned>(state, std::move(options), std::move(logger), term, counters,
                                      std::move(absences))),
       parts_(owned_->parts) {
-  for (const auto& [name, role] : parts_.state.roles())
+  for (const auto& [name, role] : parts_.state.roles()) {
     pass_role(parts_.allocator, parts_.state, name);
+  }
   owned_->absences.begin(at.now, parts_.state);
   parts_.frameworks.start(at);
   parts_.agents.start(at);

@@ -14,7 +14,7 @@
 // between calls; after each command that changes it, `applied` must be called before the next one.
 //
 // The core passes each input to the part that is responsible for it: sessions, agents, frameworks,
-// offers, tasks. Other layers see the parts only through this class, so a change of a part compiles
+// offers, tasks. Other layers see these parts only through this class, so a change of one compiles
 // nothing else again. Requests of operators' tools are in src/operator.
 #pragma once
 
@@ -117,7 +117,7 @@ class Core {
   void on_event(Timestamp, const ClusterEvent&, Effects&);
   void check_timeouts(Timestamp, Effects&);
 
-  const std::unique_ptr<Owned> owned_;  // What `parts_` refers to.
+  const std::unique_ptr<Owned> owned_;  // Holds the objects to which `parts_` refers.
   const Parts& parts_;
   Time next_check_ = time_never;     // When to check timeouts and send pings.
   Time last_resumed_ = Time::min();  // Silence before this time is ignored.

@@ -1,4 +1,4 @@
-// What other layers ask of the core's parts.
+// These functions pass the calls of other layers to the core's parts.
 
 #include <utility>
 

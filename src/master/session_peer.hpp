@@ -1,4 +1,4 @@
-// What a connection to a master shows of its other end.
+// A connection to a master shows these facts about its other end.
 #pragma once
 
 #include "model/access.hpp"
