@@ -241,23 +241,27 @@ struct Audited {
   std::string from{};  // See `AuditRecord::from`.
 };
 
-// All commands, with their names in schema/registry.capnp. A new one is added at the end.
-using ClusterCommands = NamedTypes<
-    Named<"registerAgent", RegisterAgent>, Named<"loseAgent", LoseAgent>,
-    Named<"registerFramework", RegisterFramework>, Named<"removeFramework", RemoveFramework>,
-    Named<"launchTask", LaunchTask>, Named<"killTask", KillTask>, Named<"endTask", EndTask>,
-    Named<"acknowledgeTask", AcknowledgeTask>, Named<"submitJob", SubmitJob>,
-    Named<"stopJob", StopJob>, Named<"beginTerm", BeginTerm>, Named<"raiseFormat", RaiseFormat>,
-    Named<"setService", SetService>, Named<"declareGone", DeclareGone>,
-    Named<"scheduleMaintenance", ScheduleMaintenance>,
-    Named<"disconnectFramework", DisconnectFramework>, Named<"setWeight", SetWeight>,
-    Named<"setQuota", SetQuota>, Named<"startOperation", StartOperation>,
-    Named<"endOperation", EndOperation>, Named<"acknowledgeOperation", AcknowledgeOperation>,
-    Named<"audited", Audited>, Named<"setSecret", SetSecret>, Named<"removeSecret", RemoveSecret>,
-    Named<"setGrant", SetGrant>, Named<"removeGrant", RemoveGrant>, Named<"addToken", AddToken>,
-    Named<"removeToken", RemoveToken>, Named<"recordRefusal", RecordRefusal>,
-    Named<"setDocument", SetDocument>, Named<"removeDocument", RemoveDocument>,
-    Named<"setInstances", SetInstances>, Named<"retryJob", RetryJob>, Named<"failJob", FailJob>>;
+// All commands, with their names in schema/registry.capnp. A new one is added at the end. This is a
+// macro because `RegistryApply` declares a function for each of them, which no template can do.
+#define CLUSTER_COMMANDS(F)                                                                    \
+  F("registerAgent", RegisterAgent), F("loseAgent", LoseAgent),                                \
+      F("registerFramework", RegisterFramework), F("removeFramework", RemoveFramework),        \
+      F("launchTask", LaunchTask), F("killTask", KillTask), F("endTask", EndTask),             \
+      F("acknowledgeTask", AcknowledgeTask), F("submitJob", SubmitJob), F("stopJob", StopJob), \
+      F("beginTerm", BeginTerm), F("raiseFormat", RaiseFormat), F("setService", SetService),   \
+      F("declareGone", DeclareGone), F("scheduleMaintenance", ScheduleMaintenance),            \
+      F("disconnectFramework", DisconnectFramework), F("setWeight", SetWeight),                \
+      F("setQuota", SetQuota), F("startOperation", StartOperation),                            \
+      F("endOperation", EndOperation), F("acknowledgeOperation", AcknowledgeOperation),        \
+      F("audited", Audited), F("setSecret", SetSecret), F("removeSecret", RemoveSecret),       \
+      F("setGrant", SetGrant), F("removeGrant", RemoveGrant), F("addToken", AddToken),         \
+      F("removeToken", RemoveToken), F("recordRefusal", RecordRefusal),                        \
+      F("setDocument", SetDocument), F("removeDocument", RemoveDocument),                      \
+      F("setInstances", SetInstances), F("retryJob", RetryJob), F("failJob", FailJob)
+
+#define CLUSTER_NAMED(name, Type) Named<name, Type>
+using ClusterCommands = NamedTypes<CLUSTER_COMMANDS(CLUSTER_NAMED)>;
+#undef CLUSTER_NAMED
 using ClusterCommand = ClusterCommands::Variant;
 
 struct AnyCommand {

@@ -23,40 +23,10 @@ struct RegistryApply {
   RegistryApply(ClusterState& state, Position at)
       : state_(state), tables_(state.tables_), at_(at) {}
 
-  void on(const RegisterAgent&);
-  void on(const LoseAgent&);
-  void on(const RegisterFramework&);
-  void on(const RemoveFramework&);
-  void on(const LaunchTask&);
-  void on(const KillTask&);
-  void on(const EndTask&);
-  void on(const AcknowledgeTask&);
-  void on(const SubmitJob&);
-  void on(const StopJob&);
-  void on(const BeginTerm&);
-  void on(const RaiseFormat&);
-  void on(const SetService&);
-  void on(const DeclareGone&);
-  void on(const ScheduleMaintenance&);
-  void on(const DisconnectFramework&);
-  void on(const SetWeight&);
-  void on(const SetQuota&);
-  void on(const StartOperation&);
-  void on(const EndOperation&);
-  void on(const AcknowledgeOperation&);
-  void on(const Audited&);
-  void on(const SetSecret&);
-  void on(const RemoveSecret&);
-  void on(const SetGrant&);
-  void on(const RemoveGrant&);
-  void on(const AddToken&);
-  void on(const RemoveToken&);
-  void on(const RecordRefusal&);
-  void on(const SetDocument&);
-  void on(const RemoveDocument&);
-  void on(const SetInstances&);
-  void on(const RetryJob&);
-  void on(const FailJob&);
+  // Declares `on` for each command. It is defined in the apply*.cpp of the command's subject.
+#define CLUSTER_ON(name, Type) on(const Type&)
+  void CLUSTER_COMMANDS(CLUSTER_ON);
+#undef CLUSTER_ON
 
   std::vector<ClusterEvent> take_events() { return std::move(events_); }
 
