@@ -1,8 +1,9 @@
 // Generates random settings of tasks from the list of their fields, so that new fields are covered.
 #pragma once
 
-#include <type_traits>
+#include <string>
 
+#include "base/check.hpp"
 #include "base/random.hpp"
 #include "base/task/task_settings_fields.hpp"
 
@@ -17,33 +18,42 @@ inline std::string random_word(Random& random) {
 }
 
 // Changes about half of the fields.
-template <class T>
-void fill_at_random(Random& random, T& value) {
-  if constexpr (HasFields<T>) {
-    cluster_detail::for_each_field<T>([&](const auto& field) {
-      if (random.chance(1, 2)) fill_at_random(random, value.*field.member);
-    });
-  } else if constexpr (std::is_same_v<T, std::string>) {
-    value = random_word(random);
-  } else if constexpr (std::is_same_v<T, Duration>) {
-    value = Duration(static_cast<Duration::rep>(random.below(std::uint64_t{1} << 40)));
-  } else if constexpr (std::is_same_v<T, bool>) {
-    value = random.chance(1, 2);
-  } else if constexpr (HasWords<T>) {
-    value = static_cast<T>(random.below(Words<T>::all.size()));
-  } else if constexpr (std::is_unsigned_v<T>) {
-    value = static_cast<T>(random.next());
-  } else if constexpr (requires { value.begin()->second; }) {
-    for (auto n = random.below(4); n > 0; --n) fill_at_random(random, value[random_word(random)]);
-  } else {
-    value.resize(random.below(4));
-    for (auto& item : value) fill_at_random(random, item);
+inline void fill_at_random(Random& random, const Shape& shape, void* value) {
+  using Kind = Shape::Kind;
+  switch (shape.kind) {
+    case Kind::record:
+      for (const ShapeMember& member : shape.members) {
+        if (random.chance(1, 2)) fill_at_random(random, *member.shape, member.in(value));
+      }
+      break;
+    case Kind::text: shape.set_text(value, random_word(random)); break;
+    case Kind::duration:
+      store_number(value, shape.size, random.below(std::uint64_t{1} << 40));
+      break;
+    case Kind::boolean: shapes::as<bool>(value) = random.chance(1, 2); break;
+    case Kind::choice: store_number(value, shape.size, random.below(shape.last + 1)); break;
+    case Kind::number: store_number(value, shape.size, random.next()); break;
+    case Kind::map:
+      for (auto n = random.below(4); n > 0; --n) {
+        bool is_new = false;
+        fill_at_random(random, *shape.item, shape.entry(value, random_word(random), is_new));
+      }
+      break;
+    case Kind::list: {
+      const std::size_t count = random.below(4);
+      auto* items = static_cast<char*>(shape.make(value, count));
+      for (std::size_t i = 0; i < count; ++i) {
+        fill_at_random(random, *shape.item, items + i * shape.item->size);
+      }
+      break;
+    }
+    default: CLUSTER_CHECK(false, "settings have no other kinds of values");
   }
 }
 
 inline TaskSettings random_settings(Random& random) {
   TaskSettings settings;
-  fill_at_random(random, settings);
+  fill_at_random(random, shape_of<TaskSettings>(), &settings);
   return settings;
 }
 

@@ -45,7 +45,7 @@ class RandomValues : public RandomRecords {
         break;
       case Kind::record:
         for (const ShapeMember& member : shape.members) {
-          fill(*member.shape, static_cast<char*>(to) + member.offset, member.note);
+          fill(*member.shape, member.in(to), member.note);
         }
         break;
       case Kind::list: fill_list(shape, to); break;

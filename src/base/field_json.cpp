@@ -7,6 +7,7 @@
 
 #include "base/check.hpp"
 #include "base/text/duration_form.hpp"
+#include "base/text/json_text.hpp"
 #include "base/text/size_text.hpp"
 #include "base/text/text_values.hpp"
 
@@ -18,14 +19,6 @@ using shapes::as;
 
 constexpr int depth_max = 16;  // Printing deeper values could end the stack.
 
-std::string_view key_of(const ShapeMember& member) {
-  return member.note.name.empty() ? member.name : member.note.name;
-}
-
-const void* member_at(const ShapeMember& member, const void* value) {
-  return static_cast<const char*>(value) + member.offset;
-}
-
 // Returns the largest value of a number with this many bytes.
 std::uint64_t largest_of(const Shape& shape) {
   return std::numeric_limits<std::uint64_t>::max() >> (64 - 8 * shape.size);
@@ -36,10 +29,6 @@ std::int64_t signed_at(const void* value, std::size_t size) {
 }
 
 }  // namespace
-
-std::string printed(const Json& value) {
-  return value.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
 
 Json json_of(const Shape& shape, const void* value) {
   switch (shape.kind) {
@@ -58,9 +47,9 @@ Json json_of(const Shape& shape, const void* value) {
     case Kind::record: {
       Json object = Json::object();
       for (const ShapeMember& member : shape.members) {
-        const void* content = member_at(member, value);
-        if (equal(*member.shape, content, member_at(member, shape.plain))) continue;
-        object[std::string(key_of(member))] = json_of(*member.shape, content);
+        const void* content = member.in(value);
+        if (equal(*member.shape, content, member.in(shape.plain))) continue;
+        object[std::string(member.key())] = json_of(*member.shape, content);
       }
       return object;
     }
@@ -92,7 +81,7 @@ Json json_of(const Shape& shape, const void* value) {
 
 std::vector<std::string> names_of(const Shape& shape) {
   std::vector<std::string> names;
-  for (const ShapeMember& member : shape.members) names.emplace_back(key_of(member));
+  for (const ShapeMember& member : shape.members) names.emplace_back(member.key());
   std::ranges::sort(names);
   return names;
 }
@@ -158,9 +147,9 @@ void Reader::read_at(const std::string& step, const Json& in, const Shape& shape
 
 void Reader::read_fields(const Json& in, const Shape& shape, void* out) {
   for (const auto& [key, value] : in.items()) {
-    const auto member = std::ranges::find(shape.members, std::string_view(key), key_of);
+    const auto member = std::ranges::find(shape.members, std::string_view(key), &ShapeMember::key);
     if (member != shape.members.end()) {
-      read_at(key, value, *member->shape, static_cast<char*>(out) + member->offset);
+      read_at(key, value, *member->shape, member->in(out));
       continue;
     }
     if (unknown_ == Unknown::ignore) continue;
@@ -183,7 +172,7 @@ bool Reader::read_record(const Json& in, const Shape& shape, void* out) {
   if (in.is_object()) return read_fields(in, shape, out), true;
   const ShortForm* form = short_form_of(shape);
   if (form && in.is_string()) return form->read(in.get_ref<const std::string&>(), out);
-  return form && in.is_number_unsigned() && form->read(in.dump(), out);
+  return form && in.is_number_unsigned() && form->read(printed(in), out);
 }
 
 bool Reader::read_value(const Json& in, const Shape& shape, void* out) {
@@ -230,7 +219,7 @@ bool Reader::read_value(const Json& in, const Shape& shape, void* out) {
     case Kind::text:
       if (!in.is_string() && !in.is_number_integer()) return false;
       // `user = 1000` is clear.
-      shape.set_text(out, in.is_string() ? in.get<std::string>() : in.dump());
+      shape.set_text(out, in.is_string() ? in.get<std::string>() : printed(in));
       return true;
     case Kind::duration: {
       const auto duration = parse_duration(in.is_string() ? in.get<std::string>() : "");
@@ -247,7 +236,7 @@ bool Reader::read_value(const Json& in, const Shape& shape, void* out) {
     }
     case Kind::signed_number: {
       std::int64_t number = 0;
-      if (!in.is_number_integer() || !read_number(in.dump(), number)) return false;
+      if (!in.is_number_integer() || !read_number(printed(in), number)) return false;
       if (shape.size == 4 && number != static_cast<std::int32_t>(number)) return false;
       store_number(out, shape.size, static_cast<std::uint64_t>(number));
       return true;
@@ -255,7 +244,7 @@ bool Reader::read_value(const Json& in, const Shape& shape, void* out) {
     case Kind::number: {
       std::uint64_t number = 0;
       if (!in.is_string() && !in.is_number_unsigned()) return false;
-      const std::string text = in.is_string() ? in.get<std::string>() : in.dump();
+      const std::string text = in.is_string() ? in.get<std::string>() : printed(in);
       const bool is_number =
           in.is_string() && shape.size == 8 ? read_size(text, number) : read_number(text, number);
       if (!is_number || number > largest_of(shape)) return false;
@@ -274,7 +263,7 @@ bool Reader::read_value(const Json& in, const Shape& shape, void* out) {
 
 std::string text_with_newer(Json object, const std::map<std::string, std::string>& newer) {
   for (const auto& [name, text] : newer) {
-    Json one = Json::parse(text, nullptr, false);
+    Json one = json_from<Json>(text);
     object.emplace(name, one.is_discarded() ? Json(text) : std::move(one));
   }
   return printed(object);
@@ -296,19 +285,14 @@ Result<Json> parse_object(std::string_view text, std::string_view what) {
     }
     return !is_too_deep;
   };
-  try {
-    Json json = Json::parse(text, check);
-    if (is_too_deep) return refuse(name + " are nested too deeply");
-    if (!repeated.empty()) return refuse("\"" + repeated + "\" is given twice");
-    if (!json.is_object())
-      return refuse("write " + name + " as an object: {\"image\": \"alpine\"}");
-    return json;
-  } catch (const Json::exception& e) {
-    const std::string_view error = e.what();
-    const std::size_t start = error.find("] ");  // After the exception's number.
-    return refuse(name + " are not JSON: " +
-                  std::string(start == error.npos ? error : error.substr(start + 2)));
+  Result<Json> json = checked_json_from<Json>(text, check);
+  if (!json) return refuse(name + " are not JSON: " + json.error().context);
+  if (is_too_deep) return refuse(name + " are nested too deeply");
+  if (!repeated.empty()) return refuse("\"" + repeated + "\" is given twice");
+  if (!json->is_object()) {
+    return refuse("write " + name + " as an object: {\"image\": \"alpine\"}");
   }
+  return json;
 }
 
 }  // namespace cluster::fields

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/shape.hpp"
+#include "base/text/json_text.hpp"
 #include "cluster/result.hpp"
 
 namespace cluster::fields {
@@ -28,8 +29,6 @@ struct ShortForm {
   bool (*read)(std::string_view text, void* out) = nullptr;  // False: `text` is no such text.
 };
 using ShortForms = std::span<const ShortForm>;
-
-std::string printed(const Json&);
 
 Json json_of(const Shape&, const void* value);
 template <class T>

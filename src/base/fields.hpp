@@ -10,13 +10,12 @@
 //   };
 //
 // shape.hpp makes a description from this list that ordinary functions can follow at run time.
-// `Fields<T>` lists the members of a struct from outside, for templates and for structs of the
-// public headers.
+// `CLUSTER_FIELDS_OF` lists the members from outside, for structs of the public headers.
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <string_view>
-#include <tuple>
 
 // Costs nothing until somebody asks for the list.
 #define CLUSTER_FIELDS(...) \
@@ -24,17 +23,8 @@
 
 namespace cluster {
 
-template <class Struct, class Value>
-struct Field {
-  std::string_view name;
-  Value Struct::*member;
-};
-template <class Struct, class Value>
-Field(std::string_view, Value Struct::*) -> Field<Struct, Value>;
-
-// `Fields<T>::all` is a tuple with one Field for each member of a struct.
 template <class T>
-struct Fields;
+struct Fields;  // See CLUSTER_FIELDS_OF.
 
 // Lists the members of a struct that cannot do it itself, in the form of CLUSTER_FIELDS.
 #define CLUSTER_FIELDS_OF(Type, ...) \
@@ -47,7 +37,10 @@ struct Fields;
 struct FieldNote {
   bool is_lenient = false;  // Readers accept an empty id, or any amount.
   std::string_view name{};  // Its name in encoded messages, if that differs.
+  // A later format of the cluster's state added this member and those after it. See digest.hpp.
+  bool is_added = false;
 };
+inline constexpr FieldNote added_later{.is_added = true};
 inline constexpr FieldNote may_be_empty{.is_lenient = true};  // For ids.
 inline constexpr FieldNote any_amount{.is_lenient = true};
 constexpr FieldNote named(std::string_view name) { return {.name = name}; }
@@ -61,15 +54,18 @@ template <class T>
 constexpr NotedMember<T> operator|(const T& member, FieldNote note) {
   return {member, note};
 }
+template <class T>
+constexpr NotedMember<T> operator|(NotedMember<T> noted, FieldNote more) {
+  noted.note.is_lenient |= more.is_lenient;
+  noted.note.is_added |= more.is_added;
+  if (!more.name.empty()) noted.note.name = more.name;
+  return noted;
+}
 
 // `Words<E>::all[n]` is the word for the value n of an enum.
 template <class T>
 struct Words;
 
-template <class T>
-concept HasFields = requires {
-  Fields<T>::all;
-};
 template <class T>
 concept HasWords = requires {
   Words<T>::all;
@@ -80,15 +76,5 @@ constexpr std::string_view word_of(T value) {
   const auto number = static_cast<std::size_t>(value);
   return number < Words<T>::all.size() ? Words<T>::all[number] : "unknown";
 }
-
-namespace cluster_detail {
-
-// Calls `use(field)` for each field of T, in the order of the list.
-template <HasFields T, class Use>
-constexpr void for_each_field(Use use) {
-  std::apply([&](const auto&... field) { (use(field), ...); }, Fields<T>::all);
-}
-
-}  // namespace cluster_detail
 
 }  // namespace cluster

@@ -41,7 +41,7 @@ bool equal(const Shape& shape, const void* a, const void* b) {
     case Kind::name: return shape.text(a) == shape.text(b);
     case Kind::record:
       for (const ShapeMember& member : shape.members) {
-        if (!equal(*member.shape, at(a, member.offset), at(b, member.offset))) return false;
+        if (!equal(*member.shape, member.in(a), member.in(b))) return false;
       }
       return true;
     case Kind::list:

@@ -40,6 +40,11 @@ struct ShapeMember {
   const Shape* shape = nullptr;
   std::size_t offset = 0;  // In bytes from the beginning of the struct.
   FieldNote note{};
+
+  std::string_view key() const { return note.name.empty() ? name : note.name; }  // In JSON.
+  // Returns the address of this member in a struct.
+  const void* in(const void* record) const { return static_cast<const char*>(record) + offset; }
+  void* in(void* record) const { return static_cast<char*>(record) + offset; }
 };
 
 struct ShapeEntry {  // Describes an entry of a map.
@@ -203,13 +208,6 @@ struct Description {
       shape.plain = static_cast<const T*>(&plain);
       MemberList list(static_cast<const T*>(&plain), shape.members);
       plain.list_fields(list);
-    } else if constexpr (HasFields<T>) {
-      const T& plain = *new T{};
-      shape.kind = Shape::Kind::record;
-      shape.plain = &plain;
-      MemberList list(&plain, shape.members);
-      cluster_detail::for_each_field<T>(
-          [&](const auto& field) { list(field.name, plain.*field.member); });
     } else {
       static_assert(std::is_empty_v<T>, "list its fields, or say that it is `Custom`");
       shape.kind = Shape::Kind::record;

@@ -1,11 +1,10 @@
 #include "base/field_json.hpp"
+#include "base/text/json_text.hpp"
 #include "model/failure_notice.hpp"
 
 namespace cluster {
 
-std::string to_json(const FailureReport& report) {
-  return fields::printed(fields::json_of(report));
-}
+std::string to_json(const FailureReport& report) { return printed(fields::json_of(report)); }
 
 std::string to_json(const NoticeRecord& record) { return fields::text_with_newer(record); }
 

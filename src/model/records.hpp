@@ -61,8 +61,8 @@ struct AgentRecord {
   std::optional<MaintenanceWindow> maintenance;
   std::map<std::string, std::string> attributes{};  // "rack" -> "a7". Since format 8.
 
-  CLUSTER_FIELDS(id, hostname, endpoint, total, isolation, state, since, service, reservations,
-                 volumes, maintenance, attributes)
+  CLUSTER_FIELDS(id, hostname, endpoint, total, isolation, state, since, service | added_later,
+                 reservations, volumes, maintenance, attributes | added_later)
   friend bool operator==(const AgentRecord&, const AgentRecord&) = default;
 };
 constexpr AgentRecord::State last_value(AgentRecord::State) { return AgentRecord::State::gone; }
@@ -87,7 +87,7 @@ struct FrameworkRecord {
   // Only the API of the framework reads this description of it. Since format 8.
   Bytes info{};
 
-  CLUSTER_FIELDS(id, name, role, failover_timeout, state, since, info)
+  CLUSTER_FIELDS(id, name, role, failover_timeout, state, since, info | added_later)
   friend bool operator==(const FrameworkRecord&, const FrameworkRecord&) = default;
 };
 constexpr FrameworkRecord::State last_value(FrameworkRecord::State) {
@@ -114,7 +114,7 @@ struct RoleRecord {
   std::map<std::string, Scalar> limit;
   ImportanceLimit importance{};  // Also of the roles within it. Since format 9.
 
-  CLUSTER_FIELDS(name, weight, guarantee, limit, importance)
+  CLUSTER_FIELDS(name, weight, guarantee, limit, importance | added_later)
   friend bool operator==(const RoleRecord&, const RoleRecord&) = default;
 };
 
@@ -298,7 +298,7 @@ struct AuditRecord {
   std::string from{};     // The address of whoever sent the request, if it is known.
   std::string refused{};  // Why it was refused; empty: it was done.
 
-  CLUSTER_FIELDS(position, at, who, what, from, refused)
+  CLUSTER_FIELDS(position, at, who, what, from | added_later, refused)
   friend bool operator==(const AuditRecord&, const AuditRecord&) = default;
 };
 

@@ -30,7 +30,7 @@ struct Holder {
   std::string principal{};  // The name of its maker; empty: unknown.
   std::map<std::string, std::string> labels{};
 
-  CLUSTER_FIELDS(role, is_static, principal, labels)
+  CLUSTER_FIELDS(role, is_static, principal | added_later, labels)
   friend bool operator==(const Holder&, const Holder&) = default;
   friend auto operator<=>(const Holder&, const Holder&) = default;
 };
@@ -66,7 +66,7 @@ struct Volume {
   // Where its tasks see it, unless they choose another place. Since format 9.
   std::string target{};
 
-  CLUSTER_FIELDS(id | may_be_empty, holders, disk, is_shared, state, since, target)
+  CLUSTER_FIELDS(id | may_be_empty, holders, disk, is_shared, state, since, target | added_later)
   friend bool operator==(const Volume&, const Volume&) = default;
 };
 constexpr Volume::State last_value(Volume::State) { return Volume::State::destroying; }

@@ -1,4 +1,5 @@
 #include "base/field_json.hpp"
+#include "base/text/json_text.hpp"
 #include "model/schedule.hpp"
 
 namespace cluster {
@@ -13,9 +14,7 @@ const std::vector<std::string>& schedule_setting_names() {
   return names;
 }
 
-std::string to_json(const ScheduleSettings& settings) {
-  return fields::printed(fields::json_of(settings));
-}
+std::string to_json(const ScheduleSettings& settings) { return printed(fields::json_of(settings)); }
 
 Result<ScheduleSettings> parse_schedule_settings(std::string_view json) {
   auto object = fields::parse_object(json, "the schedule's settings");

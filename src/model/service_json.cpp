@@ -1,4 +1,5 @@
 #include "base/field_json.hpp"
+#include "base/text/json_text.hpp"
 #include "model/service_fields.hpp"
 
 namespace cluster {
@@ -14,9 +15,7 @@ const std::vector<std::string>& service_setting_names() {
   return names;
 }
 
-std::string to_json(const ServiceSettings& settings) {
-  return fields::printed(fields::json_of(settings));
-}
+std::string to_json(const ServiceSettings& settings) { return printed(fields::json_of(settings)); }
 
 Result<ServiceSettings> parse_service_settings(std::string_view json) {
   auto object = fields::parse_object(json, what_settings);

@@ -1,4 +1,5 @@
 #include "base/field_json.hpp"
+#include "base/text/json_text.hpp"
 #include "model/service_fields.hpp"
 #include "wire/resource_messages.hpp"
 #include "wire/schedule_messages.hpp"
@@ -8,7 +9,7 @@ namespace cluster::wire {
 
 template <class Message>
 std::string to_json(const Message& message) {
-  return fields::printed(fields::json_of(message));
+  return printed(fields::json_of(message));
 }
 
 template <class Message>

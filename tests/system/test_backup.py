@@ -150,6 +150,19 @@ class BackupTest(unittest.TestCase):
         self.assertEqual([row["id"] for row in ask(endpoint, "jobs")], jobs)
         self.assertEqual(ask(endpoint, "jobs")[0]["state"], "succeeded")
 
+    def test_json_about_paths_that_are_not_utf8_is_printed(self):
+        base = self.folder()
+        cluster = Cluster("--masters", "1", "--agents", "0", "--insecure")
+        self.addCleanup(cluster.remove)
+        latin1 = base + os.fsdecode(b"/caf\xe9")
+
+        made = cluster.json("backup", f"{latin1}.backup")
+        restored = program("restore", f"{latin1}.backup", "--dir", latin1, "--listen",
+                           "127.0.0.1:7001", "--json", check=True)
+
+        self.assertEqual(made["file"], f"{base}/caf\ufffd.backup")
+        self.assertEqual(json.loads(restored.stdout)["directory"], f"{base}/caf\ufffd")
+
     def test_a_damaged_backup_is_refused_before_anything_is_made(self):
         base = self.folder()
         cluster = Cluster("--masters", "1", "--agents", "0", "--insecure")

@@ -21,7 +21,7 @@ DECLARED = re.compile(r"\b(?:typename|" + KIND + r")(?:\.\.\.)?\s+(?:\[\[\w+\]\]
 OWNED = re.compile(r"^" + KIND + r"\s+(?:\[\[\w+\]\]\s+)?([A-Z]\w*)[^;=]*(?:=|\{)|^#\s*define\s+(\w+)", re.M)
 USED = re.compile(r"(?<!\w)(?<!>::)[A-Z]\w*")
 # Nested types come with their outer one, and types of schemas from generated headers.
-NESTED = re.compile(r"\b([A-Z]\w*)(?:::\w+)+|\bschema(?:::\w+)+")
+NESTED = re.compile(r"\b([A-Z]\w*)(?:::\w+)+|\b(?:schema|mesos)(?:::\w+)+")
 STANDARD = re.compile(r"\bstd::(\w+)")
 HEADERS = {name: header for header, names in {
     "condition_variable": "condition_variable_any",

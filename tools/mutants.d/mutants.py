@@ -360,9 +360,10 @@ MUTANTS = [
     ("a task in the history is not in the digest", "src/registry/state/apply.cpp",
      "  registry::add(state_.digest_, registry::history_row_of(task));\n", "",
      (), ("registry/random_test",)),
-    ("an agent's isolation is not in its digest", "src/registry/state/digest.cpp",
-     "  hash.add(agent.isolation).add(number(agent.state)).add(agent.since);",
-     "  hash.add(number(agent.state)).add(agent.since);", (), ("registry/state_snapshot_test",)),
+    ("fields of later formats are never in the digest", "src/registry/state/digest.cpp",
+     "        return count;\n", "        continue;\n", (), ("registry/state_snapshot_test",)),
+    ("fields of later formats are in the digest although they are not set", "src/registry/state/digest.cpp",
+     "    count = i;\n", "", (), ("registry/state_snapshot_test",)),
     ("an agent that comes back is still counted as unreachable", "src/registry/state/apply_agents.cpp",
      "  if (agent.state == State::unreachable) "
      "state.unreachable_agents_.erase({agent.since, agent.id});\n", "",

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/task/spec_rules.hpp"
+#include "base/text/json_text.hpp"
 
 namespace cluster::app {
 namespace {
@@ -85,7 +86,7 @@ std::string offered_role(const Json& one) {
 }
 
 Result<OfferedResources> parse_offered_json(const std::string& text) {
-  const Json list = Json::parse(text, nullptr, false);
+  const Json list = json_from<Json>(text);
   if (!list.is_array()) return refuse_offered("it begins like a JSON array, and is none");
   OfferedResources all;
   for (const Json& one : list) {

@@ -19,6 +19,7 @@
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "base/endpoint.hpp"
+#include "base/text/json_text.hpp"
 #include "certificate_store.hpp"
 #include "host_name.hpp"
 #include "replog/storage/directory.hpp"
@@ -207,7 +208,7 @@ Result<std::optional<LocalCluster>> load_local_cluster(const std::string& direct
   }
   Error wrong{Errc::corrupt,
               path + " is not what `cluster up` writes; remove it if it is not needed"};
-  json root = json::parse(file, nullptr, false);
+  json root = json_from<json>(std::string(std::istreambuf_iterator<char>(file), {}));
   if (!root.is_object() || !root.contains("cluster") || !root["cluster"].is_string()) return wrong;
   LocalCluster cluster;
   cluster.directory = directory;
@@ -239,7 +240,7 @@ Result<void> save_local_cluster(const LocalCluster& cluster) {
             {"masters", std::move(masters)},
             {"agents", std::move(agents)}};
   if (cluster.is_over) root["is_over"] = true;
-  const std::string text = root.dump(2, ' ', false, json::error_handler_t::replace) + "\n";
+  const std::string text = printed(root, 2) + "\n";
   const int code = agentlib::write_file(cluster.directory, "cluster.json", text, {.durable = true});
   if (code == 0) return {};
   errno = code;

@@ -11,6 +11,7 @@
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_disk.hpp"
 #include "base/task/task_settings_json.hpp"
+#include "base/text/json_text.hpp"
 #include "base/text/text_encoding.hpp"
 #include "input_file.hpp"
 #include "job_files/batch_settings.hpp"
@@ -52,7 +53,7 @@ class JobReader : public TomlReader {
     const toml::node* declared = root.get("parameters");
     if (declared == nullptr && given.empty()) return {};
     auto parameters =
-        JobParameters::read(declared == nullptr ? "" : json_of_toml(*declared).dump(), given);
+        JobParameters::read(declared == nullptr ? "" : printed(json_of_toml(*declared)), given);
     if (!parameters) {
       const std::string& problem = parameters.error().context;
       return error_at(value_at(root, problem).source().begin, problem);
@@ -182,7 +183,7 @@ class JobReader : public TomlReader {
       if (kind != JobKind::service) refuse(*node, name + " is only for kind = \"service\"");
     }
     if (object.empty()) return {};
-    auto settings = parse_service_settings(object.dump());
+    auto settings = parse_service_settings(printed(object));
     const std::string problem = settings ? problem_of(*settings) : settings.error().context;
     if (!problem.empty()) refuse(value_at(root, problem), problem);
     return settings ? *std::move(settings) : ServiceSettings();
@@ -202,7 +203,7 @@ class JobReader : public TomlReader {
       }
     }
     if (object.empty()) return {};
-    auto settings = parse_schedule_settings(object.dump());
+    auto settings = parse_schedule_settings(printed(object));
     const auto times = settings ? schedules::Times::parse(*settings) : settings.error();
     if (!times) refuse(value_at(root, times.error().context), times.error().context);
     // Runs are found by the schedule's name.
@@ -224,7 +225,7 @@ class JobReader : public TomlReader {
     }
     if (object.empty()) return {};
     const std::size_t stages = job.stages.size();
-    const auto settings = parse_job_settings(object.dump());
+    const auto settings = parse_job_settings(printed(object));
     const auto set = settings ? set_settings(job, *settings, text(root, "time_zone"), wall_now())
                               : Result<void>(settings.error());
     if (!set) refuse(value_at(root, set.error().context), set.error().context);
@@ -392,7 +393,7 @@ class JobReader : public TomlReader {
       if (node != nullptr) object[name] = json_of_toml(*node);
     }
     if (object.empty()) return {};
-    ReadSettings read = read_settings(object.dump());
+    ReadSettings read = read_settings(printed(object));
     const auto network = object.find("network");
     if (network == object.end() || !network->contains("mode")) choose_network(read.settings);
     std::string problem = read.problem;
@@ -529,7 +530,7 @@ Result<JobFile> parse_job_file(std::string_view bytes, std::string_view file_nam
 std::string json_of_value(std::string_view toml) {
   auto parsed = toml::parse("value = " + std::string(toml));
   const toml::node* value = parsed ? parsed.table().get("value") : nullptr;
-  return value == nullptr ? "" : json_of_toml(*value).dump();
+  return value == nullptr ? "" : printed(json_of_toml(*value));
 }
 
 Result<JobFile> read_job_file(const std::string& path, JobUse use,

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/task/spec_rules.hpp"
+#include "base/text/json_text.hpp"
 #include "base/text/lower_case.hpp"
 #include "base/text/text_encoding.hpp"
 #include "text.hpp"
@@ -47,7 +48,7 @@ std::string advice_about_parameter(const std::string& name, const std::vector<st
 
 std::optional<std::string> text_of_default(const nlohmann::json& value) {
   if (value.is_string()) return value.get<std::string>();
-  if (value.is_number() || value.is_boolean()) return value.dump();
+  if (value.is_number() || value.is_boolean()) return printed(value);
   return std::nullopt;
 }
 
@@ -97,7 +98,7 @@ void add_parameters(CliCommand command, ParameterValues& given) {
 Result<JobParameters> JobParameters::read(const std::string& declared,
                                           const ParameterValues& given) {
   const auto table =
-      declared.empty() ? nlohmann::json::object() : nlohmann::json::parse(declared, nullptr, false);
+      declared.empty() ? nlohmann::json::object() : json_from<nlohmann::json>(declared);
   if (!table.is_object()) {
     return wrong_parameter("parameters is a table, as in parameters = { region = \"eu\" }");
   }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/task/usual_resources.hpp"
+#include "base/text/json_text.hpp"
 #include "base/text/text_values.hpp"
 
 namespace cluster::app {
@@ -64,7 +65,7 @@ std::string value_text(const Table& value) {
     }
     return out.empty() ? "{}" : "{ " + out + " }";
   }
-  return value.dump();
+  return printed(value);
 }
 
 // Values come before tables, because a key after a table's head belongs to that table.

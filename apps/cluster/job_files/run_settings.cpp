@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/task/task_settings_json.hpp"
+#include "base/text/json_text.hpp"
 #include "job_files/job_file.hpp"
 
 namespace cluster::app {
@@ -113,7 +114,7 @@ void choose_network(TaskSettings& settings) {
 
 Result<TaskSettings> settings_of(const std::vector<SettingOption>& options) {
   const auto read_object = [](const SettingValue& object) {
-    return read_settings(object.dump(-1, ' ', false, SettingValue::error_handler_t::replace));
+    return read_settings(printed(object));
   };
   SettingValue object = SettingValue::object();
   for (SettingOption given : options) {
@@ -162,11 +163,10 @@ Result<JobSettings> job_settings_of(const std::vector<SettingOption>& options) {
     const std::size_t equals = given.value.find('=');
     if (equals == std::string::npos) return refused_option(given, "write KEY=VALUE");
     object[given.value.substr(0, equals)] = value_of_option(given.value.substr(equals + 1));
-    const auto read =
-        parse_job_settings(object.dump(-1, ' ', false, SettingValue::error_handler_t::replace));
+    const auto read = parse_job_settings(printed(object));
     if (!read) return refused_option(given, read.error().context);
   }
-  return parse_job_settings(object.dump(-1, ' ', false, SettingValue::error_handler_t::replace));
+  return parse_job_settings(printed(object));
 }
 
 }  // namespace cluster::app

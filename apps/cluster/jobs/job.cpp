@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "base/task/task_settings_json.hpp"
+#include "base/text/json_text.hpp"
 #include "cli.hpp"
 #include "client.hpp"
 #include "job_files/job_text.hpp"
@@ -32,7 +33,7 @@ Json json_of_stage(const StageSpec& stage) {
           {"resources", stage.resources.to_string()},
           {"attempts", stage.attempts_max},
           {"kill_grace", to_text(stage.kill_grace)},
-          {"settings", Json::parse(to_shown_json(stage.settings))}};
+          {"settings", json_from<Json>(to_shown_json(stage.settings))}};
 }
 
 // Returns how the service is deployed and scaled. A service that was removed has default settings.
@@ -133,9 +134,9 @@ void print_job(Client& client, const JobRecord& job) {
   for (const StageSpec& stage : job.spec.stages) {
     std::printf("\n%s: %s, each with %s\n", stage.name.c_str(),
                 count_of(stage.instances, "task").c_str(), stage.resources.to_string().c_str());
-    const Json settings = Json::parse(to_shown_json(stage.settings));
+    const Json settings = json_from<Json>(to_shown_json(stage.settings));
     for (const auto& [name, value] : settings.items()) {
-      std::printf("  %s = %s\n", name.c_str(), for_terminal(value.dump()).c_str());
+      std::printf("  %s = %s\n", name.c_str(), for_terminal(printed(value)).c_str());
     }
   }
 }
@@ -170,9 +171,9 @@ int cmd_job(const JobOptions& options) {
     json["stages"][i].update(json_of_stage(job.spec.stages[i]));
   }
   if (job.spec.kind == JobKind::batch) {
-    json["failed_tasks"] = Json::parse(failures_of(**client, job, UINT64_MAX).json());
+    json["failed_tasks"] = json_from<Json>(failures_of(**client, job, UINT64_MAX).json());
   }
-  std::printf("%s\n", json.dump(2, ' ', false, Json::error_handler_t::replace).c_str());
+  std::printf("%s\n", printed(json, 2).c_str());
   return 0;
 }
 

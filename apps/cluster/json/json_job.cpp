@@ -5,6 +5,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/text/json_text.hpp"
+
 namespace cluster::app {
 namespace {
 
@@ -15,7 +17,7 @@ constexpr int depth_max = 32;
 // Texts and numbers are written almost alike in both languages. But TOML has no \\u for halves of
 // characters, as JSON writes emoji, and needs one for the character DEL.
 std::string toml_of_value(const Json& value) {
-  std::string text = value.dump(-1, ' ', false, Json::error_handler_t::replace);
+  std::string text = printed(value);
   for (std::size_t at = 0; (at = text.find('\x7f', at)) != std::string::npos;) {
     text.replace(at, 1, "\\u007F");
   }
@@ -42,14 +44,11 @@ bool append_toml(const Json& value, int depth, std::string& out) {
 
 // Returns the document, or an error that begins with the place: "line 3, column 7: ...".
 Result<Json> parse(std::string_view text) {
-  try {
-    return Json::parse(text);
-  } catch (const Json::exception& error) {
-    std::string_view why = error.what();
-    const std::size_t place = why.find("line ");
-    if (place != std::string_view::npos) why.remove_prefix(place);
-    return Error{Errc::invalid_argument, std::string(why)};
-  }
+  Result<Json> json = checked_json_from<Json>(text);
+  if (json) return json;
+  const std::string& why = json.error().context;
+  const std::size_t place = why.find("line ");
+  return Error{Errc::invalid_argument, place == why.npos ? why : why.substr(place)};
 }
 
 // Reads "LINE:COLUMN: " and removes it.

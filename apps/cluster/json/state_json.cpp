@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "base/text/json_text.hpp"
 #include "key_text.hpp"
 #include "registry/state/difference.hpp"
 #include "text.hpp"
@@ -132,7 +133,7 @@ Json keys_json(const registry::KeysState& keys) {
 }
 
 std::string short_text(const Json& value) {
-  return value.is_string() ? value.get<std::string>() : value.dump();
+  return value.is_string() ? value.get<std::string>() : printed(value);
 }
 
 }  // namespace
@@ -184,7 +185,7 @@ std::string text_of(const RowChange& change) {
     // Rows without a state are shown completely.
     Json row = is_new ? change.after : change.before;
     row.erase("service");  // The `value` of its document is enough.
-    return text + ": " + (row.contains("state") ? short_text(row["state"]) : row.dump());
+    return text + ": " + (row.contains("state") ? short_text(row["state"]) : printed(row));
   }
   std::string parts;
   for (const auto& [name, now] : change.after.items()) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/text/json_text.hpp"
 #include "cli.hpp"
 #include "cluster/recipes.hpp"
 #include "input_file.hpp"
@@ -55,7 +56,7 @@ struct TransactOptions {
 
 using Json = nlohmann::ordered_json;
 
-void print_json(const Json& json) { std::printf("%s\n", json.dump(2).c_str()); }
+void print_json(const Json& json) { std::printf("%s\n", printed(json, 2).c_str()); }
 void print(const std::string& text) { std::fwrite(text.data(), 1, text.size(), stdout); }
 
 // Returns the range that a transaction with one operation has read.

@@ -8,6 +8,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/text/json_text.hpp"
 #include "cli.hpp"
 #include "key_session.hpp"
 #include "key_text.hpp"
@@ -38,7 +39,7 @@ std::string text_of(const KeyEvent& event, bool json) {
       if (event.now.lease) line["lease"] = lease_text(event.now.lease);
     }
     if (event.before) line["previous"] = app::json_of(*event.before);
-    return line.dump() + "\n";
+    return printed(line) + "\n";
   }
   return fmt::format("{}\t{}\t{}{}{}\n", event.now.modified.value(), is_put ? "put" : "deleted",
                      word_of(event.now.key), is_put ? "\t" + word_of(event.now.value.view()) : "",

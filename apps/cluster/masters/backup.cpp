@@ -10,6 +10,7 @@
 
 #include "base/endpoint.hpp"
 #include "base/random.hpp"
+#include "base/text/json_text.hpp"
 #include "cli.hpp"
 #include "client.hpp"
 #include "new_cluster_text.hpp"
@@ -172,7 +173,7 @@ int describe(const RestoreOptions& options, const replog::CheckedBackup& checked
   if (options.json) {
     Json json = head_json(checked.head);
     json["entries"] = checked.entries;
-    std::printf("%s\n", json.dump(2).c_str());
+    std::printf("%s\n", printed(json, 2).c_str());
     return 0;
   }
   const BackupHead& head = checked.head;
@@ -196,7 +197,7 @@ int cmd_backup(const BackupOptions& options) {
     Json json = head_json(*head);
     json["file"] = options.file;
     json["bytes"] = file->size();
-    std::printf("%s\n", json.dump(2).c_str());
+    std::printf("%s\n", printed(json, 2).c_str());
     return 0;
   }
   std::printf("%s: cluster %s, everything before position %s, %llu bytes\n", options.file.c_str(),
@@ -232,7 +233,7 @@ int cmd_restore(const RestoreOptions& options) {
                  {"from", head_json(restored->from)},
                  {"entries", restored->entries},
                  {"end", restored->end.value()}};
-    std::printf("%s\n", json.dump(2).c_str());
+    std::printf("%s\n", printed(json, 2).c_str());
     return 0;
   }
   std::printf(

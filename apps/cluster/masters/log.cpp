@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text/hex.hpp"
+#include "base/text/json_text.hpp"
 #include "cli.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "text.hpp"
@@ -157,7 +158,7 @@ void print_entry(const LogEntry& entry, bool json) {
                  {"bytes", value.data.size()},
                  {"bare", value.is_payload_omitted},
                  {"data", hex_of(value.data.view())}};
-    std::printf("%s\n", line.dump().c_str());
+    std::printf("%s\n", printed(line).c_str());
     return;
   }
   std::printf("%llu  ballot %s  %s  term %llu  %zu bytes  %s\n",
@@ -198,7 +199,7 @@ int cmd_log(const LogCommand& command) {
   if (command.action == LogCommand::Action::dump) return dump(command, *found);
   bool is_sound = found->damage.empty() && !found->fatal && found->recovered.damaged.empty();
   if (command.json) {
-    std::printf("%s\n", found_json(*found).dump(2).c_str());
+    std::printf("%s\n", printed(found_json(*found), 2).c_str());
   } else if (is_verify) {
     print_damage(*found);
     std::printf("%s: %s\n", command.directory.c_str(), is_sound ? "sound" : "damaged");

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <memory>
 
+#include "base/text/json_text.hpp"
 #include "cli.hpp"
 #include "json/state_json.hpp"
 #include "key_text.hpp"
@@ -116,7 +117,7 @@ int print_at(const ReplayOptions& command, const Replay& replay) {
   Json state = app::json_of(at->state);
   if (command.json) {
     json["state"] = std::move(state);
-    std::printf("%s\n", json.dump(2).c_str());
+    std::printf("%s\n", printed(json, 2).c_str());
     return 0;
   }
   std::printf("%s after position %s\n", command.directory.c_str(), number(position).c_str());
@@ -144,7 +145,7 @@ int print_difference(const ReplayOptions& command, const Replay& replay) {
     Json list = Json::array();
     for (const RowChange& change : changes) list.push_back(app::json_of(change));
     Json json = {{"from", from.value()}, {"to", to.value()}, {"changes", std::move(list)}};
-    std::printf("%s\n", json.dump(2).c_str());
+    std::printf("%s\n", printed(json, 2).c_str());
     return 0;
   }
   for (const RowChange& change : changes) std::printf("%s\n", text_of(change).c_str());

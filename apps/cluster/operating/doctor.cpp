@@ -9,6 +9,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "base/text/json_text.hpp"
 #include "cli.hpp"
 #include "client.hpp"
 #include "diagnosis.hpp"
@@ -191,7 +192,7 @@ std::string findings_json(const std::vector<Finding>& findings) {
                    {"what", finding.what},
                    {"todo", finding.todo}});
   }
-  return all.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+  return printed(all, 2) + "\n";
 }
 
 int cmd_doctor(const DoctorOptions& options) {

@@ -9,6 +9,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/json_text.hpp"
 #include "cli.hpp"
 #include "client.hpp"
 #include "text.hpp"
@@ -29,7 +30,7 @@ using EventJson = nlohmann::ordered_json;
 constexpr Duration events_wait = std::chrono::seconds(30);
 
 std::string short_value(const EventJson& value) {
-  return value.is_string() ? value.get<std::string>() : value.dump();
+  return value.is_string() ? value.get<std::string>() : printed(value);
 }
 
 // Remembers the rows, to say what has changed in them.
@@ -48,7 +49,7 @@ class EventPrinter {
                            {"cursor", answer.cursor},
                            {"reset", answer.is_reset},
                            {"partial", answer.is_partial}};
-    return text + end.dump() + "\n";
+    return text + printed(end) + "\n";
   }
 
  private:
@@ -56,8 +57,8 @@ class EventPrinter {
     const EventJson line = {
         {"table", change.table},
         {"key", change.key},
-        {"row", change.row.empty() ? EventJson() : EventJson::parse(change.row, nullptr, false)}};
-    return line.dump(-1, ' ', false, EventJson::error_handler_t::replace) + "\n";
+        {"row", change.row.empty() ? EventJson() : json_from<EventJson>(change.row)}};
+    return printed(line) + "\n";
   }
 
   std::string line(const wire::ChangedRow& change) {
@@ -66,7 +67,7 @@ class EventPrinter {
       rows_.erase(name);
       return for_terminal("- " + name) + "\n";
     }
-    EventJson now = EventJson::parse(change.row, nullptr, false);
+    EventJson now = json_from<EventJson>(change.row);
     if (now.is_object()) now.erase("counts");  // The numbers of a service's versions are too long.
     EventJson& before = rows_[name];
     if (before == now) return {};  // No column shows the change.

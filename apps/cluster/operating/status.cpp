@@ -8,6 +8,7 @@
 #include <optional>
 #include <thread>
 
+#include "base/text/json_text.hpp"
 #include "cli.hpp"
 #include "client.hpp"
 #include "text.hpp"
@@ -135,7 +136,7 @@ std::string summary_json(const Summary& summary) {
   root["used"] = summary.used.to_string();
   root["tasks"] = summary.tasks;
   root["jobs"] = summary.jobs;
-  return root.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  return printed(root, 2) + "\n";
 }
 
 // Prints why the node whose socket is used does not serve.

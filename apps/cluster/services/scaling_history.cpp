@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "base/text/json_text.hpp"
 #include "services/scaling_core.hpp"
 #include "table_text.hpp"
 #include "text.hpp"
@@ -48,11 +49,11 @@ std::optional<WallTime> time_in(std::string_view text) {
 
 // Returns false if the line is no JSON object.
 bool read_object(std::string_view line, Moment& moment) {
-  const auto object = nlohmann::json::parse(line, nullptr, false);
+  const auto object = json_from<nlohmann::json>(line);
   if (!object.is_object()) return false;
   for (const auto& [name, value] : object.items()) {
     if (value.is_null()) continue;
-    moment.texts[name] = value.is_string() ? value.get<std::string>() : value.dump();
+    moment.texts[name] = value.is_string() ? value.get<std::string>() : printed(value);
   }
   return true;
 }

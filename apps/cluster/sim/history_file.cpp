@@ -7,6 +7,8 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "base/text/json_text.hpp"
+
 namespace cluster::app {
 namespace {
 
@@ -34,7 +36,7 @@ Error wrong(std::size_t line, const std::string& what) {
 }
 
 std::string text_of(const Json& value) {
-  return value.is_string() ? value.get<std::string>() : value.dump();
+  return value.is_string() ? value.get<std::string>() : printed(value);
 }
 
 // Reads the lines in the order of time and combines them to operations.
@@ -231,7 +233,7 @@ Result<HistoryFile> parse_history(std::string_view text) {
     text.remove_prefix(std::min(end + 1, text.size()));
     number += 1;
     if (line.find_first_not_of(" \t\r") == std::string_view::npos) continue;
-    Json object = Json::parse(line, nullptr, false);
+    Json object = json_from<Json>(line);
     if (!object.is_object()) return wrong(number, "this is no JSON object");
     double time = static_cast<double>(number);
     if (object.contains("time")) {

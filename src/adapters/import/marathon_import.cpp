@@ -7,6 +7,7 @@
 #include "adapters/marathon/conversion/app_conversion.hpp"
 #include "adapters/marathon/fields.hpp"
 #include "adapters/marathon/path_id.hpp"
+#include "base/text/json_text.hpp"
 
 namespace cluster::importing {
 namespace {
@@ -78,7 +79,7 @@ class MarathonImport {
       stage.instances = 1;
       suspend(stage, pointer(place, is_pod ? "scaling" : "instances"), findings_);
     }
-    remove_usual_variables(stage, definition.dump(-1, ' ', false, Json::error_handler_t::replace));
+    remove_usual_variables(stage, printed(definition));
     service.settings.notes.clear();
     ImportedJob job{.job = std::move(service.job), .settings = std::move(service.settings)};
     source_.mark(job, place);

@@ -8,6 +8,7 @@
 
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
+#include "base/text/json_text.hpp"
 #include "schedules/times.hpp"
 
 namespace cluster::importing {
@@ -62,9 +63,9 @@ std::string repair(Settings& settings, Problem find_problem, Parse parse,
   for (int i = 0; i < repairs_max; ++i) {
     const std::string problem = find_problem(settings);
     if (problem.empty()) return {};
-    json object = json::parse(to_json(settings), nullptr, false);
+    json object = json_from<json>(to_json(settings));
     if (!object.is_object() || !remove_named(object, problem)) return problem;
-    auto rest = parse(object.dump(-1, ' ', false, json::error_handler_t::replace));
+    auto rest = parse(printed(object));
     if (!rest || *rest == settings) return problem;
     settings = *std::move(rest);
     told.push_back(problem + "; it was left out");

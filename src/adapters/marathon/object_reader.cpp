@@ -5,6 +5,8 @@
 #include <cmath>
 #include <utility>
 
+#include "base/text/json_text.hpp"
+
 namespace cluster::marathon {
 namespace {
 
@@ -37,21 +39,12 @@ Result<Json> parse_json(std::string_view text) {
     is_too_deep = is_too_deep || depth > depth_max;
     return !is_too_deep;
   };
-  try {
-    Json json = Json::parse(text, check);
-    if (!is_too_deep) return json;
-    return Error{Errc::invalid_argument, "the JSON is nested too deeply"};
-  } catch (const Json::exception& e) {
-    const std::string_view error = e.what();
-    const std::size_t start = error.find("] ");  // After the exception's number.
-    return Error{Errc::invalid_argument,
-                 std::string(start == error.npos ? error : error.substr(start + 2))};
-  }
+  Result<Json> json = checked_json_from<Json>(text, check);
+  if (json && is_too_deep) return Error{Errc::invalid_argument, "the JSON is nested too deeply"};
+  return json;
 }
 
-std::string printed(const Json& value) {
-  return value.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
+std::string printed(const Json& value) { return cluster::printed(value); }
 
 std::string pointer(const std::string& place, std::string_view key) {
   std::string path = place + "/";

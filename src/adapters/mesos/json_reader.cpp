@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "base/text/base64.hpp"
+#include "base/text/json_text.hpp"
 
 namespace cluster::mesos {
 namespace {
@@ -197,7 +198,7 @@ std::string read_object(const Json& json, Message& message, int depth) {
 }  // namespace
 
 std::string read_json(std::string_view json, Message& message) {
-  const Json parsed = Json::parse(json.begin(), json.end(), nullptr, false);
+  const Json parsed = json_from<Json>(json);
   if (parsed.is_discarded()) return "the text is not valid JSON";
   std::string problem = read_object(parsed, message, 0);
   return problem.starts_with(": ") ? problem.substr(2) : problem;

@@ -3,6 +3,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/text/json_text.hpp"
+
 namespace cluster::zookeeper {
 
 namespace {
@@ -20,7 +22,7 @@ Result<Endpoint> find_leader(Session& session, const std::string& path) {
     return Error{Errc::no_leader, "no master is registered in ZooKeeper's " + path};
   auto node = session.read(path + "/" + names->front());
   if (!node) return std::move(node).error();
-  const auto info = nlohmann::json::parse(node->data, nullptr, false);
+  const auto info = json_from<nlohmann::json>(node->data);
   const auto address = info.is_object() ? info.find("address") : info.end();
   if (info.is_object() && address != info.end() && address->is_object()) {
     const auto ip = address->find("ip");

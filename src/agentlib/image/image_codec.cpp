@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text/base64.hpp"
+#include "base/text/json_text.hpp"
 #include "base/text/lower_case.hpp"
 
 namespace cluster::agentlib {
@@ -16,7 +17,7 @@ using Json = nlohmann::json;
 constexpr std::size_t layers_max = 500;
 constexpr std::uint64_t layer_size_max = std::uint64_t{1} << 40;
 
-Json parse(std::string_view text) { return Json::parse(text.begin(), text.end(), nullptr, false); }
+Json parse(std::string_view text) { return json_from<Json>(text); }
 
 // Returns null if there is no such member.
 const Json& member(const Json& object, const char* name) {
@@ -105,7 +106,7 @@ std::string encode_skopeo_request(
     std::visit([&](const auto& value) { list.push_back(value); }, argument);
   }
   const Json request = {{"method", std::string(method)}, {"args", std::move(list)}};
-  return request.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return printed(request);
 }
 
 std::optional<SkopeoReply> decode_skopeo_reply(std::string_view json) {

@@ -2,6 +2,7 @@
 
 #include "base/field_json.hpp"
 #include "base/metrics/prometheus.hpp"
+#include "base/text/json_text.hpp"
 
 namespace cluster {
 namespace {
@@ -40,7 +41,7 @@ Result<double> value_of_sample(const Json* sample) {
 }  // namespace
 
 Result<double> read_query_response(std::string_view json) {
-  const Json answer = Json::parse(json, nullptr, false);
+  const Json answer = json_from<Json>(json);
   const std::string status = text_at(&answer, "status");
   if (status == "error") {
     return Error{Errc::invalid_argument,

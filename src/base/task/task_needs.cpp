@@ -41,23 +41,23 @@ std::string need_of_value(std::string_view setting, T value) {
   return std::string(setting) + "." + std::string(word_of(value));
 }
 
+const std::vector<ShapeMember>& all_settings() { return shape_of<TaskSettings>().members; }
+
 bool is_setting(std::string_view name) {
-  bool found = false;
-  cluster_detail::for_each_field<TaskSettings>(
-      [&](const auto& field) { found = found || field.name == name; });
-  return found;
+  return std::ranges::find(all_settings(), name, &ShapeMember::key) != all_settings().end();
 }
 
 }  // namespace
 
 std::vector<std::string> needs_of(const TaskSettings& settings) {
   static const TaskSettings plain;
+  if (settings == plain) return {};
   std::set<std::string> needs;
-  cluster_detail::for_each_field<TaskSettings>([&](const auto& field) {
-    const std::string_view need = need_of_setting(field.name);
-    if (need.empty() || settings.*field.member == plain.*field.member) return;
-    if (settings.image.empty() || !comes_with_image(need)) needs.emplace(need);
-  });
+  for (const ShapeMember& setting : all_settings()) {
+    if (equal(*setting.shape, setting.in(&settings), setting.in(&plain))) continue;
+    const std::string_view need = need_of_setting(setting.key());
+    if (!need.empty() && (settings.image.empty() || !comes_with_image(need))) needs.emplace(need);
+  }
   for (LinuxNamespace one : settings.isolate) needs.insert(need_of_value("isolate", one));
   if (settings.network != plain.network) {
     needs.insert(need_of_value("network", settings.network.mode));
@@ -116,9 +116,9 @@ const std::vector<std::string>& all_needs() {
                                 need_of_names,
                                 need_of_service_ports,
                                 need_of_near_instances};
-    cluster_detail::for_each_field<TaskSettings>([&](const auto& field) {
-      if (const auto need = need_of_setting(field.name); !need.empty()) needs.emplace(need);
-    });
+    for (const ShapeMember& setting : all_settings()) {
+      if (const auto need = need_of_setting(setting.key()); !need.empty()) needs.emplace(need);
+    }
     for (auto name : Words<LinuxNamespace>::all) needs.insert("isolate." + std::string(name));
     for (auto name : Words<NetworkMode>::all) needs.insert("network." + std::string(name));
     return std::vector<std::string>(needs.begin(), needs.end());

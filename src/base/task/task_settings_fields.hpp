@@ -4,183 +4,37 @@
 #pragma once
 
 #include "base/fields.hpp"
+#include "base/shape.hpp"
 #include "base/task/task_class_words.hpp"
 #include "cluster/task_settings.hpp"
 
 namespace cluster {
 
-template <>
-struct Fields<PortMapping> {
-  static constexpr std::tuple all{
-      Field{"name", &PortMapping::name}, Field{"port", &PortMapping::port},
-      Field{"protocol", &PortMapping::protocol}, Field{"service_port", &PortMapping::service_port}};
-};
-
-template <>
-struct Fields<NetworkSettings> {
-  static constexpr std::tuple all{
-      Field{"mode", &NetworkSettings::mode},   Field{"name", &NetworkSettings::name},
-      Field{"ports", &NetworkSettings::ports}, Field{"dns", &NetworkSettings::dns},
-      Field{"hosts", &NetworkSettings::hosts}, Field{"names", &NetworkSettings::names},
-      Field{"near", &NetworkSettings::near}};
-};
-
-template <>
-struct Fields<ExternalVolume> {
-  static constexpr std::tuple all{Field{"driver", &ExternalVolume::driver},
-                                  Field{"parameters", &ExternalVolume::parameters},
-                                  Field{"id", &ExternalVolume::id},
-                                  Field{"snapshot", &ExternalVolume::snapshot},
-                                  Field{"file_system", &ExternalVolume::file_system},
-                                  Field{"mount_options", &ExternalVolume::mount_options}};
-};
-
-template <>
-struct Fields<VolumeMount> {
-  static constexpr std::tuple all{Field{"kind", &VolumeMount::kind},
-                                  Field{"source", &VolumeMount::source},
-                                  Field{"target", &VolumeMount::target},
-                                  Field{"read_only", &VolumeMount::read_only},
-                                  Field{"size_max", &VolumeMount::size_max},
-                                  Field{"shared", &VolumeMount::shared},
-                                  Field{"csi", &VolumeMount::csi}};
-};
-
-template <>
-struct Fields<Download> {
-  static constexpr std::tuple all{Field{"url", &Download::url},
-                                  Field{"path", &Download::path},
-                                  Field{"sha256", &Download::sha256},
-                                  Field{"extract", &Download::extract},
-                                  Field{"keep_archive", &Download::keep_archive},
-                                  Field{"executable", &Download::executable},
-                                  Field{"cache", &Download::cache}};
-};
-
-template <>
-struct Fields<HealthCheck> {
-  static constexpr std::tuple all{Field{"kind", &HealthCheck::kind},
-                                  Field{"purpose", &HealthCheck::purpose},
-                                  Field{"command", &HealthCheck::command},
-                                  Field{"port", &HealthCheck::port},
-                                  Field{"port_index", &HealthCheck::port_index},
-                                  Field{"path", &HealthCheck::path},
-                                  Field{"delay", &HealthCheck::delay},
-                                  Field{"grace", &HealthCheck::grace},
-                                  Field{"interval", &HealthCheck::interval},
-                                  Field{"timeout", &HealthCheck::timeout},
-                                  Field{"failures_max", &HealthCheck::failures_max}};
-};
-
-template <>
-struct Fields<RestartPolicy> {
-  static constexpr std::tuple all{Field{"restarts_max", &RestartPolicy::restarts_max},
-                                  Field{"on_success", &RestartPolicy::on_success},
-                                  Field{"delay", &RestartPolicy::delay},
-                                  Field{"delay_max", &RestartPolicy::delay_max}};
-};
-
-template <>
-struct Fields<SecretUse> {
-  static constexpr std::tuple all{Field{"name", &SecretUse::name},
-                                  Field{"variable", &SecretUse::variable},
-                                  Field{"file", &SecretUse::file}};
-};
-
-template <>
-struct Fields<ConfigTemplate> {
-  static constexpr std::tuple all{
-      Field{"path", &ConfigTemplate::path}, Field{"text", &ConfigTemplate::text},
-      Field{"source", &ConfigTemplate::source}, Field{"on_change", &ConfigTemplate::on_change}};
-};
-
-template <>
-struct Fields<TaskContainer> {
-  static constexpr std::tuple all{Field{"name", &TaskContainer::name},
-                                  Field{"kind", &TaskContainer::kind},
-                                  Field{"image", &TaskContainer::image},
-                                  Field{"command", &TaskContainer::command},
-                                  Field{"image_entrypoint", &TaskContainer::image_entrypoint},
-                                  Field{"environment", &TaskContainer::environment},
-                                  Field{"user", &TaskContainer::user},
-                                  Field{"directory", &TaskContainer::directory},
-                                  Field{"essential", &TaskContainer::essential},
-                                  Field{"checks", &TaskContainer::checks}};
-};
-
-template <>
-struct Fields<PlacementRule> {
-  static constexpr std::tuple all{
-      Field{"attribute", &PlacementRule::attribute}, Field{"rule", &PlacementRule::rule},
-      Field{"value", &PlacementRule::value}, Field{"weight", &PlacementRule::weight}};
-};
-
-template <>
-struct Fields<StageFiles> {
-  static constexpr std::tuple all{Field{"task", &StageFiles::task},
-                                  Field{"agent", &StageFiles::agent},
-                                  Field{"path", &StageFiles::path}};
-};
-
-template <>
-struct Fields<ProcessLimit> {
-  static constexpr std::tuple all{Field{"soft", &ProcessLimit::soft},
-                                  Field{"hard", &ProcessLimit::hard}};
-};
+CLUSTER_FIELDS_OF(PortMapping, name, port, protocol, service_port);
+CLUSTER_FIELDS_OF(NetworkSettings, mode, name, ports, dns, hosts, names, near);
+CLUSTER_FIELDS_OF(ExternalVolume, driver, parameters, id, snapshot, file_system, mount_options);
+CLUSTER_FIELDS_OF(VolumeMount, kind, source, target, read_only, size_max, shared, csi);
+CLUSTER_FIELDS_OF(Download, url, path, sha256, extract, keep_archive, executable, cache);
+CLUSTER_FIELDS_OF(HealthCheck, kind, purpose, command, port, port_index, path, delay, grace,
+                  interval, timeout, failures_max);
+CLUSTER_FIELDS_OF(RestartPolicy, restarts_max, on_success, delay, delay_max);
+CLUSTER_FIELDS_OF(SecretUse, name, variable, file);
+CLUSTER_FIELDS_OF(ConfigTemplate, path, text, source, on_change);
+CLUSTER_FIELDS_OF(TaskContainer, name, kind, image, command, image_entrypoint, environment, user,
+                  directory, essential, checks);
+CLUSTER_FIELDS_OF(PlacementRule, attribute, rule, value, weight);
+CLUSTER_FIELDS_OF(StageFiles, task, agent, path);
+CLUSTER_FIELDS_OF(ProcessLimit, soft, hard);
 
 // `newer` is missing on purpose: its entries stand beside the others.
-template <>
-struct Fields<TaskSettings> {
-  static constexpr std::tuple all{Field{"image", &TaskSettings::image},
-                                  Field{"image_entrypoint", &TaskSettings::image_entrypoint},
-                                  Field{"user", &TaskSettings::user},
-                                  Field{"directory", &TaskSettings::directory},
-                                  Field{"hostname", &TaskSettings::hostname},
-                                  Field{"isolate", &TaskSettings::isolate},
-                                  Field{"read_only", &TaskSettings::read_only},
-                                  Field{"add_capabilities", &TaskSettings::add_capabilities},
-                                  Field{"drop_capabilities", &TaskSettings::drop_capabilities},
-                                  Field{"new_privileges", &TaskSettings::new_privileges},
-                                  Field{"seccomp", &TaskSettings::seccomp},
-                                  Field{"limits", &TaskSettings::limits},
-                                  Field{"processes_max", &TaskSettings::processes_max},
-                                  Field{"cpuset", &TaskSettings::cpuset},
-                                  Field{"devices", &TaskSettings::devices},
-                                  Field{"network", &TaskSettings::network},
-                                  Field{"volumes", &TaskSettings::volumes},
-                                  Field{"downloads", &TaskSettings::downloads},
-                                  Field{"checks", &TaskSettings::checks},
-                                  Field{"restart", &TaskSettings::restart},
-                                  Field{"time_max", &TaskSettings::time_max},
-                                  Field{"secrets", &TaskSettings::secrets},
-                                  Field{"templates", &TaskSettings::templates},
-                                  Field{"containers", &TaskSettings::containers},
-                                  Field{"is_executor", &TaskSettings::is_executor},
-                                  Field{"executor", &TaskSettings::executor},
-                                  Field{"placement", &TaskSettings::placement},
-                                  Field{"stop_delay", &TaskSettings::stop_delay},
-                                  Field{"stop_signal", &TaskSettings::stop_signal},
-                                  Field{"unreachable_max", &TaskSettings::unreachable_max},
-                                  Field{"role", &TaskSettings::role},
-                                  Field{"class", &TaskSettings::task_class},
-                                  Field{"priority", &TaskSettings::priority},
-                                  Field{"gang", &TaskSettings::gang},
-                                  Field{"ordered", &TaskSettings::ordered},
-                                  Field{"outputs", &TaskSettings::outputs},
-                                  Field{"files_from", &TaskSettings::files_from},
-                                  Field{"when", &TaskSettings::when},
-                                  Field{"run_if", &TaskSettings::run_if},
-                                  Field{"array", &TaskSettings::array},
-                                  Field{"inputs", &TaskSettings::inputs},
-                                  Field{"running_max", &TaskSettings::running_max},
-                                  Field{"keep_going", &TaskSettings::keep_going},
-                                  Field{"retry_on", &TaskSettings::retry_on},
-                                  Field{"retry_delay", &TaskSettings::retry_delay},
-                                  Field{"retry_delay_max", &TaskSettings::retry_delay_max},
-                                  Field{"stage_time_max", &TaskSettings::stage_time_max},
-                                  Field{"standard_input", &TaskSettings::standard_input},
-                                  Field{"allow_from", &TaskSettings::allow_from}};
-};
+CLUSTER_FIELDS_OF(TaskSettings, image, image_entrypoint, user, directory, hostname, isolate,
+                  read_only, add_capabilities, drop_capabilities, new_privileges, seccomp, limits,
+                  processes_max, cpuset, devices, network, volumes, downloads, checks, restart,
+                  time_max, secrets, templates, containers, is_executor, executor, placement,
+                  stop_delay, stop_signal, unreachable_max, role, task_class | named("class"),
+                  priority, gang, ordered, outputs, files_from, when, run_if, array, inputs,
+                  running_max, keep_going, retry_on, retry_delay, retry_delay_max, stage_time_max,
+                  standard_input, allow_from);
 
 template <>
 struct Words<LinuxNamespace> {
@@ -222,5 +76,7 @@ struct Words<PlacementOperator> {
   static constexpr std::array<std::string_view, 9> all{
       "is", "like", "unlike", "unique", "same", "spread", "at_most", "near", "apart"};
 };
+
+extern template const Shape& shape_of<TaskSettings>();
 
 }  // namespace cluster

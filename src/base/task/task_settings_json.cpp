@@ -158,4 +158,6 @@ Result<TaskSettings> read_foreign_settings(std::string_view json) {
   return fields::read_with_newer<TaskSettings>(json, what_settings, short_forms());
 }
 
+template const Shape& shape_of<TaskSettings>();
+
 }  // namespace cluster

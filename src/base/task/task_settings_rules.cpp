@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <charconv>
 #include <set>
-#include <type_traits>
 
 #include "base/task/external_volumes.hpp"
 #include "base/task/setting_checks.hpp"
@@ -20,52 +19,45 @@ namespace {
 
 constexpr Duration setting_time_max = std::chrono::hours(24 * 365);
 
-template <class T>
-struct IsVector : std::false_type {};
-template <class T>
-struct IsVector<std::vector<T>> : std::true_type {};
-
-// Calls `use(place, value)` for each text and duration of the settings.
-template <class T, class Use>
-void for_each_value(const std::string& place, const T& value, const Use& use) {
-  if constexpr (HasFields<T>) {
-    cluster_detail::for_each_field<T>([&](const auto& field) {
-      for_each_value((place.empty() ? "" : place + ".") + std::string(field.name),
-                     value.*field.member, use);
-    });
-  } else if constexpr (IsVector<T>::value) {
-    for (std::size_t i = 0; i < value.size(); ++i) {
-      for_each_value(place + "[" + std::to_string(i) + "]", value[i], use);
-    }
-  } else if constexpr (requires { value.begin()->second; }) {
-    for (const auto& [name, item] : value) {
-      use(place, name);
-      for_each_value(place + "." + name, item, use);
-    }
-  } else {
-    use(place, value);
+std::string problem_of_text(const std::string& place, std::string_view text) {
+  if (text.find('\0') != text.npos) return place + " has a NUL byte in it; leave it out";
+  if (!is_utf8(text) || text.find("\xef\xbf\xbd") != text.npos) {
+    return place + " is not valid UTF-8";  // JSON replaces such bytes by U+FFFD.
   }
+  return {};
 }
 
 // Checks what every text and every duration must fulfil.
-struct CommonRules {
-  std::string& problem;
-
-  void operator()(const std::string& place, const std::string& text) const {
-    if (!problem.empty()) return;
-    if (text.find('\0') != text.npos) {
-      problem = place + " has a NUL byte in it; leave it out";
-    } else if (!is_utf8(text) || text.find("\xef\xbf\xbd") != text.npos) {
-      problem = place + " is not valid UTF-8";  // JSON replaces such bytes by U+FFFD.
+std::string problem_of_values(const std::string& place, const Shape& shape, const void* value) {
+  using Kind = Shape::Kind;
+  std::string problem;
+  if (shape.kind == Kind::text) {
+    problem = problem_of_text(place, shape.text(value));
+  } else if (shape.kind == Kind::duration) {
+    const Duration time = shapes::as<Duration>(value);
+    if (time < Duration::zero() || time > setting_time_max) {
+      problem = place + " is a time from 0 to 8760h";
+    }
+  } else if (shape.kind == Kind::record) {
+    for (const ShapeMember& member : shape.members) {
+      if (!problem.empty()) break;
+      problem = problem_of_values((place.empty() ? "" : place + ".") + std::string(member.key()),
+                                  *member.shape, member.in(value));
+    }
+  } else if (shape.kind == Kind::list) {
+    const auto* items = static_cast<const char*>(shape.content(value));
+    for (std::size_t i = 0; i < shape.count(value) && problem.empty(); ++i) {
+      problem = problem_of_values(place + "[" + std::to_string(i) + "]", *shape.item,
+                                  items + i * shape.item->size);
+    }
+  } else if (shape.kind == Kind::map) {
+    for (const auto& [name, item] : shape.entries(value)) {
+      if (problem.empty()) problem = problem_of_text(place, *name);
+      if (problem.empty()) problem = problem_of_values(place + "." + *name, *shape.item, item);
     }
   }
-  void operator()(const std::string& place, Duration time) const {
-    if (!problem.empty() || (time >= Duration::zero() && time <= setting_time_max)) return;
-    problem = place + " is a time from 0 to 8760h";
-  }
-  template <class Other>
-  void operator()(const std::string&, const Other&) const {}
-};
+  return problem;
+}
 
 constexpr std::string_view address_letters = "0123456789abcdefABCDEF.:";
 
@@ -287,8 +279,7 @@ std::string problem_of_executor(const TaskSettings& settings) {
 
 std::string problem_of(const TaskSettings& settings) {
   if (is_default(settings)) return {};
-  std::string problem;
-  for_each_value("", settings, CommonRules{problem});
+  std::string problem = problem_of_values("", shape_of<TaskSettings>(), &settings);
   const auto check = [&](auto rule) {
     if (problem.empty()) problem = rule();
   };

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/text/json_text.hpp"
+
 namespace cluster {
 namespace {
 
@@ -12,7 +14,7 @@ bool needs_no_escape(char c) { return c >= ' ' && c < 0x7f && c != '"' && c != '
 
 void append_json_string(std::string_view text, std::string& out) {
   if (!std::ranges::all_of(text, needs_no_escape)) {
-    out += nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+    out += printed(nlohmann::json(text));
     return;
   }
   out.append(1, '"').append(text).append(1, '"');

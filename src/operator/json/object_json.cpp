@@ -2,6 +2,7 @@
 
 #include "base/task/task_settings_fields.hpp"
 #include "base/task/task_settings_json.hpp"
+#include "base/text/json_text.hpp"
 #include "base/text/text_values.hpp"
 #include "model/service_fields.hpp"
 #include "operator/json/json_parts.hpp"
@@ -39,7 +40,9 @@ void add_command(Json& json, const Command& command) {
   json["environment"] = command.environment;
 }
 
-Json settings_json(const TaskSettings& settings) { return Json::parse(to_shown_json(settings)); }
+Json settings_json(const TaskSettings& settings) {
+  return json_from<Json>(to_shown_json(settings));
+}
 
 Json spec_json(const TaskSpec& spec) {
   Json json;
@@ -128,16 +131,14 @@ Json versions_json(const ServiceRecord& service) {
     Json& json = versions.emplace_back(json_of(list, versions.size()));
     json["deployed"] = time_json(version.deployed_at);
     json["outcome"] = to_string(version.outcome);
-    json["settings"] = Json::parse(to_json(version.settings));
+    json["settings"] = json_from<Json>(to_json(version.settings));
   }
   return versions;
 }
 
 }  // namespace
 
-std::string text_of(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
+std::string text_of(const Json& json) { return printed(json); }
 
 void add_exit(Json& json, const std::optional<TaskExit>& exit) {
   if (!exit) return;
@@ -212,7 +213,7 @@ Json json_of(const JobRecord& job, JobDetails details) {
   if (job.spec.kind == JobKind::batch) {
     json["retried_at"] = iso_text(job.retried_at);
     json["waits_for"] = list_json(job.waits_for, [](const JobId& id) { return id.value(); });
-    json["settings"] = Json::parse(to_json(job.spec.settings));
+    json["settings"] = json_from<Json>(to_json(job.spec.settings));
     if (!details.settings) json["settings"].erase("on_failure");  // May contain a password.
   }
   Json& stages = json["stages"] = Json::array();

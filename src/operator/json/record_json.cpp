@@ -5,6 +5,7 @@
 
 #include "base/fields.hpp"
 #include "base/task/task_settings_fields.hpp"
+#include "base/text/json_text.hpp"
 #include "base/text/text_values.hpp"
 #include "operator/json/json_parts.hpp"
 #include "operator/lists/lists.hpp"
@@ -141,7 +142,7 @@ Json json_of(const SecretRecord& secret) {
 }
 
 Json json_of(const DocumentRecord& document) {
-  Json value = Json::parse(document.value.view(), nullptr, false);
+  Json value = json_from<Json>(document.value.view());
   // The environments of its commands may contain passwords.
   if (schedule_of_document(document.name) && value.is_object()) {
     value.erase("job");

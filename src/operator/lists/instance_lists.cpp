@@ -1,6 +1,7 @@
 // Shows the instances of services to people and to programs.
 #include <nlohmann/json.hpp>
 
+#include "base/text/json_text.hpp"
 #include "operator/queries/instance_rows.hpp"
 
 namespace cluster::operators {
@@ -56,7 +57,7 @@ std::string json_of(const wire::InstanceRows& instances) {
     if (row.index) list.back()["index"] = *row.index;
     if (!row.allow_from.empty()) list.back()["allow_from"] = row.allow_from;
   }
-  return list.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return printed(list);
 }
 
 }  // namespace cluster::operators

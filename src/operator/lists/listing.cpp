@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "base/text/json_text.hpp"
 #include "operator/json/object_json.hpp"
 #include "operator/lists/text.hpp"
 
@@ -37,7 +38,7 @@ Json json_of_cell(const Cell& cell) {
   if (auto* truth = std::get_if<bool>(&cell.value)) return *truth;
   if (auto* labels = std::get_if<Cell::Labels>(&cell.value)) return *labels;
   if (auto* structure = std::get_if<Cell::Structure>(&cell.value)) {
-    return Json::parse(structure->json);
+    return json_from<Json>(structure->json);
   }
   return nullptr;
 }
@@ -101,7 +102,7 @@ std::string Listing::table() const {
 std::string Listing::json() const {
   Json list = Json::array();
   for (std::size_t row = 0; row < rows_.size(); ++row) list.push_back(json_of(*this, row));
-  return list.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  return printed(list, 2) + "\n";
 }
 
 std::string Listing::json_row(std::size_t index) const { return text_of(json_of(*this, index)); }

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/json_text.hpp"
 #include "master/parts/activity.hpp"
 #include "operator/json/object_json.hpp"
 #include "operator/queries/standing.hpp"
@@ -148,8 +149,6 @@ wire::AdminBody answer(const wire::GetTask& request, const View& view, const Cal
   return answer;
 }
 
-std::string to_json(const wire::TaskAnswer& answer) {
-  return json_of(answer).dump(2, ' ', false, Json::error_handler_t::replace);
-}
+std::string to_json(const wire::TaskAnswer& answer) { return printed(json_of(answer), 2); }
 
 }  // namespace cluster::operators

@@ -1,7 +1,7 @@
 #include "registry/state/digest.hpp"
 
-#include <algorithm>
 #include <cstddef>
+#include <span>
 
 #include "base/check.hpp"
 #include "base/task/task_settings_json.hpp"
@@ -57,49 +57,59 @@ void add_to(RowHash& hash, const TaskStatus& status) {
   if (!status.data.empty()) hash.add(status.data.view());
 }
 
-// Returns how many fields a struct had in the first format.
-std::size_t first_fields(const Shape& shape) {
-  if (&shape == &shape_of<Holder>()) return 2;
-  if (&shape == &shape_of<Volume>()) return 6;
-  if (&shape == &shape_of<RoleRecord>()) return 4;
-  return shape.members.size();
+// Returns how many fields of a record are hashed: those of the first format, and of all later ones
+// up to the last of which any field is set.
+std::size_t hashed_fields(const Shape& shape, const void* record) {
+  std::size_t count = shape.members.size();
+  for (std::size_t i = count; i-- > 0;) {
+    if (!shape.members[i].note.is_added) continue;
+    for (const ShapeMember& member : std::span(shape.members).subspan(i, count - i)) {
+      if (!equal(*member.shape, member.in(record), member.in(shape.plain))) {
+        return count;
+      }
+    }
+    count = i;
+  }
+  return count;
 }
 
-// Adds all fields of a record in the order of their list, but later ones only if any of them is
-// set. A row that gets a field later needs a function of its own, which does the same.
+void add_fields(RowHash&, const Shape&, const void* value);
+
+void add_entries(RowHash& hash, const Shape& map, const void* value) {
+  for (const ShapeEntry& entry : map.entries(value)) {
+    hash.add(*entry.key);
+    add_fields(hash, *map.item, entry.item);
+  }
+}
+
+// Adds the fields of a record in the order of their list.
 void add_fields(RowHash& hash, const Shape& shape, const void* value) {
   using Kind = Shape::Kind;
   switch (shape.kind) {
     case Kind::text:
     case Kind::bytes:
     case Kind::name: hash.add(shape.text(value)); break;
-    case Kind::record: {
-      const auto first = shape.members.begin();
-      const auto later = first + static_cast<std::ptrdiff_t>(first_fields(shape));
-      const bool is_plain = std::all_of(later, shape.members.end(), [&](const ShapeMember& member) {
-        return equal(*member.shape, static_cast<const char*>(value) + member.offset,
-                     static_cast<const char*>(shape.plain) + member.offset);
-      });
-      for (auto member = first; member != (is_plain ? later : shape.members.end()); ++member) {
-        add_fields(hash, *member->shape, static_cast<const char*>(value) + member->offset);
+    case Kind::record:
+      for (const ShapeMember& member :
+           std::span(shape.members).first(hashed_fields(shape, value))) {
+        // Format 8 hashes the attributes of an agent without their number.
+        const bool is_uncounted = &shape == &shape_of<AgentRecord>() && member.name == "attributes";
+        (is_uncounted ? add_entries : add_fields)(hash, *member.shape, member.in(value));
       }
       break;
-    }
-    case Kind::list: {
-      const auto* items = static_cast<const char*>(shape.content(value));
+    case Kind::list:
+    case Kind::optional: {
       const std::size_t count = shape.count(value);
       hash.add(std::uint64_t{count});
       for (std::size_t i = 0; i < count; ++i) {
+        const auto* items = static_cast<const char*>(shape.content(value));
         add_fields(hash, *shape.item, items + i * shape.item->size);
       }
       break;
     }
     case Kind::map:
       hash.add(std::uint64_t{shape.count(value)});
-      for (const ShapeEntry& entry : shape.entries(value)) {
-        hash.add(*entry.key);
-        add_fields(hash, *shape.item, entry.item);
-      }
+      add_entries(hash, shape, value);
       break;
     case Kind::custom:
       if (&shape == &shape_of<Resources>()) {
@@ -110,7 +120,6 @@ void add_fields(RowHash& hash, const Shape& shape, const void* value) {
         break;
       }
       [[fallthrough]];
-    case Kind::optional:
     case Kind::variant: CLUSTER_CHECK(false, "such a row has a function of its own"); break;
     default: hash.add(load_number(value, shape.size)); break;
   }
@@ -169,33 +178,6 @@ void add_to(RowHash& hash, const StageSpec& stage) {
 
 }  // namespace
 
-Digest row_of(const AgentRecord& agent) {
-  RowHash hash(RowKind::agent);
-  hash.add(agent.id).add(agent.hostname).add(agent.endpoint.host);
-  hash.add(std::uint64_t{agent.endpoint.port});
-  add_to(hash, agent.total);
-  hash.add(agent.isolation).add(number(agent.state)).add(agent.since);
-  const bool is_plain = agent.service == AgentRecord::Service::active &&
-                        agent.reservations.empty() && agent.volumes.empty() && !agent.maintenance &&
-                        agent.attributes.empty();
-  if (is_plain) return hash.finish();
-  hash.add(number(agent.service));
-  add_fields(hash, agent.reservations);
-  add_fields(hash, agent.volumes);
-  hash.add(agent.maintenance.has_value());
-  if (agent.maintenance) hash.add(agent.maintenance->begins).add(agent.maintenance->ends);
-  for (const auto& [name, value] : agent.attributes) hash.add(name).add(value);
-  return hash.finish();
-}
-
-Digest row_of(const FrameworkRecord& framework) {
-  RowHash hash(RowKind::framework);
-  hash.add(framework.id).add(framework.name).add(framework.role).add(framework.failover_timeout);
-  hash.add(number(framework.state)).add(framework.since);
-  if (!framework.info.empty()) hash.add(framework.info.view());
-  return hash.finish();
-}
-
 Digest row_of(const TaskRecord& task) {
   RowHash hash(RowKind::task);
   add_to(hash, task);
@@ -250,19 +232,15 @@ Digest row_of(const JobId& job, std::size_t stage, const StageRecord& record) {
   return hash.finish();
 }
 
+Digest row_of(const AgentRecord& row) { return hash_of(RowKind::agent, row); }
+Digest row_of(const FrameworkRecord& row) { return hash_of(RowKind::framework, row); }
 Digest row_of(const RoleRecord& row) { return hash_of(RowKind::role, row); }
 Digest row_of(const OperationRecord& row) { return hash_of(RowKind::operation, row); }
 Digest row_of(const SecretRecord& row) { return hash_of(RowKind::secret, row); }
 Digest row_of(const GrantRecord& row) { return hash_of(RowKind::grant, row); }
 Digest row_of(const TokenRecord& row) { return hash_of(RowKind::token, row); }
 Digest row_of(const DocumentRecord& row) { return hash_of(RowKind::document, row); }
-
-Digest row_of(const AuditRecord& row) {
-  RowHash hash(RowKind::audit);
-  hash.add(row.position).add(row.at).add(row.who).add(row.what);
-  if (!row.from.empty() || !row.refused.empty()) hash.add(row.from).add(row.refused);
-  return hash.finish();
-}
+Digest row_of(const AuditRecord& row) { return hash_of(RowKind::audit, row); }
 
 Digest frameworks_made_row_of(std::uint64_t count) {
   if (count == 0) return {};  // The initial state has the digest 0.

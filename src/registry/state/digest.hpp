@@ -12,7 +12,8 @@ namespace cluster::registry {
 
 // Must grow whenever the same state would get another digest, because digests of different versions
 // cannot be compared. Fields of later formats are hashed only if they are set, so that older
-// versions compute the same digest for their states.
+// versions compute the same digest for their states. In a list of fields, the first one that a
+// format adds has the note `added_later`.
 inline constexpr std::uint32_t digest_version = 1;
 
 // Hashes of the rows. A job has several rows, so that a change of one task costs the same in a

@@ -1,3 +1,4 @@
+#include "registry/state/digest.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/registry/world.hpp"
 
@@ -341,6 +342,43 @@ TEST_CASE("the digest of a given state is the same in every build", "[registry][
   world.launch_piece(0, 1);
   CHECK(world.state.digest() ==
         std::array<std::uint64_t, 2>{0xfb2e6bae90e390be, 0xbe0c6a93f53bc9ca});
+}
+
+// Masters of different versions compare these hashes.
+TEST_CASE("rows keep their hashes, with and without the fields of later formats",
+          "[registry][digest]") {
+  const Holders holders{{.role = "a"}, {.role = "a/b", .principal = "p", .labels = {{"k", "v"}}}};
+  AgentRecord agent = agent_record("a1");
+  FrameworkRecord framework{.id = FrameworkId("f"), .name = "spark", .since = wall(1)};
+  AuditRecord audit{.position = 7, .at = wall(2), .who = "alice", .what = "drain"};
+  RoleRecord role{.name = "a", .limit = {{"cpus", Scalar::whole(2)}}};
+  std::vector<std::uint64_t> hashes;
+  const auto hash = [&](const auto& row) { hashes.push_back(registry::row_of(row)[0]); };
+
+  hash(agent);
+  agent.attributes = {{"rack", "a7"}};
+  hash(agent);
+  agent.maintenance = {.begins = wall(3), .ends = wall(4)};
+  agent.reservations = {{.holders = holders, .resources = agent.total}};
+  agent.volumes = {{.id = VolumeId("v")}, {.id = VolumeId("w"), .target = "/data"}};
+  hash(agent);
+  agent.attributes = {};
+  hash(agent);
+  hash(framework);
+  framework.info = Bytes("info");
+  hash(framework);
+  hash(audit);
+  audit.refused = "no right";
+  hash(audit);
+  hash(role);
+  role.importance.has_priority = true;
+  hash(role);
+
+  CHECK(hashes == std::vector<std::uint64_t>{0xa0f5607bf9b2b41f, 0x6776bbadae607d19,
+                                             0x578b0c36549eacf3, 0xe7d345eb021b9eea,
+                                             0xb4dad284e05bb123, 0xb5a0905a8d34ec73,
+                                             0x004869b95eb71b1c, 0xcd83eacf44883d73,
+                                             0xf5adbed6622b21d9, 0x4dbf85093780c338});
 }
 
 TEST_CASE("the first term says what the cluster is known by, for ever", "[registry]") {

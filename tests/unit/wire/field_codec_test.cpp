@@ -14,7 +14,21 @@ std::string refusal_of(wire::AdminBody body) {
   return back ? "" : back.error().context;
 }
 
+struct WithNotes {
+  JobId job;
+  CLUSTER_FIELDS(job | may_be_empty | added_later | named("parent"))
+};
+
 }  // namespace
+
+TEST_CASE("a member can have several notes", "[wire]") {
+  const ShapeMember& member = shape_of<WithNotes>().members.at(0);
+
+  CHECK(member.name == "job");
+  CHECK(member.note.is_lenient);
+  CHECK(member.note.is_added);
+  CHECK(member.note.name == "parent");
+}
 
 TEST_CASE("a description has the members of a struct in the order of their list", "[wire]") {
   const Shape& shape = shape_of<wire::GetTasks>();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "adapters/import/compose/compose_parts.hpp"
+#include "base/text/json_text.hpp"
 
 namespace cluster::importing {
 namespace compose {
@@ -161,7 +162,7 @@ class FileReader {
     const Json volumes = service.value("volumes", Json::array());
     for (const Json& volume : volumes) {
       const std::string text = volume.is_string()   ? volume.get<std::string>()
-                               : volume.is_object() ? volume.value("source", Json("")).dump()
+                               : volume.is_object() ? printed(volume.value("source", Json("")))
                                                     : "";
       std::string name = text.substr(0, text.find(':'));
       std::erase(name, '"');

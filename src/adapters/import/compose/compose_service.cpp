@@ -4,6 +4,7 @@
 
 #include "adapters/import/compose/compose_parts.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/text/json_text.hpp"
 
 namespace cluster::importing::compose {
 namespace {
@@ -179,7 +180,7 @@ class ServiceReader {
     }
     in.each("ports", [&](const Json& item, const std::string& at) {
       if (!item.is_object()) {
-        return read_port_text(item.is_string() ? item.get<std::string>() : item.dump(), at);
+        return read_port_text(item.is_string() ? item.get<std::string>() : printed(item), at);
       }
       FieldReader<port_fields> port(item, at, findings_);
       const std::string protocol = port.text("protocol", "tcp");

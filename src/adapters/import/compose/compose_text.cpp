@@ -6,6 +6,7 @@
 
 #include "adapters/import/compose/compose_parts.hpp"
 
+#include "base/text/json_text.hpp"
 #include "base/text/lower_case.hpp"
 
 namespace cluster::importing::compose {
@@ -161,7 +162,7 @@ std::vector<std::string> split_words(std::string_view line) {
 
 Result<double> read_size(const Json& value) {
   std::string text = value.is_string()   ? value.get<std::string>()
-                     : value.is_number() ? value.dump()
+                     : value.is_number() ? printed(value)
                                          : "";
   text = lower_case(text);
   double number = 0;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/task/spec_rules.hpp"
+#include "base/text/json_text.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {
@@ -74,7 +75,7 @@ class FailurePolicy {
     in.each("values", [&](const Json& value, const std::string&) {
       const bool is_code = value.is_number_integer() && value >= 0 && value < codes.size();
       if (is_code) codes.set(value.get<std::size_t>());
-      if (!is_code) in.refuse("values", "has " + value.dump() + ", which is no exit code");
+      if (!is_code) in.refuse("values", "has " + printed(value) + ", which is no exit code");
     });
     return codes;
   }

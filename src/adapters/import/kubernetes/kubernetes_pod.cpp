@@ -11,6 +11,7 @@
 #include "adapters/import/formats.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/usual_resources.hpp"
+#include "base/text/json_text.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {
@@ -269,7 +270,7 @@ class PodReader {
 
 Result<double> read_quantity(const Json& value) {
   const std::string text = value.is_string()   ? value.get<std::string>()
-                           : value.is_number() ? value.dump()
+                           : value.is_number() ? printed(value)
                                                : "";
   double number = 0;
   const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);

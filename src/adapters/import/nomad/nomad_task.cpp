@@ -5,6 +5,7 @@
 
 #include "adapters/import/nomad/nomad_parts.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/text/json_text.hpp"
 
 namespace cluster::importing::nomad {
 namespace {
@@ -396,7 +397,7 @@ class TaskReader {
   // Nomad shows images the folders of the sandbox at these paths.
   void show_folders(const Json& task) {
     if (!has_image_) return;
-    const std::string text = task.dump(-1, ' ', false, Json::error_handler_t::replace);
+    const std::string text = printed(task);
     for (const char* folder : {"/local", "/alloc", "/secrets"}) {
       const bool is_used = text.find(std::string("\"") + folder) != text.npos ||
                            text.find(std::string("=") + folder + "/") != text.npos ||

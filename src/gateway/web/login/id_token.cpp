@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text/base64.hpp"
+#include "base/text/json_text.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -19,7 +20,7 @@ constexpr auto clock_difference_max = std::chrono::seconds(60);
 Error refused(std::string why) { return {Errc::permission, "the login is not valid: " + why}; }
 
 // Returns a value that is discarded if the text is not JSON.
-Json parse(std::string_view text) { return Json::parse(text, nullptr, false); }
+Json parse(std::string_view text) { return json_from<Json>(text); }
 
 std::string text_in(const Json& object, const std::string& name) {
   const auto found = object.is_object() ? object.find(name) : object.end();
@@ -144,7 +145,7 @@ Result<std::string> with_user_info(std::string_view text, std::string_view user_
   for (const auto& [name, value] : more.items()) {
     if (!claims.contains(name)) claims[name] = value;
   }
-  return claims.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return printed(claims);
 }
 
 Result<OidcIdentity> identity_in(std::string_view text, const IdTokenRules& rules) {

@@ -8,6 +8,7 @@
 
 #include "base/bytes/sha256.hpp"
 #include "base/random.hpp"
+#include "base/text/json_text.hpp"
 #include "base/text/url_encoding.hpp"
 
 namespace cluster::gateway {
@@ -67,7 +68,7 @@ Result<void> OidcFlow::find_addresses() {
   const std::string url = without_slash(provider_.issuer) + "/.well-known/openid-configuration";
   const auto page = fetch_({.url = url});
   if (!page) return page.error();
-  const auto json = nlohmann::json::parse(page->body, nullptr, false);
+  const auto json = json_from<nlohmann::json>(page->body);
   Addresses found{.authorization = text_in(json, "authorization_endpoint"),
                   .tokens = text_in(json, "token_endpoint"),
                   .keys = text_in(json, "jwks_uri"),
@@ -149,7 +150,7 @@ Result<OidcFlow::Tokens> OidcFlow::exchange(const std::string& code, const Pendi
   }
   const auto page = fetch_(request);
   if (!page) return page.error();
-  const auto json = nlohmann::json::parse(page->body, nullptr, false);
+  const auto json = json_from<nlohmann::json>(page->body);
   if (page->status == 200) {
     return Tokens{.id = text_in(json, "id_token"), .access = text_in(json, "access_token")};
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text/hex.hpp"
+#include "base/text/json_text.hpp"
 #include "base/text/json_writer.hpp"
 #include "base/text/url_encoding.hpp"
 #include "gateway/authentication.hpp"
@@ -121,7 +122,7 @@ std::string Sessions::cookie(std::string_view name, std::string_view value, Dura
 }
 
 void Sessions::log_in(const WebCall& call) const {
-  const auto json = nlohmann::json::parse(call.request.body, nullptr, false);
+  const auto json = json_from<nlohmann::json>(call.request.body);
   const auto found = json.is_object() ? json.find("token") : json.end();
   if (found == json.end() || !found->is_string()) {
     return call.refuse(Errc::invalid_argument, R"(write {"token": "cluster_..."})");
