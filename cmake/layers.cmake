@@ -1,6 +1,6 @@
 # One static library per layer: cluster_layer(replog LINK cluster::runtime PRIVATE lmdb) takes every .cpp
 # of its folder and the folders below it. Targets are cluster_<name>, with the alias cluster::<name>. An INTERNAL one is
-# only for this project's programs, and is not installed.
+# only for this project's programs, and is not installed. For COLD, see compile_time.cmake.
 
 add_library(cluster_options INTERFACE)
 add_library(cluster::options ALIAS cluster_options)
@@ -37,6 +37,7 @@ if(CLUSTER_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     CCACHE_SLOPPINESS=pch_defines,time_macros ${CLUSTER_CCACHE})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_C_COMPILER_LAUNCHER})
 endif()
+include(${CMAKE_CURRENT_LIST_DIR}/compile_time.cmake)
 include(${CMAKE_CURRENT_LIST_DIR}/precompiled.cmake)
 
 # cluster_unity(TARGET [SIZE]): with CLUSTER_UNITY, compiles up to SIZE sources of a target as one. What several sources
@@ -46,7 +47,7 @@ function(cluster_unity target)
   if(NOT CLUSTER_UNITY)
     return()
   endif()
-  set(size 40)
+  set(size 80)
   if(ARGC GREATER 1)
     set(size ${ARGV1})
   endif()
@@ -62,7 +63,7 @@ function(cluster_unity target)
 endfunction()
 
 function(cluster_layer name)
-  cmake_parse_arguments(ARG "INTERNAL" "" "LINK;PRIVATE;EXCLUDE" ${ARGN})
+  cmake_parse_arguments(ARG "INTERNAL;COLD" "" "LINK;PRIVATE;EXCLUDE" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
   foreach(excluded IN LISTS ARG_EXCLUDE)
     list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/${excluded})
@@ -78,6 +79,9 @@ function(cluster_layer name)
     $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
   target_link_libraries(cluster_${name} PUBLIC cluster_options ${ARG_LINK} PRIVATE ${ARG_PRIVATE})
   cluster_precompiled(cluster_${name} cluster_precompiled_library)
+  if(ARG_COLD)
+    cluster_cold(cluster_${name})
+  endif()
   if(NOT ARG_INTERNAL)
     set_property(GLOBAL APPEND PROPERTY CLUSTER_LAYERS cluster_${name})
   endif()

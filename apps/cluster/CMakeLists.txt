@@ -1,5 +1,6 @@
 # The program `cluster`.
 find_package(CLI11 REQUIRED)
+find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 # toml++ is used as a header only, because its package's target would add a shared library.
 find_path(CLUSTER_TOMLPP_INCLUDE toml++/toml.h REQUIRED)
@@ -18,13 +19,12 @@ add_library(cluster_app STATIC ${sources})
 # Headers of common/ are included by their name alone, others of another folder as folder/name.hpp.
 target_include_directories(cluster_app PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/common)
 target_compile_definitions(cluster_app PUBLIC CLUSTER_VERSION="${PROJECT_VERSION}")
-# fmt is used as a header only, so that the program needs no further shared library.
-target_compile_definitions(cluster_app PRIVATE FMT_HEADER_ONLY)
 target_link_libraries(cluster_app
   PUBLIC cluster_node cluster_gateway ${import} cluster_dns cluster_proxy cluster_sim cluster_options
-  PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json)
+  PRIVATE CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
 set_target_properties(cluster_app PROPERTIES POSITION_INDEPENDENT_CODE ON)  # Like the libraries.
 cluster_precompiled(cluster_app cluster_precompiled_library)
+cluster_cold(cluster_app)
 # The sources that include the JSON library, which takes longer to parse than the rest, are compiled
 # together. cli.cpp and the users of toml_reader.hpp are compiled alone because of CLI11 and toml++.
 cluster_unity(cluster_app 0)
@@ -37,7 +37,7 @@ foreach(source IN LISTS sources)
   elseif(heavy)
     set(group json)
   else()
-    math(EXPR group "${others} / 40")
+    math(EXPR group "${others} / 50")
     math(EXPR others "${others} + 1")
   endif()
   set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
@@ -51,7 +51,6 @@ endif()
 add_executable(cluster_program main.cpp)
 set_target_properties(cluster_program PROPERTIES OUTPUT_NAME cluster)
 target_link_libraries(cluster_program PRIVATE cluster_app)
-cluster_precompiled(cluster_program cluster_precompiled_program)
 # A cluster cannot run tasks without the supervisor, so building the program also builds it.
 add_dependencies(cluster_program cluster_supervisor)
 install(TARGETS cluster_program RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT program)

@@ -25,6 +25,7 @@ set_target_properties(cluster_supervisor PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/apps/cluster)  # Beside the program `cluster`.
 target_include_directories(cluster_supervisor PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(cluster_supervisor PRIVATE cluster_options)
+cluster_unity(cluster_supervisor)
 if(NOT CLUSTER_SANITIZE)
   target_compile_options(cluster_supervisor PRIVATE -Os -ffunction-sections -fdata-sections)
   target_link_options(cluster_supervisor PRIVATE -static -Wl,--gc-sections)

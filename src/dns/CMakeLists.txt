@@ -1,1 +1,1 @@
-cluster_layer(dns LINK cluster_net cluster_admin)
+cluster_layer(dns COLD LINK cluster_net cluster_admin)

@@ -1,5 +1,5 @@
 # The gateway without the APIs of other systems. Programs link cluster::gateway (src/apis), which adds them.
-cluster_layer(gateway_base LINK cluster_http cluster_operator cluster_agentlib cluster_admin
+cluster_layer(gateway_base COLD LINK cluster_http cluster_operator cluster_agentlib cluster_admin
               PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 
 # The pages of the web UI are a part of the library.

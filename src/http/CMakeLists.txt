@@ -1,4 +1,4 @@
-cluster_layer(http LINK cluster_net PRIVATE OpenSSL::SSL)
+cluster_layer(http COLD LINK cluster_net PRIVATE OpenSSL::SSL)
 if(NOT CLUSTER_LLHTTP)  # libcluster.so, which Python's package builds, contains no HTTP server.
   return()
 endif()

@@ -55,16 +55,10 @@ using Action = std::variant<Send, Close, Propose>;
 struct Effects {
   std::vector<Action> actions;
 
-  void send(SessionId session, wire::AgentMessage message) {
-    actions.push_back(Send{session, std::move(message)});
-  }
-  void send(SessionId session, wire::SchedulerMessage message) {
-    actions.push_back(Send{session, std::move(message)});
-  }
-  void close(SessionId session) { actions.push_back(Close{session}); }
-  void propose(ClusterCommand command, OnResult on_result = {}) {
-    actions.push_back(Propose{std::move(command), std::move(on_result)});
-  }
+  void send(SessionId, wire::AgentMessage);
+  void send(SessionId, wire::SchedulerMessage);
+  void close(SessionId);
+  void propose(ClusterCommand, OnResult on_result = {});
 };
 
 // Returns a function that calls `f(at, why, effects)` if the state refused the command.

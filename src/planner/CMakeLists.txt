@@ -1,1 +1,1 @@
-cluster_layer(planner LINK cluster_jobs cluster_services)
+cluster_layer(planner COLD LINK cluster_jobs cluster_services)

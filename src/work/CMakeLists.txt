@@ -1,1 +1,1 @@
-cluster_layer(work LINK cluster_registry)
+cluster_layer(work COLD LINK cluster_registry)

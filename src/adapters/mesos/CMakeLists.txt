@@ -25,8 +25,17 @@ target_compile_features(cluster_mesos_messages PUBLIC cxx_std_20)
 target_compile_definitions(cluster_mesos_messages PRIVATE NDEBUG)
 # Debug information would triple the time that this generated code takes to compile.
 target_compile_options(cluster_mesos_messages PRIVATE -g0 -w)
+cluster_cold(cluster_mesos_messages)
+cluster_unity(cluster_mesos_messages)
+# Each generated source has two variables with these names. The header has one of the names, too.
+set_target_properties(cluster_mesos_messages PROPERTIES UNITY_BUILD_UNIQUE_ID CLUSTER_SOURCE
+  UNITY_BUILD_CODE_BEFORE_INCLUDE "#include <google/protobuf/generated_message_reflection.h>
+#define CLUSTER_JOIN_NOW(a, b) a##b
+#define CLUSTER_JOIN(a, b) CLUSTER_JOIN_NOW(a, b)
+#define schemas CLUSTER_JOIN(schemas_, CLUSTER_SOURCE)
+#define file_default_instances CLUSTER_JOIN(instances_, CLUSTER_SOURCE)")
 target_link_libraries(cluster_mesos_messages PUBLIC protobuf::libprotobuf)
 set_property(GLOBAL APPEND PROPERTY CLUSTER_LAYERS cluster_mesos_messages)
 
-cluster_layer(mesos LINK cluster_base cluster_mesos_messages
+cluster_layer(mesos COLD LINK cluster_base cluster_mesos_messages
               PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

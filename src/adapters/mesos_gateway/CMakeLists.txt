@@ -1,1 +1,1 @@
-cluster_layer(mesos_gateway LINK cluster_scheduler_api cluster_operator_api cluster_zookeeper)
+cluster_layer(mesos_gateway COLD LINK cluster_scheduler_api cluster_operator_api cluster_zookeeper)

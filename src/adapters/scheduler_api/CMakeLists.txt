@@ -1,1 +1,1 @@
-cluster_layer(scheduler_api LINK cluster_operator_api)
+cluster_layer(scheduler_api COLD LINK cluster_operator_api)

@@ -36,7 +36,7 @@ ProtoWriter capability_of(const VolumeRecord& volume) {
 // A CapacityRange without an upper limit, because storage systems round up.
 ProtoWriter capacity_of(std::uint64_t bytes) { return ProtoWriter().number(1, bytes); }
 
-ProtoWriter request_for(const VolumeRecord& volume) { return ProtoWriter().text(1, volume.id); }
+ProtoWriter volume_request(const VolumeRecord& volume) { return ProtoWriter().text(1, volume.id); }
 
 }  // namespace
 
@@ -114,23 +114,24 @@ Result<CsiVolume> CsiPlugin::create(const std::string& name, const VolumeRecord&
 }
 
 Result<void> CsiPlugin::remove(const VolumeRecord& volume) const {
-  return call("Controller/DeleteVolume", request_for(volume), read_no_content, csi_work_max);
+  return call("Controller/DeleteVolume", volume_request(volume), read_no_content, csi_work_max);
 }
 
 Result<CsiExpansion> CsiPlugin::expand(const VolumeRecord& volume, std::uint64_t bytes) const {
-  return call("Controller/ControllerExpandVolume",
-              request_for(volume).message(2, capacity_of(bytes)).message(4, capability_of(volume)),
-              read_csi_expansion, csi_work_max);
+  return call(
+      "Controller/ControllerExpandVolume",
+      volume_request(volume).message(2, capacity_of(bytes)).message(4, capability_of(volume)),
+      read_csi_expansion, csi_work_max);
 }
 
 Result<CsiSnapshot> CsiPlugin::snapshot(const VolumeRecord& volume, const std::string& name) const {
-  return call("Controller/CreateSnapshot", request_for(volume).text(2, name), read_csi_snapshot,
+  return call("Controller/CreateSnapshot", volume_request(volume).text(2, name), read_csi_snapshot,
               csi_work_max);
 }
 
 Result<TextMap> CsiPlugin::attach(const VolumeRecord& volume) const {
   return call("Controller/ControllerPublishVolume",
-              request_for(volume)
+              volume_request(volume)
                   .text(2, volume.node)
                   .message(3, capability_of(volume))
                   .number(4, info_.attaches_read_only && volume.access == VolumeAccess::readers)
@@ -139,14 +140,14 @@ Result<TextMap> CsiPlugin::attach(const VolumeRecord& volume) const {
 }
 
 Result<void> CsiPlugin::detach(const VolumeRecord& volume, const std::string& node) const {
-  return call("Controller/ControllerUnpublishVolume", request_for(volume).text(2, node),
+  return call("Controller/ControllerUnpublishVolume", volume_request(volume).text(2, node),
               read_no_content, csi_work_max);
 }
 
 Result<void> CsiPlugin::stage(const VolumeRecord& volume, const MountPlaces& places,
                               const TextMap& context) const {
   return call("Node/NodeStageVolume",
-              request_for(volume)
+              volume_request(volume)
                   .map(2, context)
                   .text(3, places.staging)
                   .message(4, capability_of(volume))
@@ -155,14 +156,14 @@ Result<void> CsiPlugin::stage(const VolumeRecord& volume, const MountPlaces& pla
 }
 
 Result<void> CsiPlugin::unstage(const VolumeRecord& volume, const MountPlaces& places) const {
-  return call("Node/NodeUnstageVolume", request_for(volume).text(2, places.staging),
+  return call("Node/NodeUnstageVolume", volume_request(volume).text(2, places.staging),
               read_no_content, csi_work_max);
 }
 
 Result<void> CsiPlugin::publish(const VolumeRecord& volume, const MountPlaces& places,
                                 const TextMap& context) const {
   return call("Node/NodePublishVolume",
-              request_for(volume)
+              volume_request(volume)
                   .map(2, context)
                   .text(3, staging_of(places))
                   .text(4, places.target)
@@ -173,14 +174,14 @@ Result<void> CsiPlugin::publish(const VolumeRecord& volume, const MountPlaces& p
 }
 
 Result<void> CsiPlugin::unpublish(const VolumeRecord& volume, const MountPlaces& places) const {
-  return call("Node/NodeUnpublishVolume", request_for(volume).text(2, places.target),
+  return call("Node/NodeUnpublishVolume", volume_request(volume).text(2, places.target),
               read_no_content, csi_work_max);
 }
 
 Result<void> CsiPlugin::expand_on_node(const VolumeRecord& volume,
                                        const MountPlaces& places) const {
   return call("Node/NodeExpandVolume",
-              request_for(volume)
+              volume_request(volume)
                   .text(2, places.target)
                   .message(3, capacity_of(volume.bytes))
                   .text(4, staging_of(places))
@@ -190,7 +191,7 @@ Result<void> CsiPlugin::expand_on_node(const VolumeRecord& volume,
 
 Result<CsiUsage> CsiPlugin::measure(const VolumeRecord& volume, const MountPlaces& places) const {
   return call("Node/NodeGetVolumeStats",
-              request_for(volume).text(2, places.target).text(3, staging_of(places)),
+              volume_request(volume).text(2, places.target).text(3, staging_of(places)),
               read_csi_usage, csi_question_max);
 }
 

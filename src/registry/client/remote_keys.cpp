@@ -10,7 +10,7 @@ namespace {
 constexpr std::uint8_t remote_format = 1;
 constexpr std::uint8_t list_mark = 0;  // Commands begin with their version, which is never 0.
 
-enum Shape : std::uint8_t { wants_puts = 1, wants_deletes = 2, is_endless = 4, wants_previous = 8 };
+enum Flags : std::uint8_t { wants_puts = 1, wants_deletes = 2, is_endless = 4, wants_previous = 8 };
 constexpr std::uint8_t shapes = 15;
 
 // Flags of an event.
