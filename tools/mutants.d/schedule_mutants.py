@@ -16,8 +16,6 @@ ENGINE = [
      "  if (is_missed && record.settings.missed == MissedRuns::skip) {", "  if (false) {"),
     ("a time is noted without its run", "src/schedules/core.cpp",
      ".jobs = std::move(jobs),", ".jobs = {},"),
-    ("schedules sleep on when the clock is set back", "src/schedules/core.cpp",
-     "  if (!is_set_back) return;\n", "  return;\n"),
     ("a run is not stopped for the next one", "src/schedules/core.cpp",
      "  if (live.is_blocked && overlap == RunOverlap::replace && !follows) {", "  if (false) {"),
     ("a run does not know its time", "src/schedules/changes.cpp",
@@ -28,6 +26,11 @@ ENGINE = [
      "  if (!times.hours.all()) {", "  if (true) {"),
 ]
 
+TESTED = [
+    ("schedules sleep on when the clock is set back", "src/schedules/core.cpp",
+     "  if (!is_set_back) return;\n", "  return;\n", (), ("schedules/core_test",)),
+]
+
 STAGES = [
     ("a stage does not wait for those before it",
      [("src/registry/state/apply_batches.cpp",
@@ -36,4 +39,4 @@ STAGES = [
       ("src/jobs/instances.cpp", "    if (!is_over) return before;\n", "")], (), TASKS),
 ]
 
-MUTANTS = [(*mutant, (), SCHEDULES) for mutant in ENGINE] + STAGES
+MUTANTS = [(*mutant, (), SCHEDULES) for mutant in ENGINE] + TESTED + STAGES

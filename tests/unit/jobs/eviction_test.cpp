@@ -157,6 +157,26 @@ TEST_CASE("a role takes no more than it is guaranteed from roles without a guara
   CHECK(world.running("eng-job") == 2);
 }
 
+TEST_CASE("more important tasks of another role leave a role what it is guaranteed",
+          "[jobs][eviction][quota]") {
+  EvictionWorld world;
+  const int guarantee = GENERATE(2, 3);
+  world.allocator->set_quota("ads",
+                             {.guarantee = {{"cpus", Scalar::whole(guarantee)}}, .limit = {}});
+  world.add("a", "cpus:4");
+  world.submit(job_in("ads-job", 4, TaskClass::standard, "ads"));
+  world.go_on();
+  REQUIRE(world.running("ads-job") == 4);
+  // The cluster has enough for both roles, but the new task fits only on the first agent.
+  world.add("b", "cpus:1");
+  world.add("c", "cpus:1");
+
+  world.submit(job_in("large", 1, TaskClass::production, "eng", JobKind::batch, "cpus:2"));
+
+  CHECK(world.go_on().size() == (guarantee == 2 ? 2 : 0));
+  CHECK(world.running("large") == (guarantee == 2 ? 1 : 0));
+}
+
 TEST_CASE("no role exceeds its limit, and the waiting tasks say so", "[jobs][quota]") {
   EvictionWorld world;
   world.allocator->set_quota("eng", {.guarantee = {}, .limit = {{"cpus", Scalar::whole(3)}}});
