@@ -1,4 +1,4 @@
-# Settings that only make the compiler faster. docs/architecture.md has the measurements.
+# Settings that only make the compiler faster.
 
 # gcc collects its garbage whenever its heap has doubled, from 128 MB on, which takes a sixth of its time. This lets it
 # begin later, as far as the memory suffices for all jobs that ninja starts.
