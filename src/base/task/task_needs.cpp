@@ -5,6 +5,7 @@
 
 #include "base/task/external_volumes.hpp"
 #include "base/task/task_settings_fields.hpp"
+#include "base/task/task_settings_json.hpp"
 
 namespace cluster {
 namespace {
@@ -50,8 +51,8 @@ bool is_setting(std::string_view name) {
 }  // namespace
 
 std::vector<std::string> needs_of(const TaskSettings& settings) {
+  if (is_default(settings)) return {};
   static const TaskSettings plain;
-  if (settings == plain) return {};
   std::set<std::string> needs;
   for (const ShapeMember& setting : all_settings()) {
     if (equal(*setting.shape, setting.in(&settings), setting.in(&plain))) continue;
