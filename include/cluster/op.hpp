@@ -62,7 +62,7 @@ class Callback {
       new (room_) Body(std::forward<F>(f));
       ways_ = &small_ways<Body>;
     } else {
-      new (room_) std::unique_ptr<Body>(std::make_unique<Body>(std::forward<F>(f)));
+      new (room_) Body*(new Body(std::forward<F>(f)));
       ways_ = &large_ways<Body>;
     }
   }
@@ -103,9 +103,9 @@ class Callback {
   static constexpr Ways small_ways{[](void* body) { (*static_cast<Body*>(body))(); },
                                    move_held<Body>, end_held<Body>};
   template <class Body>
-  static constexpr Ways large_ways{
-      [](void* body) { (**static_cast<std::unique_ptr<Body>*>(body))(); },
-      move_held<std::unique_ptr<Body>>, end_held<std::unique_ptr<Body>>};
+  static constexpr Ways large_ways{[](void* body) { (**static_cast<Body**>(body))(); },
+                                   move_held<Body*>,
+                                   [](void* body) noexcept { delete *static_cast<Body**>(body); }};
 
   void take(Callback& other) noexcept {
     ways_ = std::exchange(other.ways_, nullptr);

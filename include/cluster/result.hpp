@@ -11,8 +11,11 @@
 
 #include <cstdint>
 #include <exception>
+#include <memory>
+#include <new>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -83,48 +86,125 @@ class Exception : public std::exception {
 };
 
 namespace cluster_detail {
+
 [[noreturn]] void throw_error(const Error&);
-}
+
+// An error in a `Result`. Errors are rare, so their code is not repeated in each function.
+struct HeldError : Error {
+  HeldError() noexcept;
+  explicit HeldError(Error&&) noexcept;
+  HeldError(const HeldError&);
+  HeldError(HeldError&&) noexcept;
+  ~HeldError();
+};
+
+}  // namespace cluster_detail
+
+// When a `std::optional<Result<T>>` is moved, gcc does not see which member of the union is set.
+#pragma GCC diagnostic push
+#if !defined(__clang__)
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#endif
 
 template <class T>
 class [[nodiscard]] Result {
   using Stored = std::conditional_t<std::is_void_v<T>, std::monostate, T>;
+  using HeldError = cluster_detail::HeldError;
 
  public:
   using value_type = T;
 
-  Result() requires std::is_void_v<T> : state_(std::in_place_index<0>) {}
-  Result(Stored value) requires(!std::is_void_v<T>)
-      : state_(std::in_place_index<0>, std::move(value)) {}
-  Result(Error error) : state_(std::in_place_index<1>, std::move(error)) {}
+  Result() requires std::is_void_v<T> : value_(), has_value_(true) {}
+  Result(Stored value) requires(!std::is_void_v<T>) : value_(std::move(value)), has_value_(true) {}
+  Result(Error error) : error_(std::move(error)), has_value_(false) {}
   Result(Errc code, std::string context, Outcome outcome = Outcome::not_applied)
-      : state_(std::in_place_index<1>, Error{code, std::move(context), outcome}) {}
+      : error_(Error{code, std::move(context), outcome}), has_value_(false) {}
 
-  bool has_value() const { return state_.index() == 0; }
-  explicit operator bool() const { return has_value(); }
+  Result(const Result& other) requires std::is_copy_constructible_v<Stored>
+      : has_value_(other.has_value_) {
+    if (has_value_) {
+      ::new (place_of_value()) Stored(other.value_);
+    } else {
+      ::new (&error_) HeldError(other.error_);
+    }
+  }
+  Result(Result&& other) noexcept(std::is_nothrow_move_constructible_v<Stored>) { take(other); }
+  Result& operator=(const Result& other) requires std::is_copy_constructible_v<Stored> {
+    return *this = Result(other);
+  }
+  Result& operator=(Result&& other) noexcept(std::is_nothrow_move_constructible_v<Stored>) {
+    if (this == &other) return *this;
+    Result taken(std::move(other));  // The value of this may own `other`.
+    clear();
+    take_or_fail(taken);
+    return *this;
+  }
+  ~Result() { clear(); }
+
+  bool has_value() const { return has_value_; }
+  explicit operator bool() const { return has_value_; }
 
   // Returns the value; on an error throws `Exception`.
-  decltype(auto) value() & { return checked(), std::get<0>(state_); }
-  decltype(auto) value() const& { return checked(), std::get<0>(state_); }
-  Stored value() && { return checked(), std::get<0>(std::move(state_)); }
+  Stored& value() & { return checked(), value_; }
+  const Stored& value() const& { return checked(), value_; }
+  Stored value() && { return checked(), std::move(value_); }
 
   // Return the value; the caller has checked that there is one.
-  Stored& operator*() & { return *std::get_if<0>(&state_); }
-  const Stored& operator*() const& { return *std::get_if<0>(&state_); }
-  Stored&& operator*() && { return std::move(*std::get_if<0>(&state_)); }
-  Stored* operator->() { return std::get_if<0>(&state_); }
-  const Stored* operator->() const { return std::get_if<0>(&state_); }
+  Stored& operator*() & { return *operator->(); }
+  const Stored& operator*() const& { return *operator->(); }
+  Stored&& operator*() && { return std::move(*operator->()); }
+  Stored* operator->() { return has_value_ ? std::addressof(value_) : nullptr; }
+  const Stored* operator->() const { return has_value_ ? std::addressof(value_) : nullptr; }
 
   // Return the error; the caller has checked that there is one.
-  const Error& error() const& { return *std::get_if<1>(&state_); }
-  Error&& error() && { return std::move(*std::get_if<1>(&state_)); }
+  const Error& error() const& { return *(has_value_ ? nullptr : &error_); }
+  Error&& error() && { return std::move(*(has_value_ ? nullptr : &error_)); }
 
  private:
   void checked() const {
-    if (!has_value()) cluster_detail::throw_error(error());
+    if (!has_value_) cluster_detail::throw_error(error_);
+  }
+  void* place_of_value() { return const_cast<std::remove_cv_t<Stored>*>(std::addressof(value_)); }
+  void clear() {
+    if (has_value_) {
+      value_.~Stored();
+    } else {
+      error_.~HeldError();
+    }
+  }
+  void take(Result& other) {
+    if (other.has_value_) {
+      ::new (place_of_value()) Stored(std::move(other.value_));
+    } else {
+      ::new (&error_) HeldError(std::move(other.error_));
+    }
+    has_value_ = other.has_value_;
+  }
+  // If the move of the value throws, an error remains, so that this can still be destroyed.
+  void take_or_fail(Result& other) {
+    if constexpr (std::is_nothrow_move_constructible_v<Stored>) {
+      take(other);
+    } else {
+      struct Undo {
+        Result* result;
+        ~Undo() {
+          if (result) ::new (&result->error_) HeldError();
+        }
+      } undo{this};
+      has_value_ = false;
+      take(other);
+      undo.result = nullptr;
+    }
   }
 
-  std::variant<Stored, Error> state_;
+  // A `std::variant` would do, but costs the compiler several times as much for each T.
+  union {
+    Stored value_;
+    HeldError error_;
+  };
+  bool has_value_;
 };
+
+#pragma GCC diagnostic pop
 
 }  // namespace cluster

@@ -47,6 +47,12 @@ Exception::Exception(Error error) : error_(std::move(error)), message_(error_.me
 
 namespace cluster_detail {
 
+HeldError::HeldError() noexcept = default;
+HeldError::HeldError(Error&& error) noexcept : Error(std::move(error)) {}
+HeldError::HeldError(const HeldError&) = default;
+HeldError::HeldError(HeldError&&) noexcept = default;
+HeldError::~HeldError() = default;
+
 void throw_error(const Error& error) {
 #if defined(__cpp_exceptions)
   throw Exception(error);
