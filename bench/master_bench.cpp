@@ -40,6 +40,9 @@
 #include "bench/log/processes.hpp"
 #include "bench/state/masters.hpp"
 #include "bench/state/open_tasks.hpp"
+#include "wire/member_messages.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/task_messages.hpp"
 
 using namespace cluster;
 using namespace bench;
@@ -150,7 +153,7 @@ class Cluster {
         if (shared->is_asked[i].exchange(true)) continue;
         client_.ask_at(endpoints_[i], next_job(), 60s)
             .then([shared, i, begun](const Result<wire::AdminBody>& answer) {
-              if (answer && std::holds_alternative<wire::Done>(*answer)) {
+              if (answer && answer->is<wire::Done>()) {
                 std::int64_t none = 0;
                 shared->done_ns.compare_exchange_strong(none, (Clock::now() - begun).count());
               }
@@ -230,7 +233,7 @@ class Cluster {
     void call() {
       ++open_;
       client_.ask(cluster_.next_change(), 60s).then([this](const Result<wire::AdminBody>& answer) {
-        if (answer && std::holds_alternative<wire::Done>(*answer)) ++count_;
+        if (answer && answer->is<wire::Done>()) ++count_;
         if (!is_over_) call();
         --open_;
       });

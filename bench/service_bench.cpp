@@ -31,6 +31,8 @@
 #include "bench/log/measure.hpp"
 #include "bench/service/cluster.hpp"
 #include "bench/state/open_tasks.hpp"
+#include "wire/service_messages.hpp"
+#include "wire/task_messages.hpp"
 
 using namespace cluster;
 using namespace bench;

@@ -8,10 +8,10 @@ file(GLOB model RELATIVE "${source}" "${source}/src/model/*.hpp")
 foreach(header IN LISTS headers model ITEMS
         include/cluster/compat.hpp
         src/base/bytes/secret_box.hpp
-        src/base/compiled_variant.hpp
         src/base/fields.hpp
         src/base/ref.hpp
         src/base/task/task_class_words.hpp
+        src/base/type_list.hpp
         src/registry/state/cluster_state.hpp
         src/registry/state/command_codec.hpp
         src/registry/state/table.hpp

@@ -1,5 +1,5 @@
 @0xa7d3095c8e1b64f2;
-# The messages between operators' tools and masters or agents; src/wire/admin_messages.hpp describes
+# The messages between operators' tools and masters or agents; src/wire/admin_body.hpp describes
 # them.
 
 using Cxx = import "/capnp/c++.capnp";

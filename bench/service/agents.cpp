@@ -86,7 +86,7 @@ void SimulatedAgents::on_message(runtime::SessionId session, Bytes bytes) {
   if (found == sessions_.end()) return;
   const auto message = wire::decode_agent_message(bytes.view());
   if (!message) return leave(*found->second);
-  std::visit([&](const auto& one) { on(*found->second, one); }, *message);
+  message->visit([&](const auto& one) { on(*found->second, one); });
 }
 
 void SimulatedAgents::on(Agent& agent, const wire::AgentRegistered& message) {

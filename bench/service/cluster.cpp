@@ -10,6 +10,7 @@
 
 #include "bench/log/processes.hpp"
 #include "bench/state/open_tasks.hpp"
+#include "wire/member_messages.hpp"
 
 namespace bench {
 
@@ -74,7 +75,7 @@ void ServedCluster::join(std::size_t master) {
   const wire::AdminBody promote = wire::ChangeMembersRequest{{SetMemberRole{.id = added.token.id}}};
   wait_until("a new master may vote", [&] {
     auto answer = client_->ask(promote, timeout).get();
-    return answer && std::holds_alternative<wire::MembersAnswer>(*answer);
+    return answer && answer->is<wire::MembersAnswer>();
   });
 }
 

@@ -7,6 +7,15 @@
 
 #include "runtime/leader_finder.hpp"
 #include "runtime/transport.hpp"
+#include "wire/access_messages.hpp"
+#include "wire/exec_messages.hpp"
+#include "wire/file_messages.hpp"
+#include "wire/member_messages.hpp"
+#include "wire/monitor_messages.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/schedule_messages.hpp"
+#include "wire/service_messages.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::admin {
 namespace {
@@ -27,24 +36,22 @@ constexpr Duration long_silence_max = std::chrono::seconds(2);  // If the reques
 // Returns how long a live peer may wait before it responds, beyond the time that any request may
 // take.
 Duration wait_of(const wire::AdminBody& request) {
-  if (auto* get_job = std::get_if<wire::GetJob>(&request)) return get_job->wait;
-  const bool is_planning = std::holds_alternative<wire::PlanRequest>(request) ||
-                           std::holds_alternative<wire::GetExplanation>(request);
+  if (auto* get_job = request.get_if<wire::GetJob>()) return get_job->wait;
+  const bool is_planning = request.is<wire::PlanRequest>() || request.is<wire::GetExplanation>();
   if (is_planning) return planning_max;
-  if (auto* read = std::get_if<wire::ReadTaskLog>(&request)) return read->wait;
-  if (auto* watch = std::get_if<wire::WatchKeys>(&request)) return watch->wait + commit_max;
-  if (auto* changes = std::get_if<wire::GetChanges>(&request)) return changes->wait;
-  if (auto* services = std::get_if<wire::GetServices>(&request)) return services->wait;
-  if (auto* instances = std::get_if<wire::GetInstances>(&request)) return instances->wait;
-  if (auto* volume = std::get_if<wire::ChangeVolume>(&request)) return volume->wait;
+  if (auto* read = request.get_if<wire::ReadTaskLog>()) return read->wait;
+  if (auto* watch = request.get_if<wire::WatchKeys>()) return watch->wait + commit_max;
+  if (auto* changes = request.get_if<wire::GetChanges>()) return changes->wait;
+  if (auto* services = request.get_if<wire::GetServices>()) return services->wait;
+  if (auto* instances = request.get_if<wire::GetInstances>()) return instances->wait;
+  if (auto* volume = request.get_if<wire::ChangeVolume>()) return volume->wait;
   return {};
 }
 
 // Returns what is wrong with a request. A master closes the session if it cannot decode one, and
 // that would look like an outage. Bytes that the master passes on are not looked at.
 Result<void> check(const wire::AdminBody& request) {
-  const bool is_bytes = std::holds_alternative<wire::AskKeys>(request) ||
-                        std::holds_alternative<wire::WriteExec>(request);
+  const bool is_bytes = request.is<wire::AskKeys>() || request.is<wire::WriteExec>();
   if (is_bytes) return {};
   const Bytes bytes = wire::encode(wire::AdminMessage{.id = 1, .body = request});
   if (auto decoded = wire::decode_admin_message(bytes.view()); !decoded) {
@@ -58,7 +65,7 @@ Result<void> check(const wire::AdminBody& request) {
 // Returns how long to wait for one master. A master forwards a command to the leader; if little
 // time is left, half of it is kept for another master.
 Duration attempt_of(const wire::AdminBody& request, Duration left) {
-  if (!std::holds_alternative<wire::AskKeys>(request)) return attempt_max + wait_of(request);
+  if (!request.is<wire::AskKeys>()) return attempt_max + wait_of(request);
   return std::clamp<Duration>(left / 2, attempt_min, attempt_max + commit_max);
 }
 
@@ -69,21 +76,16 @@ Duration silence_of(const wire::AdminBody& request) {
 // Returns the text of an error whose outcome is reported with that of the whole request.
 std::string problem_of(const Error& error) { return Error{error.code, error.context}.message(); }
 
-template <class... Bodies>
-bool is_one_of(const wire::AdminBody& body) {
-  return (std::holds_alternative<Bodies>(body) || ...);
-}
-
 // True if the request only asks, so that it makes no difference whether it has arrived.
 bool is_question(const wire::AdminBody& body) {
-  return is_one_of<wire::GetStatus, wire::GetAgents, wire::GetFrameworks, wire::GetTasks,
-                   wire::GetTask, wire::GetJobs, wire::GetJob, wire::GetMembers, wire::GetMetrics,
-                   wire::GetNode, wire::GetRoles, wire::GetAudit, wire::GetUsage, wire::GetVolumes,
-                   wire::GetSecrets, wire::GetAccess, wire::GetChanges, wire::GetServices,
-                   wire::GetInstances, wire::GetExplanation, wire::PlanRequest, wire::CheckAccess,
-                   wire::GetSchedules, wire::BeginBackup, wire::ReadSnapshot, wire::ReadEntries,
-                   wire::WatchKeys, wire::ReadTaskLog, wire::ReadExec, wire::ListFiles,
-                   wire::ReadFile, wire::GetNames>(body);
+  return body
+      .is<wire::GetStatus, wire::GetAgents, wire::GetFrameworks, wire::GetTasks, wire::GetTask,
+          wire::GetJobs, wire::GetJob, wire::GetMembers, wire::GetMetrics, wire::GetNode,
+          wire::GetRoles, wire::GetAudit, wire::GetUsage, wire::GetVolumes, wire::GetSecrets,
+          wire::GetAccess, wire::GetChanges, wire::GetServices, wire::GetInstances,
+          wire::GetExplanation, wire::PlanRequest, wire::CheckAccess, wire::GetSchedules,
+          wire::BeginBackup, wire::ReadSnapshot, wire::ReadEntries, wire::WatchKeys,
+          wire::ReadTaskLog, wire::ReadExec, wire::ListFiles, wire::ReadFile, wire::GetNames>();
 }
 
 // True if the leader has changed or is about to change: a retry finds the new one.
@@ -157,8 +159,8 @@ class Client::Impl final : public runtime::SessionHandler {
     }
     // A peer that seemed to hang may still respond. A refusal from it is ignored, because another
     // master has the request now.
-    const bool is_refusal = std::holds_alternative<wire::AdminRedirect>(message->body) ||
-                            std::holds_alternative<wire::Failure>(message->body);
+    const bool is_refusal =
+        message->body.is<wire::AdminRedirect>() || message->body.is<wire::Failure>();
     if (!is_refusal) finish(at->first, std::move(message->body));
   }
 
@@ -260,7 +262,7 @@ class Client::Impl final : public runtime::SessionHandler {
 
   Endpoint next_master(const Request& request) {
     if (gate_) return *gate_;
-    const bool is_for_leader = !std::holds_alternative<wire::GetStatus>(request.body);
+    const bool is_for_leader = !request.body.is<wire::GetStatus>();
     if (is_for_leader && finder_.leader()) return *finder_.leader();
     return finder_.next_candidate([this](const Endpoint& master) { return may_respond(master); });
   }
@@ -275,12 +277,12 @@ class Client::Impl final : public runtime::SessionHandler {
 
   void respond(std::uint64_t id, Request& request, wire::AdminBody body) {
     request.is_sent = false;
-    if (auto* redirect = std::get_if<wire::AdminRedirect>(&body)) {
+    if (auto* redirect = body.get_if<wire::AdminRedirect>()) {
       request.last_problem = to_string(request.at) + " does not lead";
       if (request.only) return retry(request, retry_pause);
       return retry(request, finder_.on_redirect(request.at, redirect->leader));
     }
-    if (auto* failure = std::get_if<wire::Failure>(&body)) {
+    if (auto* failure = body.get_if<wire::Failure>()) {
       if (!request.only && is_transient(failure->error.code)) {
         request.last_problem = problem_of(failure->error);
         request.last_failure = failure->error.code;
@@ -289,7 +291,7 @@ class Client::Impl final : public runtime::SessionHandler {
       }
       return finish(id, std::move(failure->error));
     }
-    if (!request.only && !std::holds_alternative<wire::MasterStatus>(body)) {
+    if (!request.only && !body.is<wire::MasterStatus>()) {
       finder_.on_served(request.at);
     }
     finish(id, std::move(body));

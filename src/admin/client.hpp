@@ -14,13 +14,12 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "cluster/op.hpp"
 #include "cluster/types.hpp"
 #include "runtime/host.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::admin {
 
@@ -61,7 +60,7 @@ Duration answer_time_max(const wire::AdminBody& request);
 template <class Answer>
 Result<Answer> expect(Result<wire::AdminBody> body) {
   if (!body) return std::move(body).error();
-  if (auto* answer = std::get_if<Answer>(&*body)) return std::move(*answer);
+  if (auto* answer = body->get_if<Answer>()) return std::move(*answer);
   return Error{Errc::protocol, "the response is of another kind than the request"};
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "admin/client.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster {
 namespace {

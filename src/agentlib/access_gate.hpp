@@ -15,7 +15,7 @@
 #include <string>
 
 #include "model/access.hpp"
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 #include "runtime/host.hpp"
 #include "wire/agent_messages.hpp"
 

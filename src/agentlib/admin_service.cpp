@@ -10,6 +10,7 @@
 #include "agentlib/process/task_directory.hpp"
 #include "base/task/setting_checks.hpp"
 #include "model/caller.hpp"
+#include "wire/member_messages.hpp"
 
 namespace cluster::agentlib {
 
@@ -58,7 +59,7 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
   Caller caller = sessions_[session];
   if (!decoded->token.empty()) caller.token = decoded->token;
   // The later messages about this command need the same.
-  if (const auto* start = std::get_if<wire::StartExec>(&decoded->body)) {
+  if (const auto* start = decoded->body.get_if<wire::StartExec>()) {
     started_[session].emplace(start->session, need);
   }
   if (need.is_met) return serve(session, decoded->id, decoded->body);
@@ -80,16 +81,16 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
     const auto found = started->second.find(command);
     return found == started->second.end() ? Need{Right::exec, {}} : found->second;
   };
-  if (const auto* read = std::get_if<wire::ReadTaskLog>(&body)) {
+  if (const auto* read = body.get_if<wire::ReadTaskLog>()) {
     return {Right::output, {read->framework, read->task}};
   }
-  if (const auto* list = std::get_if<wire::ListFiles>(&body)) {
+  if (const auto* list = body.get_if<wire::ListFiles>()) {
     return {Right::output, {list->framework, list->task}};
   }
-  if (const auto* read = std::get_if<wire::ReadFile>(&body)) {
+  if (const auto* read = body.get_if<wire::ReadFile>()) {
     return {Right::output, {read->framework, read->task}};
   }
-  if (const auto* start = std::get_if<wire::StartExec>(&body)) {
+  if (const auto* start = body.get_if<wire::StartExec>()) {
     if (start->kind == wire::ExecKind::read_outputs) {
       const bool has_reader = !start->arguments.empty() && rules::is_id(start->arguments[0]);
       return {.right = Right::output,
@@ -105,15 +106,13 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
             .task = {start->framework, start->task},
             .outlives_session = start->kind == wire::ExecKind::input};
   }
-  if (const auto* write = std::get_if<wire::WriteExec>(&body)) return of_command(write->session);
-  if (const auto* read = std::get_if<wire::ReadExec>(&body)) return of_command(read->session);
-  if (const auto* control = std::get_if<wire::ControlExec>(&body)) {
+  if (const auto* write = body.get_if<wire::WriteExec>()) return of_command(write->session);
+  if (const auto* read = body.get_if<wire::ReadExec>()) return of_command(read->session);
+  if (const auto* control = body.get_if<wire::ControlExec>()) {
     return of_command(control->session);
   }
-  const bool only_shows = std::holds_alternative<wire::GetMetrics>(body) ||
-                          std::holds_alternative<wire::GetUsage>(body) ||
-                          std::holds_alternative<wire::GetVolumes>(body) ||
-                          std::holds_alternative<wire::GetNames>(body);
+  const bool only_shows = body.is<wire::GetMetrics>() || body.is<wire::GetUsage>() ||
+                          body.is<wire::GetVolumes>() || body.is<wire::GetNames>();
   return {only_shows ? Right::view : Right::agents, {}};
 }
 
@@ -125,20 +124,20 @@ void AdminService::ask(const wire::AdminBody& body, OnAnswer on_answer) {
 void AdminService::serve(runtime::SessionId session, std::uint64_t id,
                          const wire::AdminBody& body) {
   questions_ += 1;
-  if (const auto* question = std::get_if<wire::ReadTaskLog>(&body)) {
+  if (const auto* question = body.get_if<wire::ReadTaskLog>()) {
     return begin_read(session, id, *question);
   }
-  if (const auto* stop = std::get_if<wire::StopAgent>(&body)) {
+  if (const auto* stop = body.get_if<wire::StopAgent>()) {
     answer(session, id, wire::Done{});
     return on_stop_requested_(stop->kill_tasks);
   }
-  if (std::holds_alternative<wire::GetMetrics>(body)) {
+  if (body.is<wire::GetMetrics>()) {
     return monitor_.measure(lifeline_.guard([this, session, id](const std::vector<TaskUsage>&) {
       answer(session, id, wire::MetricsAnswer{metrics_of_all_()});
     }));
   }
   if (serve_exec(session, id, body)) return;
-  const auto* change = std::get_if<wire::ChangeVolume>(&body);
+  const auto* change = body.get_if<wire::ChangeVolume>();
   if (change != nullptr && change->action != wire::VolumeAction::snapshot) {
     return copies_.serve(
         *change, [answer = answerer(session, id)](Result<wire::VolumeProgress> now) {
@@ -147,7 +146,7 @@ void AdminService::serve(runtime::SessionId session, std::uint64_t id,
   }
   if (monitor_.serve(body, answerer(session, id))) return;
   if (serve_files(host_, directory_, body, answerer(session, id))) return;
-  if (const auto* get = std::get_if<wire::GetNames>(&body)) {
+  if (const auto* get = body.get_if<wire::GetNames>()) {
     return host_.post_disk([&host = host_, directory = directory_, service = get->service,
                             answer = answerer(session, id)] {
       host.post([answer, rows = names_of_service(directory, service)] {
@@ -161,13 +160,13 @@ void AdminService::serve(runtime::SessionId session, std::uint64_t id,
 
 bool AdminService::serve_exec(runtime::SessionId session, std::uint64_t id,
                               const wire::AdminBody& body) {
-  if (const auto* start = std::get_if<wire::StartExec>(&body)) {
+  if (const auto* start = body.get_if<wire::StartExec>()) {
     start_exec(session, id, *start);
-  } else if (const auto* write = std::get_if<wire::WriteExec>(&body)) {
+  } else if (const auto* write = body.get_if<wire::WriteExec>()) {
     commands_.write(*write, answerer(session, id));
-  } else if (const auto* read = std::get_if<wire::ReadExec>(&body)) {
+  } else if (const auto* read = body.get_if<wire::ReadExec>()) {
     commands_.read(*read, answerer(session, id));
-  } else if (const auto* control = std::get_if<wire::ControlExec>(&body)) {
+  } else if (const auto* control = body.get_if<wire::ControlExec>()) {
     if (control->close) started_[session].erase(control->session);
     commands_.control(*control, answerer(session, id));
   } else {

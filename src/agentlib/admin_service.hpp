@@ -15,10 +15,10 @@
 #include "agentlib/monitor/task_monitor.hpp"
 #include "agentlib/volumes/volume_copies.hpp"
 #include "cluster/metrics.hpp"
-#include "model/records.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/file_messages.hpp"
 
 namespace cluster::agentlib {
 

@@ -9,7 +9,6 @@
 #include "agentlib/executor/executor_link.hpp"
 #include "cluster/agent.hpp"
 #include "model/access.hpp"
-#include "model/records.hpp"
 
 namespace cluster {
 

@@ -67,7 +67,7 @@ void AgentCore::on_message(const Timestamp& at, LinkId link, const wire::AgentMe
                            Effects& effects) {
   if (link != link_.link()) return;
   link_.on_heard(at.now);
-  std::visit([&](const auto& body) { receive(at, body, effects); }, message);
+  message.visit([&](const auto& body) { receive(at, body, effects); });
   advance_stop(at, effects);
   save_identity(effects);
 }

@@ -117,7 +117,7 @@ void AgentDriver::on_message(runtime::SessionId session, Bytes message) {
     host_.transport().close(session);
     return on_close(session, decoded.error());
   }
-  if (const auto* run = std::get_if<wire::RunTask>(&*decoded)) {
+  if (const auto* run = decoded->get_if<wire::RunTask>()) {
     const TaskKey key{run->framework, run->task};
     if (core_.tasks().find(key) == nullptr) trace_.on_received(key, host_.wall_now());
   }
@@ -176,7 +176,7 @@ void AgentDriver::perform(const Hang& hang) {
 void AgentDriver::perform(const Send& send) {
   // Messages for an earlier link are dropped; those that still matter are sent again on this one.
   if (send.link != link_ || !session_) return;
-  if (const auto* update = std::get_if<wire::AgentUpdate>(&send.message)) {
+  if (const auto* update = send.message.get_if<wire::AgentUpdate>()) {
     wire::AgentUpdate complete = *update;
     trace_.complete(complete, host_.wall_now());
     host_.transport().send(session_, wire::encode(wire::AgentMessage(std::move(complete))));

@@ -10,7 +10,7 @@
 #include <optional>
 #include <vector>
 
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 #include "wire/agent_messages.hpp"
 
 namespace cluster::agentlib {

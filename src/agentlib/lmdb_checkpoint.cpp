@@ -104,7 +104,7 @@ std::optional<TaskRow> decode_row(std::string_view value) {
   if (!split_header(value, header, body) || header.update_size > body.size()) return std::nullopt;
   auto message = wire::decode_agent_message(body.substr(0, header.update_size));
   if (!message) return std::nullopt;
-  auto* update = std::get_if<wire::AgentUpdate>(&*message);
+  auto* update = message->get_if<wire::AgentUpdate>();
   if (update == nullptr) return std::nullopt;
   std::string_view spec = body.substr(header.update_size);
   RunRecord run;

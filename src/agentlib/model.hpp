@@ -10,7 +10,6 @@
 #include "base/task/spec_rules.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
-#include "model/records.hpp"
 #include "runtime/timestamp.hpp"
 #include "wire/agent_messages.hpp"
 #include "wire/agent_problem.hpp"

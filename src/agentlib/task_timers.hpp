@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cluster/types.hpp"
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

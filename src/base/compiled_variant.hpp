@@ -1,175 +1,158 @@
-// A `std::variant` with many alternatives, whose copies, moves, comparisons and destruction are
-// compiled once.
+// A variant for dozens of types, such as the messages of a protocol. A `std::variant` of that size
+// costs the compiler seconds in each source that uses it, and each source needs all of its types.
+// Here one source compiles the copies, moves and comparisons, and the others need only the types
+// that they name.
 //
-// The compiler writes these functions again in each source that uses a `std::variant` by value,
-// which takes seconds and megabytes if there are dozens of alternatives. One source instantiates
-// them for this type, and all others only call them:
-//
-//   struct BodyTypes {
-//     using Variant = std::variant<GetStatus, GetAgents>;
+//   struct BodyTypes : TypeList<GetStatus, GetAgents> {
+//     static VariantKinds kinds();
 //   };
 //   using Body = CompiledVariant<BodyTypes>;
-//   extern template class CompiledVariant<BodyTypes>;  // In the header.
-//   template class CompiledVariant<BodyTypes>;         // In one source.
+//   VariantKinds BodyTypes::kinds() { return kinds_of(BodyTypes()); }  // In one source.
 #pragma once
 
-#include <algorithm>
-#include <array>
-#include <concepts>
 #include <cstddef>
 #include <new>
-#include <string_view>
+#include <span>
 #include <type_traits>
 #include <utility>
-#include <variant>
+
+#include "base/type_list.hpp"
 
 namespace cluster {
 
-// A text that can be an argument of a template.
-template <std::size_t size>
-struct FixedText {
-  constexpr FixedText(const char (&from)[size]) { std::copy_n(from, size, text); }
-  char text[size];
-};
+// Its address identifies T. It is not constant, so that no linker merges two of them.
+template <class T>
+inline char type_mark = 0;
 
-// One type of a `NamedTypes`.
-template <FixedText text, class T>
-struct Named {
-  using Type = T;
-  static constexpr std::string_view name = text.text;
+// The functions of one alternative. The first three construct a value at `to`.
+struct VariantKind {
+  const char* mark;
+  std::size_t size;
+  void (*make)(void* to);
+  void (*copy)(void* to, const void* from);
+  void (*move)(void* to, void* from);
+  void (*destroy)(void*);
+  bool (*equal)(const void*, const void*);
 };
+using VariantKinds = std::span<const VariantKind>;
 
-// The types of a variant with a name for each, such as the union member that encodes it.
-template <class... Of>
-struct NamedTypes {
-  using List = NamedTypes;
-  using Variant = std::variant<typename Of::Type...>;
-  static constexpr std::array<std::string_view, sizeof...(Of)> names{Of::name...};
-};
+template <class T>
+constexpr VariantKind kind_of_type() {
+  static_assert(alignof(T) <= alignof(std::max_align_t));
+  return {&type_mark<T>,
+          sizeof(T),
+          [](void* to) { new (to) T(); },
+          [](void* to, const void* from) { new (to) T(*static_cast<const T*>(from)); },
+          [](void* to, void* from) { new (to) T(std::move(*static_cast<T*>(from))); },
+          [](void* value) { static_cast<T*>(value)->~T(); },
+          [](const void* a, const void* b) {
+            return *static_cast<const T*>(a) == *static_cast<const T*>(b);
+          }};
+}
 
-// Joins several `NamedTypes` to one.
-template <class... Lists>
-struct JoinedTypes;
 template <class... Types>
-struct JoinedTypes<NamedTypes<Types...>> : NamedTypes<Types...> {};
-template <class... Types, class... More, class... Rest>
-struct JoinedTypes<NamedTypes<Types...>, NamedTypes<More...>, Rest...>
-    : JoinedTypes<NamedTypes<Types..., More...>, Rest...> {};
+VariantKinds kinds_of(const TypeList<Types...>&) {
+  static constexpr VariantKind kinds[] = {kind_of_type<Types>()...};
+  return kinds;
+}
 
-template <class Value, class Variant>
-inline constexpr bool is_alternative_of = false;
-template <class Value, class... Types>
-inline constexpr bool is_alternative_of<Value, std::variant<Types...>> =
-    (std::same_as<Value, Types> || ...);
-
-// Calls a function for the current type of a variant, by its index. The copies and moves of a
-// `std::variant` itself need a function for each pair of types.
-template <class Variant>
-struct VariantTable;
-template <class... Types>
-struct VariantTable<std::variant<Types...>> {
-  using Variant = std::variant<Types...>;
-
-  template <class T>
-  static constexpr std::size_t index_of() {
-    std::size_t index = 0;
-    static_cast<void>(((std::same_as<T, Types> || (++index, false)) || ...));
-    return index;
-  }
-
-  // Every standard library stores the value of a variant at the variant's own address.
-  static const void* content(const Variant& variant) { return &variant; }
-  static void* content(Variant& variant) { return &variant; }
-
-  // Moves from `value`, which has the type of this index.
-  static void take(Variant& variant, std::size_t index, void* value) {
-    static constexpr void (*table[])(Variant&, void*) = {&take_as<Types>...};
-    if (index < sizeof...(Types)) table[index](variant, value);
-  }
-  static void copy(Variant& variant, std::size_t index, const void* value) {
-    static constexpr void (*table[])(Variant&, const void*) = {&copy_as<Types>...};
-    if (index < sizeof...(Types)) table[index](variant, value);
-  }
-  static bool equal(std::size_t index, const void* a, const void* b) {
-    static constexpr bool (*table[])(const void*, const void*) = {&equal_as<Types>...};
-    return index >= sizeof...(Types) || table[index](a, b);
-  }
-
- private:
-  template <class T>
-  static void take_as(Variant& variant, void* value) {
-    T taken(std::move(*std::launder(static_cast<T*>(value))));
-    variant.template emplace<T>(std::move(taken));
-  }
-  template <class T>
-  static void copy_as(Variant& variant, const void* value) {
-    T copied(*std::launder(static_cast<const T*>(value)));
-    variant.template emplace<T>(std::move(copied));
-  }
-  template <class T>
-  static bool equal_as(const void* a, const void* b) {
-    return *std::launder(static_cast<const T*>(a)) == *std::launder(static_cast<const T*>(b));
-  }
-};
-
-template <class Of>
-class CompiledVariant : public Of::Variant {
+// Holds one value of any kind. As in a `std::variant`, a move leaves a valid value of the same type
+// at the same address.
+class VariantValue {
  public:
-  using Variant = typename Of::Variant;
+  explicit VariantValue(const VariantKind&);
+  VariantValue(VariantKinds, const char* mark, const void* copied);
+  VariantValue(VariantKinds, const char* mark, void* moved);
+  VariantValue(const VariantValue&);
+  VariantValue(VariantValue&&) noexcept;
+  VariantValue& operator=(const VariantValue&);
+  VariantValue& operator=(VariantValue&&) noexcept;
+  ~VariantValue();
 
-  CompiledVariant();
-  template <class Value>
-  requires is_alternative_of<std::remove_cvref_t<Value>, Variant> CompiledVariant(
-      Value&& value)  // Converts implicitly, as `std::variant` does.
-      : CompiledVariant() {
-    std::remove_cvref_t<Value> taken(std::forward<Value>(value));
-    take(VariantTable<Variant>::template index_of<std::remove_cvref_t<Value>>(), &taken);
-  }
-  CompiledVariant(const CompiledVariant&);
-  CompiledVariant(CompiledVariant&&) noexcept;
-  CompiledVariant& operator=(const CompiledVariant&);
-  CompiledVariant& operator=(CompiledVariant&&) noexcept;
-  ~CompiledVariant();
+  const VariantKind& kind() const { return *kind_; }
+  void* address() const { return large_ ? large_ : const_cast<std::byte*>(small_); }
+  // Returns the address. The value must have this mark.
+  void* address_of(const char* mark) const;
+  // Replaces the value by the default of this kind.
+  void reset(const VariantKind&) noexcept;
 
-  bool equals(const CompiledVariant&) const;
-  friend bool operator==(const CompiledVariant& a, const CompiledVariant& b) { return a.equals(b); }
+  bool operator==(const VariantValue&) const;
 
  private:
-  void take(std::size_t index, void* value);
+  void* allocate(const VariantKind&) noexcept;
+  void destroy() noexcept;
+
+  const VariantKind* kind_;
+  void* large_;  // Null if the value fits into `small_`, as frequent messages do.
+  alignas(std::max_align_t) std::byte small_[256];
 };
 
-// These are defined outside the class, because `extern template` has no effect on inline functions.
+// `Of` has `kinds()` and `has<T>`. At first the variant holds the default of the first type.
 template <class Of>
-CompiledVariant<Of>::CompiledVariant() = default;
+class CompiledVariant {
+ public:
+  CompiledVariant() : value_(Of::kinds().front()) {}
+  template <In<Of> T>
+  CompiledVariant(const T& value) : value_(Of::kinds(), &type_mark<T>, &value) {}
+  template <In<Of> T>  // No reference is in the list, so this takes only rvalues.
+  CompiledVariant(T&& value) : value_(Of::kinds(), &type_mark<T>, &value) {}
+
+  // The value has one of these types.
+  template <In<Of>... Types>
+  bool is() const {
+    return ((value_.kind().mark == &type_mark<Types>) || ...);
+  }
+  template <In<Of> T>
+  const T* get_if() const {
+    return is<T>() ? static_cast<const T*>(value_.address()) : nullptr;
+  }
+  template <In<Of> T>
+  T* get_if() {
+    return is<T>() ? static_cast<T*>(value_.address()) : nullptr;
+  }
+  // The value must be a T.
+  template <In<Of> T>
+  const T& get() const& {
+    return *static_cast<const T*>(value_.address_of(&type_mark<T>));
+  }
+  template <In<Of> T>
+  T& get() & {
+    return *static_cast<T*>(value_.address_of(&type_mark<T>));
+  }
+  template <In<Of> T>
+  T get() && {
+    return std::move(get<T>());
+  }
+
+  // Returns `function(value)`. This needs all types: see `Alternatives` below.
+  template <class Function, class Self = CompiledVariant>
+  auto visit(Function&& function) const {
+    return visit(function, Alternatives<Self>());
+  }
+
+  // For conversions that look at descriptions instead of types (base/shape.hpp).
+  std::size_t index() const { return static_cast<std::size_t>(&value_.kind() - &Of::kinds()[0]); }
+  const void* address() const { return value_.address(); }
+  void* reset(std::size_t index) { return value_.reset(Of::kinds()[index]), value_.address(); }
+
+  friend bool operator==(const CompiledVariant&, const CompiledVariant&) = default;
+
+ private:
+  template <class T, class Function>
+  static auto call(Function& function, const void* value) {
+    return function(*static_cast<const T*>(value));
+  }
+  template <class Function, class... Types>
+  auto visit(Function& function, const TypeList<Types...>&) const {
+    static constexpr std::array calls{&call<Types, Function>...};
+    return calls[index()](function, address());
+  }
+
+  VariantValue value_;
+};
+
+// If `Of` does not list the types itself, specialise this where all of them are known.
 template <class Of>
-CompiledVariant<Of>::CompiledVariant(const CompiledVariant& other) : CompiledVariant() {
-  VariantTable<Variant>::copy(*this, other.index(), VariantTable<Variant>::content(other));
-}
-template <class Of>
-CompiledVariant<Of>::CompiledVariant(CompiledVariant&& other) noexcept : CompiledVariant() {
-  take(other.index(), VariantTable<Variant>::content(other));
-}
-template <class Of>
-CompiledVariant<Of>& CompiledVariant<Of>::operator=(const CompiledVariant& other) {
-  VariantTable<Variant>::copy(*this, other.index(), VariantTable<Variant>::content(other));
-  return *this;
-}
-template <class Of>
-CompiledVariant<Of>& CompiledVariant<Of>::operator=(CompiledVariant&& other) noexcept {
-  take(other.index(), VariantTable<Variant>::content(other));
-  return *this;
-}
-template <class Of>
-CompiledVariant<Of>::~CompiledVariant() = default;
-template <class Of>
-bool CompiledVariant<Of>::equals(const CompiledVariant& other) const {
-  using Table = VariantTable<Variant>;
-  return this->index() == other.index() &&
-         Table::equal(this->index(), Table::content(*this), Table::content(other));
-}
-template <class Of>
-void CompiledVariant<Of>::take(std::size_t index, void* value) {
-  VariantTable<Variant>::take(*this, index, value);
-}
+struct Alternatives<CompiledVariant<Of>> : Of {};
 
 }  // namespace cluster

@@ -73,7 +73,7 @@ struct Shape {
     list,      // `std::vector`
     map,       // `std::map` with text as keys.
     optional,  // `std::optional`
-    variant,   // `std::variant`, whose alternatives are `members`.
+    variant,   // `std::variant` or `CompiledVariant`, whose alternatives are `members`.
     custom
   };
 
@@ -109,16 +109,6 @@ bool equal(const Shape&, const void* a, const void* b);
 // Numbers of `Shape::size` bytes.
 std::uint64_t load_number(const void* from, std::size_t size);
 void store_number(void* to, std::size_t size, std::uint64_t value);
-
-// A variant can have names for its alternatives. In a list of both, they cannot get out of step:
-//   using Bodies = NamedTypes<Named<"getStatus", GetStatus>, Named<"getTasks", GetTasks>>;
-//   using Body = Bodies::Variant;
-//   template <> struct Alternatives<Body> : Bodies {};
-// A `CompiledVariant` has the names of the type that it is made from.
-template <class T>
-struct Alternatives;
-template <class Of>
-struct Alternatives<CompiledVariant<Of>> : Of {};
 
 // Says what an id identifies, for errors. Declare such a function beside each further type of ids.
 constexpr std::string_view subject_of(const AgentId*) { return "agent"; }
@@ -309,30 +299,34 @@ struct Description<std::optional<Item>> {
     shape.item = &shape_of<Item>();
     shape.count = [](const void* value) { return std::size_t{as<T>(value).has_value()}; };
     shape.content = [](const void* value) -> const void* { return &*as<T>(value); };
-    shape.make = [](void* value, std::size_t) -> void* { return &as<T>(value).emplace(); };
+    shape.make = [](void* value, std::size_t) -> void* { return &as<T>(value).emplace(Item()); };
   }
 };
 
-// T is the variant or a class that is derived from it.
-template <class T, class... Types>
-struct VariantDescription {
-  static void fill(Shape& shape) {
-    shape.kind = Shape::Kind::variant;
-    (shape.members.push_back({.shape = &shape_of<Types>()}), ...);
-    if constexpr (requires { Alternatives<T>::names; }) {
-      static_assert(Alternatives<T>::names.size() == sizeof...(Types));
-      for (std::size_t i = 0; i < sizeof...(Types); ++i) {
-        shape.members[i].name = Alternatives<T>::names[i];
-      }
+template <class Variant, class... Types>
+void describe_alternatives(Shape& shape, const TypeList<Types...>&) {
+  shape.kind = Shape::Kind::variant;
+  for (const Shape* each : {&shape_of<Types>()...}) shape.members.push_back({.shape = each});
+  if constexpr (requires { Alternatives<Variant>::names; }) {
+    static_assert(Alternatives<Variant>::names.size() == sizeof...(Types));
+    for (std::size_t i = 0; i < sizeof...(Types); ++i) {
+      shape.members[i].name = Alternatives<Variant>::names[i];
     }
-    shape.count = [](const void* value) { return as<T>(value).index(); };
-    shape.content = [](const void* value) {
-      return VariantTable<std::variant<Types...>>::content(as<T>(value));
-    };
+  }
+  shape.count = [](const void* value) { return as<Variant>(value).index(); };
+}
+
+template <class... Types>
+struct Description<std::variant<Types...>> {
+  using T = std::variant<Types...>;
+  static void fill(Shape& shape) {
+    describe_alternatives<T>(shape, TypeList<Types...>());
+    // Every standard library stores the value of a variant at the variant's own address.
+    shape.content = [](const void* value) { return value; };
     shape.make = [](void* value, std::size_t n) {
       static constexpr void (*change[])(T&) = {&change_to<Types>...};
       change[n](as<T>(value));
-      return VariantTable<std::variant<Types...>>::content(as<T>(value));
+      return value;
     };
   }
   template <class Type>
@@ -340,16 +334,16 @@ struct VariantDescription {
     value.template emplace<Type>(Type());  // This constructor is also used for moves.
   }
 };
-template <class... Types>
-struct Description<std::variant<Types...>> : VariantDescription<std::variant<Types...>, Types...> {
-};
-template <class T, class Variant>
-struct CompiledDescription;
-template <class T, class... Types>
-struct CompiledDescription<T, std::variant<Types...>> : VariantDescription<T, Types...> {};
+
 template <class Of>
-struct Description<CompiledVariant<Of>>
-    : CompiledDescription<CompiledVariant<Of>, typename Of::Variant> {};
+struct Description<CompiledVariant<Of>> {
+  using T = CompiledVariant<Of>;
+  static void fill(Shape& shape) {
+    describe_alternatives<T>(shape, Alternatives<T>());
+    shape.content = [](const void* value) { return as<T>(value).address(); };
+    shape.make = [](void* value, std::size_t n) { return as<T>(value).reset(n); };
+  }
+};
 
 }  // namespace shapes
 

@@ -12,6 +12,7 @@
 #include "gateway/own_address.hpp"
 #include "gateway/web/metrics_page.hpp"
 #include "http/server.hpp"
+#include "wire/member_messages.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -111,7 +112,7 @@ class HttpAgentGateway final : public AgentGateway {
   // Node thread only.
   void serve_metrics(const std::shared_ptr<HttpReply>& reply) {
     agentlib::AgentParts::ask(*agent_, wire::GetMetrics{}, [reply](const wire::AdminBody& answer) {
-      const auto* all = std::get_if<wire::MetricsAnswer>(&answer);
+      const auto* all = answer.get_if<wire::MetricsAnswer>();
       reply->respond(all == nullptr ? refusal(503, "The agent has no metrics at present")
                                     : prometheus_page(all->metrics));
     });

@@ -8,7 +8,7 @@
 #include "cluster/metrics.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 #include "runtime/host.hpp"
 #include "services/http.hpp"
 

@@ -94,26 +94,25 @@ void Core::on(Timestamp at, SessionId id, const wire::AgentMessage& message, Eff
   const AgentId agent = session->agent;
   if (agent) parts_.agents.on_heard(at, agent);
 
-  if (const auto* request = std::get_if<wire::RegisterAgentRequest>(&message)) {
+  if (const auto* request = message.get_if<wire::RegisterAgentRequest>()) {
     parts_.agents.on(at, id, *request, effects);
-  } else if (const auto* update = std::get_if<wire::AgentUpdate>(&message); update && agent) {
+  } else if (const auto* update = message.get_if<wire::AgentUpdate>(); update && agent) {
     const TaskKey key{update->framework, update->status.task};
     if (!update->spans.empty() && parts_.tasks.agent_of(key) == agent) {
       parts_.activity.on_spans(key, update->spans);
     }
     parts_.tasks.on_update(at, agent, update->framework, update->status, effects);
-  } else if (const auto* condition = std::get_if<wire::AgentCondition>(&message);
-             condition && agent) {
+  } else if (const auto* condition = message.get_if<wire::AgentCondition>(); condition && agent) {
     parts_.agents.on(at, agent, *condition, effects);
-  } else if (const auto* data = std::get_if<wire::AgentExecutorMessage>(&message); data && agent) {
+  } else if (const auto* data = message.get_if<wire::AgentExecutorMessage>(); data && agent) {
     parts_.frameworks.on(agent, *data, effects);
-  } else if (const auto* question = std::get_if<wire::AccessQuery>(&message); question && agent) {
+  } else if (const auto* question = message.get_if<wire::AccessQuery>(); question && agent) {
     const wire::AccessVerdict verdict = decide(at, parts_, agent, *question, effects);
     parts_.agents.on_verdict(agent, verdict);
     effects.send(id, wire::AgentMessage(verdict));
-  } else if (const auto* removal = std::get_if<wire::VolumeRemoval>(&message); removal && agent) {
+  } else if (const auto* removal = message.get_if<wire::VolumeRemoval>(); removal && agent) {
     parts_.operations.on(at, agent, *removal, effects);
-  } else if (!std::holds_alternative<wire::AgentPong>(message) || !agent) {
+  } else if (!message.is<wire::AgentPong>() || !agent) {
     parts_.sessions.protocol_error(
         at, id,
         Error{Errc::protocol, "an agent registers first, then speaks of its tasks and itself"},
@@ -128,9 +127,9 @@ void Core::on(Timestamp at, SessionId id, const wire::SchedulerMessage& message,
   session->heard = at.now;
   const FrameworkId framework = session->framework;
 
-  if (const auto* subscribe = std::get_if<wire::Subscribe>(&message)) {
+  if (const auto* subscribe = message.get_if<wire::Subscribe>()) {
     parts_.frameworks.on(at, id, *subscribe, effects);
-  } else if (std::holds_alternative<wire::SchedulerPong>(message)) {
+  } else if (message.is<wire::SchedulerPong>()) {
     // The message only shows that the scheduler is alive, which is already recorded.
   } else if (framework && parts_.frameworks.session_of(framework) == id) {
     parts_.frameworks.on(at, framework, message, effects);

@@ -316,7 +316,7 @@ struct MasterDriver::Impl {
   template <class Message>
   void handle(SessionId id, Lane lane, const Result<Message>& message) {
     if constexpr (std::is_same_v<Message, wire::SchedulerMessage>) {
-      const auto* call = message ? std::get_if<wire::Subscribe>(&*message) : nullptr;
+      const auto* call = message ? message->template get_if<wire::Subscribe>() : nullptr;
       if (core && call != nullptr) return subscribe(id, *call);
     }
     act([&](Effects& effects) {

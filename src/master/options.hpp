@@ -12,8 +12,9 @@
 #include "base/bytes/secret_box.hpp"
 #include "cluster/allocator.hpp"
 #include "cluster/log.hpp"
+#include "cluster/task.hpp"
 #include "cluster/types.hpp"
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 
 namespace cluster::master {
 

@@ -15,7 +15,6 @@
 #include "base/fields.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
-#include "model/records.hpp"
 
 namespace cluster {
 

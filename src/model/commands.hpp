@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/compiled_variant.hpp"
 #include "base/fields.hpp"
+#include "base/type_list.hpp"
 #include "cluster/allocator.hpp"
 #include "model/records.hpp"
 

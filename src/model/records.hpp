@@ -19,7 +19,9 @@
 #include "model/job.hpp"
 #include "model/job_tasks.hpp"
 #include "model/lazily_allocated.hpp"
+#include "model/operation.hpp"
 #include "model/reservations.hpp"
+#include "model/task_key.hpp"
 
 namespace cluster {
 
@@ -118,29 +120,6 @@ struct RoleRecord {
   friend bool operator==(const RoleRecord&, const RoleRecord&) = default;
 };
 
-struct TaskKey {
-  FrameworkId framework;
-  TaskId task;
-
-  friend bool operator==(const TaskKey&, const TaskKey&) = default;
-  friend auto operator<=>(const TaskKey& a, const TaskKey& b) {
-    // Rows of one framework share the id's text, so this comparison does not read it.
-    return a.framework == b.framework ? a.task <=> b.task : a.framework <=> b.framework;
-  }
-};
-
-}  // namespace cluster
-
-// Tasks of different frameworks rarely have the same id.
-template <>
-struct std::hash<cluster::TaskKey> {
-  std::size_t operator()(const cluster::TaskKey& key) const noexcept {
-    return std::hash<cluster::TaskId>{}(key.task);
-  }
-};
-
-namespace cluster {
-
 // Details that only few tasks have, or only few open ones.
 struct TaskDetails {
   struct Step {
@@ -215,54 +194,6 @@ struct JobRecord {
 
   friend bool operator==(const JobRecord&, const JobRecord&) = default;
 };
-
-using OperationId = Name<struct OperationTag>;
-constexpr std::string_view subject_of(const OperationId*) { return "operation"; }
-
-// A change of an agent's reservations or volumes. The record exists from its log entry until the
-// requester has received the result.
-struct OperationRecord {
-  enum class Kind : std::uint8_t {
-    reserve = 0,
-    unreserve = 1,
-    create_volume = 2,
-    destroy_volume = 3,
-    grow_volume = 4,  // This and the next: since format 9.
-    shrink_volume = 5
-  };
-  enum class State : std::uint8_t {
-    pending = 0,  // The agent has not completed its part.
-    finished = 1,
-    failed = 2  // The operation failed and was undone.
-  };
-
-  OperationId id;
-  // The requester. Empty: an operator, who is informed by the entry's events.
-  FrameworkId framework;
-  AgentId agent;
-  Kind kind = Kind::reserve;
-  // The resources that are reserved or unreserved. The disk that a volume gets or gives back.
-  Reservation reservation;
-  // Used by the other kinds. The id is enough to destroy a volume. Another size needs the present
-  // one, too, so that it is not changed twice.
-  Volume volume;
-  State state = State::pending;
-  std::string message;
-  WallTime since{};
-
-  CLUSTER_FIELDS(id, framework | may_be_empty, agent, kind, reservation, volume, state, message,
-                 since)
-  friend bool operator==(const OperationRecord&, const OperationRecord&) = default;
-};
-constexpr OperationRecord::Kind last_value(OperationRecord::Kind) {
-  return OperationRecord::Kind::shrink_volume;
-}
-constexpr bool is_of_volume(OperationRecord::Kind kind) {
-  return kind != OperationRecord::Kind::reserve && kind != OperationRecord::Kind::unreserve;
-}
-constexpr OperationRecord::State last_value(OperationRecord::State) {
-  return OperationRecord::State::failed;
-}
 
 // A value that operators have stored for tasks. Only the masters can decrypt it.
 struct SecretRecord {

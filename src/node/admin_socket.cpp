@@ -4,6 +4,7 @@
 
 #include "base/endpoint.hpp"
 #include "base/metrics/metrics.hpp"
+#include "wire/member_messages.hpp"
 
 namespace cluster::node {
 
@@ -49,7 +50,7 @@ void AdminSocket::forward_to(std::vector<Endpoint> masters) {
 }
 
 void AdminSocket::handle(const operators::Request& request, operators::Reply reply) {
-  if (std::holds_alternative<wire::GetNode>(request.body)) {
+  if (request.body.is<wire::GetNode>()) {
     return reply(wire::NodeAnswer{status_()});
   }
   if (client_ == nullptr) {

@@ -10,6 +10,7 @@
 #include "operator/simple_changes.hpp"
 #include "registry/state/holdings.hpp"
 #include "schedules/times.hpp"
+#include "wire/admin_messages.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -22,8 +23,6 @@ using registry::object_of_service;
 
 template <class T, class... Types>
 concept OneOf = (std::same_as<T, Types> || ...);
-template <class T, class List>
-concept In = is_alternative_of<T, typename List::Variant>;
 
 RequestNeeds needs(std::string what, Right right, AccessObject object = {}) {
   return {.what = std::move(what), .needs = {{right, std::move(object)}}};
@@ -335,7 +334,7 @@ std::string audit_text(const wire::ChangeAgentRequest& change) {
 }
 
 RequestNeeds needs_of(const Request& request, const ClusterState& state) {
-  return std::visit(Table{request, state}, request.body);
+  return request.body.visit(Table{request, state});
 }
 
 Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& state) {

@@ -11,6 +11,9 @@
 #include "operator/request.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/access_objects.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/schedule_messages.hpp"
+#include "wire/service_messages.hpp"
 
 namespace cluster::operators {
 

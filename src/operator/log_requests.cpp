@@ -5,6 +5,7 @@
 
 #include "registry/digest_watch.hpp"
 #include "replog/open.hpp"
+#include "wire/file_messages.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -27,23 +28,23 @@ bool LogRequests::on(const wire::AdminBody& request, const Reply& reply) {
     if (!members) return reply(wire::Failure{std::move(members).error()});
     reply(wire::MembersAnswer{*std::move(members), log_.leadership().leader});
   };
-  if (std::holds_alternative<wire::GetMembers>(request)) {
+  if (request.is<wire::GetMembers>()) {
     respond_members(log_.members());
-  } else if (const auto* change = std::get_if<wire::ChangeMembersRequest>(&request)) {
+  } else if (const auto* change = request.get_if<wire::ChangeMembersRequest>()) {
     log_.change_members(change->edits).then(lifeline_.guard(respond_members));
-  } else if (const auto* add = std::get_if<wire::AddMemberRequest>(&request)) {
+  } else if (const auto* add = request.get_if<wire::AddMemberRequest>()) {
     log_.add_member(add->newcomer).then(respond(reply, [](JoinToken token) {
       return wire::JoinTokenAnswer{std::move(token)};
     }));
-  } else if (const auto* transfer = std::get_if<wire::TransferLeadershipRequest>(&request)) {
+  } else if (const auto* transfer = request.get_if<wire::TransferLeadershipRequest>()) {
     log_.transfer_leadership(transfer->to).then(respond(reply, [](const Leadership& now) {
       return wire::LeaderAnswer{.leader = now.leader, .term = now.term};
     }));
-  } else if (std::holds_alternative<wire::BeginBackup>(request)) {
+  } else if (request.is<wire::BeginBackup>()) {
     begin_backup(reply);
-  } else if (const auto* snapshot = std::get_if<wire::ReadSnapshot>(&request)) {
+  } else if (const auto* snapshot = request.get_if<wire::ReadSnapshot>()) {
     read(*snapshot, reply);
-  } else if (const auto* entries = std::get_if<wire::ReadEntries>(&request)) {
+  } else if (const auto* entries = request.get_if<wire::ReadEntries>()) {
     read(*entries, reply);
   } else {
     return false;

@@ -9,6 +9,7 @@
 #include "cluster/result.hpp"
 #include "operator/request.hpp"
 #include "runtime/host.hpp"
+#include "wire/member_messages.hpp"
 
 namespace cluster::operators {
 

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/member_messages.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -90,7 +91,7 @@ void PeerWatch::on_message(runtime::SessionId session, Bytes bytes) {
   if (!peer) return;
   peer->answered = host_.now();
   auto message = wire::decode_admin_message(bytes.view());
-  auto* status = message ? std::get_if<wire::MasterStatus>(&message->body) : nullptr;
+  auto* status = message ? message->body.get_if<wire::MasterStatus>() : nullptr;
   if (status) set_http(*peer, std::move(status->http));
 }
 

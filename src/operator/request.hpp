@@ -9,7 +9,8 @@
 #include <string>
 
 #include "cluster/types.hpp"
-#include "wire/admin_messages.hpp"
+#include "model/access.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::operators {
 

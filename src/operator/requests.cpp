@@ -12,6 +12,7 @@
 #include "operator/simple_changes.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/holdings.hpp"
+#include "wire/admin_messages.hpp"
 #include "wire/spec_codec.hpp"
 
 namespace cluster::operators {
@@ -58,15 +59,15 @@ ClusterCommand command_of(const Change& change, WallTime at) {
 
 void Requests::on(master::Timestamp at, master::Core& core, Request request, Reply reply,
                   master::Effects& effects) {
-  if (is_query(request.body) && !std::holds_alternative<wire::GetJob>(request.body) &&
-      !std::holds_alternative<wire::GetServices>(request.body)) {
+  if (is_query(request.body) && !request.body.is<wire::GetJob>() &&
+      !request.body.is<wire::GetServices>()) {
     return queries_.push_back(
         {.body = std::move(request.body),
          .reply = std::move(reply),
          .rights = registry::AccessControl(state_).rights_of(request.caller)});
   }
   const Call call{at, core, request, reply, effects};
-  std::visit([&](const auto& body) { on(call, body); }, request.body);
+  request.body.visit([&](const auto& body) { on(call, body); });
 }
 
 template <class Other>
@@ -80,7 +81,7 @@ void Requests::on(const Call& call, const Other& request) {
     return propose(call, std::move(change.what), std::move(change.command),
                    [](const std::string& why) { return failure(Errc::invalid_argument, why); });
   }
-  constexpr bool is_for_agent = is_alternative_of<Other, wire::AgentRequests::Variant>;
+  constexpr bool is_for_agent = In<Other, wire::AgentRequests>;
   call.reply(is_for_agent ? failure(Errc::invalid_argument,
                                     "this is a request for an agent; here is a master")
                           : failure(Errc::protocol, "this is no request that a master answers"));

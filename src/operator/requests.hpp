@@ -19,6 +19,11 @@
 #include "operator/request.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/cluster_state.hpp"
+#include "wire/access_messages.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/schedule_messages.hpp"
+#include "wire/service_messages.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::operators {
 

@@ -10,27 +10,23 @@
 #include "operator/queries/state_metrics.hpp"
 #include "operator/queries/visible_counts.hpp"
 #include "operator/requests.hpp"
+#include "registry/service/key_service.hpp"
 #include "registry/state/access_control.hpp"
 
 namespace cluster::operators {
 namespace {
 
-template <class... Types>
-bool is_one_of(const wire::AdminBody& body) {
-  return (std::holds_alternative<Types>(body) || ...);
-}
-
 // True for requests about the log, which forwards changes to its leader.
 bool is_about_log(const wire::AdminBody& body) {
-  return is_one_of<wire::GetMembers, wire::ChangeMembersRequest, wire::AddMemberRequest,
-                   wire::TransferLeadershipRequest, wire::BeginBackup, wire::ReadSnapshot,
-                   wire::ReadEntries>(body);
+  return body.is<wire::GetMembers, wire::ChangeMembersRequest, wire::AddMemberRequest,
+                 wire::TransferLeadershipRequest, wire::BeginBackup, wire::ReadSnapshot,
+                 wire::ReadEntries>();
 }
 
 // True for those of them that belong into the audit trail.
 bool is_recorded(const wire::AdminBody& body) {
-  return is_one_of<wire::ChangeMembersRequest, wire::AddMemberRequest,
-                   wire::TransferLeadershipRequest, wire::BeginBackup>(body);
+  return body.is<wire::ChangeMembersRequest, wire::AddMemberRequest,
+                 wire::TransferLeadershipRequest, wire::BeginBackup>();
 }
 
 }  // namespace
@@ -90,9 +86,9 @@ void Service::read(std::function<void(const View*)> read, bool with_waiting_task
 
 void Service::handle(Request request, Reply reply) {
   const wire::AdminBody& body = request.body;
-  if (std::holds_alternative<wire::GetStatus>(body)) return reply(status_for(request.caller));
+  if (body.is<wire::GetStatus>()) return reply(status_for(request.caller));
   const bool is_about_keys = registry::is_about_keys(body) && parts_.keys != nullptr;
-  if (is_about_keys || is_about_log(body) || std::holds_alternative<wire::GetMetrics>(body)) {
+  if (is_about_keys || is_about_log(body) || body.is<wire::GetMetrics>()) {
     return answer_here(std::move(request), std::move(reply), parts_.master.is_leading());
   }
   parts_.master.act(lifeline_.guard(
@@ -102,10 +98,10 @@ void Service::handle(Request request, Reply reply) {
         const auto admitted =
             admit(request, parts_.master.identify(request.caller), parts_.registry.state());
         if (!admitted) return refuse(request, admitted.error(), reply);
-        if (std::holds_alternative<wire::GetChanges>(request.body)) {
+        if (request.body.is<wire::GetChanges>()) {
           return changes_.on(std::move(request), std::move(reply));
         }
-        if (std::holds_alternative<wire::GetInstances>(request.body)) {
+        if (request.body.is<wire::GetInstances>()) {
           return instances_.on(std::move(request), std::move(reply));
         }
         requests_->on(at, *core, std::move(request), std::move(reply), effects);
@@ -128,7 +124,7 @@ void Service::answer_here(Request request, Reply reply, bool is_current) {
     return;
   }
   const wire::AdminBody& body = request.body;
-  if (std::holds_alternative<wire::GetMetrics>(body)) {
+  if (body.is<wire::GetMetrics>()) {
     return reply(wire::MetricsAnswer{parts_.metrics ? parts_.metrics() : Metrics{}});
   }
   if (registry::is_about_keys(body)) {
@@ -142,7 +138,7 @@ void Service::answer_here(Request request, Reply reply, bool is_current) {
   }
   log_requests_.on(
       body, lifeline_.guard([this, request, reply = std::move(reply)](wire::AdminBody response) {
-        const auto* failure = std::get_if<wire::Failure>(&response);
+        const auto* failure = response.get_if<wire::Failure>();
         audit_.done(request, failure != nullptr ? failure->error.message() : std::string());
         reply(std::move(response));
       }));
@@ -227,12 +223,12 @@ View Service::view_for(const std::vector<Query>& queries, master::Timestamp at,
   View view{.state = parts_.registry.view(), .live = core.view(at)};
   const bool is_about_tasks =
       want_waiting_tasks_ || std::ranges::any_of(queries, [](const Query& query) {
-        return is_one_of<wire::GetTasks, wire::GetTask, wire::GetExplanation>(query.body);
+        return query.body.is<wire::GetTasks, wire::GetTask, wire::GetExplanation>();
       });
   if (is_about_tasks && parts_.waiting_tasks) view.waiting = parts_.waiting_tasks(view.live);
   const bool is_about_services =
       want_waiting_tasks_ || std::ranges::any_of(queries, [](const Query& query) {
-        return std::holds_alternative<wire::GetServices>(query.body);
+        return query.body.is<wire::GetServices>();
       });
   if (is_about_services && parts_.count_service) {
     for (const auto& [name, document] : parts_.registry.state().documents()) {

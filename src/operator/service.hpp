@@ -31,8 +31,11 @@
 #include "operator/request.hpp"
 #include "operator/request_listener.hpp"
 #include "registry/driver.hpp"
-#include "registry/service/key_service.hpp"
 #include "runtime/host.hpp"
+
+namespace cluster::registry {
+class KeyService;
+}
 
 namespace cluster::operators {
 

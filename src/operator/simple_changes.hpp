@@ -11,7 +11,8 @@
 #include "model/access.hpp"
 #include "model/commands.hpp"
 #include "registry/state/format.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/resource_messages.hpp"
 
 namespace cluster::operators {
 

@@ -6,6 +6,7 @@
 
 #include "base/metrics/metrics.hpp"
 #include "replog/open.hpp"
+#include "wire/file_messages.hpp"
 
 namespace cluster::registry {
 namespace {

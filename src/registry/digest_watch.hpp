@@ -22,7 +22,8 @@
 #include "cluster/state_machine.hpp"
 #include "registry/digest_check.hpp"
 #include "runtime/host.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/member_messages.hpp"
 
 namespace cluster::registry {
 

@@ -8,6 +8,7 @@
 
 #include "base/check.hpp"
 #include "registry/key_entries.hpp"
+#include "registry/key_registry_core.hpp"
 #include "registry/shared_snapshot.hpp"
 #include "registry/state/command_codec.hpp"
 #include "registry/state/format.hpp"

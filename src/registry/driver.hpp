@@ -18,7 +18,7 @@
 #include "cluster/metrics.hpp"
 #include "cluster/state_machine.hpp"
 #include "registry/digest_note.hpp"
-#include "registry/key_registry_core.hpp"
+#include "registry/registry_access.hpp"
 #include "registry/state/cluster_state.hpp"
 #include "runtime/background_restore.hpp"
 #include "runtime/host.hpp"

@@ -37,6 +37,7 @@
 #include "registry/keys/lease_timer.hpp"
 #include "registry/keys/watch_hub.hpp"
 #include "registry/long_reads.hpp"
+#include "registry/registry_access.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster {
@@ -76,27 +77,6 @@ namespace registry {
 class DigestWatch;
 class KeyListener;
 }  // namespace registry
-
-struct RegistryAccess {
-  using Core = Registry::Core;
-  static Registry make(std::shared_ptr<RegistryBackend> backend) {
-    return Registry(std::move(backend));
-  }
-  static runtime::Host& host(const Registry& of) { return of.backend_->runtime_host(); }
-  static RegistryBackend& backend(Registry& of) { return *of.backend_; }
-  // Returns another handle of the same registry, for work that continues after its owner's call. It
-  // may be used after the owner has destroyed the registry: calls then fail with `closed`.
-  static std::shared_ptr<Registry> alias(Registry& of) {
-    auto forget = [](Registry* alias) {
-      alias->backend_.reset();
-      delete alias;
-    };
-    return std::shared_ptr<Registry>(new Registry(of.backend_), forget);
-  }
-};
-namespace registry {
-using cluster::RegistryAccess;
-}
 
 struct Registry::Core final : StateMachine, registry::Backend, std::enable_shared_from_this<Core> {
   // `its_delivery` is where the log delivers; if null, it is where the host does.

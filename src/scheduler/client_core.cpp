@@ -101,29 +101,29 @@ void ClientCore::end_session(Time dial_at, const Error& why, ClientEffects& effe
 }
 
 void ClientCore::receive(Time now, const wire::SchedulerMessage& message, ClientEffects& effects) {
-  if (const auto* redirect = std::get_if<wire::SchedulerRedirect>(&message)) {
+  if (const auto* redirect = message.get_if<wire::SchedulerRedirect>()) {
     return follow(now, *redirect, effects);
   }
-  if (const auto* error = std::get_if<wire::SchedulerError>(&message)) {
+  if (const auto* error = message.get_if<wire::SchedulerError>()) {
     return fail(now, *error, effects);
   }
-  if (const auto* subscribed = std::get_if<wire::Subscribed>(&message)) {
+  if (const auto* subscribed = message.get_if<wire::Subscribed>()) {
     return become_subscribed(now, *subscribed, effects);
   }
   // Other messages have no meaning before the subscription.
   if (state_ != State::subscribed) return;
   wake_at_ = now + silence_max_;
-  if (std::holds_alternative<wire::SchedulerPing>(message)) {
+  if (message.is<wire::SchedulerPing>()) {
     effects.now.emplace_back(Send{wire::SchedulerPong{}});
-  } else if (const auto* offers = std::get_if<wire::Offers>(&message)) {
+  } else if (const auto* offers = message.get_if<wire::Offers>()) {
     take_offers(*offers, effects);
-  } else if (const auto* rescind = std::get_if<wire::Rescind>(&message)) {
+  } else if (const auto* rescind = message.get_if<wire::Rescind>()) {
     take_rescind(*rescind, effects);
-  } else if (const auto* update = std::get_if<wire::Update>(&message)) {
+  } else if (const auto* update = message.get_if<wire::Update>()) {
     take_update(*update, effects);
-  } else if (const auto* sent = std::get_if<wire::ExecutorMessage>(&message)) {
+  } else if (const auto* sent = message.get_if<wire::ExecutorMessage>()) {
     tell(TellMessage{sent->executor, sent->data}, effects);
-  } else if (const auto* explained = std::get_if<wire::Explained>(&message)) {
+  } else if (const auto* explained = message.get_if<wire::Explained>()) {
     is_asking_why_ = false;
     tell(TellExplained{explained->why}, effects);
   }

@@ -5,7 +5,8 @@
 
 #include "base/metrics/prometheus.hpp"
 #include "base/task/task_ports.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/monitor_messages.hpp"
 
 namespace cluster::services {
 namespace {

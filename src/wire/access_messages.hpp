@@ -1,16 +1,16 @@
 // Requests of operators' tools about permissions (model/access.hpp), secrets and the audit trail,
-// on the admin lane of masters (admin_messages.hpp).
+// on the admin lane of masters (admin_body.hpp).
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "base/compiled_variant.hpp"
 #include "base/fields.hpp"
 #include "cluster/types.hpp"
 #include "model/access.hpp"
 #include "model/records.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::wire {
 
@@ -123,5 +123,7 @@ using AccessRequests =
 using AccessAnswers = NamedTypes<Named<"access", AccessRows>, Named<"newToken", TokenAnswer>,
                                  Named<"accessAnswer", AccessAnswer>, Named<"secrets", SecretRows>,
                                  Named<"audit", AuditRows>>;
+template <In<AccessRequests, AccessAnswers> T>
+inline constexpr bool is_admin_body<T> = true;
 
 }  // namespace cluster::wire

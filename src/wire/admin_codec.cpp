@@ -174,6 +174,6 @@ Result<AdminMessage> decode_admin_message(ByteView bytes) {
                                         });
 }
 
-}  // namespace cluster::wire
+VariantKinds AdminBodyTypes::kinds() { return kinds_of(AdminBodies()); }
 
-template class cluster::CompiledVariant<cluster::wire::AdminBodyTypes>;
+}  // namespace cluster::wire

@@ -254,7 +254,7 @@ AgentMessage read_agent_message(agent::AgentMessage::Reader in, Decoding& decodi
 
 Bytes encode(const AgentMessage& message) {
   return encode_as<agent::AgentMessage>([&](agent::AgentMessage::Builder root) {
-    std::visit([&](const auto& body) { write_message(root, body); }, message);
+    message.visit([&](const auto& body) { write_message(root, body); });
   });
 }
 
@@ -263,6 +263,6 @@ Result<AgentMessage> decode_agent_message(ByteView bytes) {
                                         read_agent_message);
 }
 
-}  // namespace cluster::wire
+VariantKinds AgentMessageTypes::kinds() { return kinds_of(AgentMessageTypes()); }
 
-template class cluster::CompiledVariant<cluster::wire::AgentMessageTypes>;
+}  // namespace cluster::wire

@@ -180,11 +180,11 @@ struct AgentPong {
   friend bool operator==(const AgentPong&, const AgentPong&) = default;
 };
 
-struct AgentMessageTypes {
-  using Variant = std::variant<RegisterAgentRequest, AgentRegistered, AgentRefused, AgentRedirect,
-                               RunTask, KillAgentTask, AgentUpdate, AgentUpdateAck, AgentPing,
-                               AgentPong, AgentCondition, AgentExecutorMessage, AccessQuery,
-                               AccessVerdict, RemoveAgentVolume, VolumeRemoval>;
+struct AgentMessageTypes
+    : TypeList<RegisterAgentRequest, AgentRegistered, AgentRefused, AgentRedirect, RunTask,
+               KillAgentTask, AgentUpdate, AgentUpdateAck, AgentPing, AgentPong, AgentCondition,
+               AgentExecutorMessage, AccessQuery, AccessVerdict, RemoveAgentVolume, VolumeRemoval> {
+  static VariantKinds kinds();
 };
 using AgentMessage = CompiledVariant<AgentMessageTypes>;
 
@@ -192,5 +192,3 @@ Bytes encode(const AgentMessage&);
 Result<AgentMessage> decode_agent_message(ByteView);
 
 }  // namespace cluster::wire
-
-extern template class cluster::CompiledVariant<cluster::wire::AgentMessageTypes>;

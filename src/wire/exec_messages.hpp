@@ -1,6 +1,6 @@
 // Commands that operators run inside running tasks, and copies of files into and out of them.
 // Agents also copy what ended tasks have left for later stages. The messages belong to the admin
-// lane of agents (admin_messages.hpp).
+// lane of agents (admin_body.hpp).
 //
 //   client                              agent
 //   StartExec     ------------------->  enters the task and starts the command; Done
@@ -17,10 +17,10 @@
 #include <string>
 #include <vector>
 
-#include "base/compiled_variant.hpp"
 #include "base/fields.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::wire {
 
@@ -118,5 +118,7 @@ struct ExecOutput {
 using ExecRequests = NamedTypes<Named<"startExec", StartExec>, Named<"writeExec", WriteExec>,
                                 Named<"readExec", ReadExec>, Named<"controlExec", ControlExec>>;
 using ExecAnswers = NamedTypes<Named<"execOutput", ExecOutput>>;
+template <In<ExecRequests, ExecAnswers> T>
+inline constexpr bool is_admin_body<T> = true;
 
 }  // namespace cluster::wire

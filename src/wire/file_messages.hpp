@@ -1,14 +1,14 @@
 // Files in the sandboxes of tasks, and their output, which tools read from agents on the admin lane
-// (admin_messages.hpp). They outlive the task for as long as the agent keeps its sandbox.
+// (admin_body.hpp). They outlive the task for as long as the agent keeps its sandbox.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "base/compiled_variant.hpp"
 #include "base/fields.hpp"
 #include "cluster/types.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::wire {
 
@@ -87,5 +87,7 @@ struct LogChunk {
 using FileRequests = NamedTypes<Named<"listFiles", ListFiles>, Named<"readFile", ReadFile>,
                                 Named<"readTaskLog", ReadTaskLog>>;
 using FileAnswers = NamedTypes<Named<"files", FileRows>, Named<"logChunk", LogChunk>>;
+template <In<FileRequests, FileAnswers> T>
+inline constexpr bool is_admin_body<T> = true;
 
 }  // namespace cluster::wire

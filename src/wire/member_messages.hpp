@@ -1,5 +1,5 @@
 // Requests of operators' tools about masters: their state, the members and entries of their log,
-// and users' keys (admin_messages.hpp).
+// and users' keys (admin_body.hpp).
 #pragma once
 
 #include <cstdint>
@@ -7,13 +7,13 @@
 #include <string>
 #include <vector>
 
-#include "base/compiled_variant.hpp"
 #include "base/fields.hpp"
 #include "cluster/log.hpp"
 #include "cluster/members.hpp"
 #include "cluster/metrics.hpp"
 #include "cluster/node_status.hpp"
 #include "cluster/types.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::wire {
 
@@ -191,5 +191,7 @@ using MemberAnswers =
                Named<"joinToken", JoinTokenAnswer>, Named<"leader", LeaderAnswer>,
                Named<"backupBegun", BackupBegun>, Named<"logEntries", LogEntries>,
                Named<"keysAnswer", KeysAnswer>, Named<"keyEvents", KeyEvents>>;
+template <In<MemberRequests, MemberAnswers> T>
+inline constexpr bool is_admin_body<T> = true;
 
 }  // namespace cluster::wire

@@ -1,15 +1,15 @@
 // Usage of an agent's tasks, volumes that they have left on its disk, and the names by which they
-// reach services: requests of tools on the admin lane of agents (admin_messages.hpp).
+// reach services: requests of tools on the admin lane of agents (admin_body.hpp).
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "base/compiled_variant.hpp"
 #include "base/fields.hpp"
 #include "cluster/types.hpp"
 #include "cluster/usage.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::wire {
 
@@ -116,5 +116,7 @@ using MonitorRequests =
 using MonitorAnswers =
     NamedTypes<Named<"usage", UsageRows>, Named<"volumes", VolumeRows>, Named<"names", NameRows>,
                Named<"volumeProgress", VolumeProgress>>;
+template <In<MonitorRequests, MonitorAnswers> T>
+inline constexpr bool is_admin_body<T> = true;
 
 }  // namespace cluster::wire

@@ -1,5 +1,5 @@
 // Requests of operators' tools about agents, frameworks and roles, on the admin lane of masters
-// (admin_messages.hpp).
+// (admin_body.hpp).
 #pragma once
 
 #include <cstdint>
@@ -9,13 +9,13 @@
 #include <variant>
 #include <vector>
 
-#include "base/compiled_variant.hpp"
 #include "base/fields.hpp"
 #include "base/task/task_needs.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/types.hpp"
 #include "model/booking.hpp"
 #include "model/records.hpp"
+#include "wire/admin_body.hpp"
 #include "wire/agent_problem.hpp"
 
 namespace cluster::wire {
@@ -160,5 +160,7 @@ using ResourceRequests =
                Named<"getBookings", GetBookings>, Named<"changeBooking", ChangeBookingRequest>>;
 using ResourceAnswers = NamedTypes<Named<"agents", AgentRows>, Named<"frameworks", FrameworkRows>,
                                    Named<"roles", RoleRows>, Named<"bookings", BookingRows>>;
+template <In<ResourceRequests, ResourceAnswers> T>
+inline constexpr bool is_admin_body<T> = true;
 
 }  // namespace cluster::wire

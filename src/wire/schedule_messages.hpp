@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "base/compiled_variant.hpp"
 #include "base/fields.hpp"
 #include "model/schedule.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::wire {
 
@@ -51,6 +51,8 @@ struct ScheduleRows {
 using ScheduleRequests =
     NamedTypes<Named<"getSchedules", GetSchedules>, Named<"changeSchedule", ChangeScheduleRequest>>;
 using ScheduleAnswers = NamedTypes<Named<"schedules", ScheduleRows>>;
+template <In<ScheduleRequests, ScheduleAnswers> T>
+inline constexpr bool is_admin_body<T> = true;
 
 }  // namespace cluster::wire
 

@@ -274,7 +274,7 @@ SchedulerMessage read_scheduler_message(scheduler::SchedulerMessage::Reader in,
 
 Bytes encode(const SchedulerMessage& message) {
   return encode_as<scheduler::SchedulerMessage>([&](scheduler::SchedulerMessage::Builder root) {
-    std::visit([&](const auto& body) { write_message(root, body); }, message);
+    message.visit([&](const auto& body) { write_message(root, body); });
   });
 }
 
@@ -283,6 +283,6 @@ Result<SchedulerMessage> decode_scheduler_message(ByteView bytes) {
       bytes, Errc::protocol, "message on the scheduler lane", read_scheduler_message);
 }
 
-}  // namespace cluster::wire
+VariantKinds SchedulerMessageTypes::kinds() { return kinds_of(SchedulerMessageTypes()); }
 
-template class cluster::CompiledVariant<cluster::wire::SchedulerMessageTypes>;
+}  // namespace cluster::wire

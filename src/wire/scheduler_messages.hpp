@@ -185,12 +185,12 @@ struct SchedulerPong {
   friend bool operator==(const SchedulerPong&, const SchedulerPong&) = default;
 };
 
-struct SchedulerMessageTypes {
-  using Variant =
-      std::variant<Subscribe, Subscribed, SchedulerRedirect, SchedulerError, Offers, Rescind,
-                   Accept, Decline, Suppress, Revive, Kill, Update, Acknowledge, Reconcile,
-                   Teardown, SchedulerPing, SchedulerPong, Explain, Explained, ExecutorMessage,
-                   OperationUpdate, OperationAcknowledgement>;
+struct SchedulerMessageTypes
+    : TypeList<Subscribe, Subscribed, SchedulerRedirect, SchedulerError, Offers, Rescind, Accept,
+               Decline, Suppress, Revive, Kill, Update, Acknowledge, Reconcile, Teardown,
+               SchedulerPing, SchedulerPong, Explain, Explained, ExecutorMessage, OperationUpdate,
+               OperationAcknowledgement> {
+  static VariantKinds kinds();
 };
 using SchedulerMessage = CompiledVariant<SchedulerMessageTypes>;
 
@@ -198,5 +198,3 @@ Bytes encode(const SchedulerMessage&);
 Result<SchedulerMessage> decode_scheduler_message(ByteView);
 
 }  // namespace cluster::wire
-
-extern template class cluster::CompiledVariant<cluster::wire::SchedulerMessageTypes>;

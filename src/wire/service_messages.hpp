@@ -9,12 +9,12 @@
 #include <string_view>
 #include <vector>
 
-#include "base/compiled_variant.hpp"
 #include "base/fields.hpp"
 #include "cluster/result.hpp"
 #include "model/schedule.hpp"
 #include "model/service.hpp"
 #include "model/service_volumes.hpp"
+#include "wire/admin_body.hpp"
 #include "wire/task_standing.hpp"
 
 namespace cluster::wire {
@@ -221,6 +221,8 @@ using ServiceRequests =
 using ServiceAnswers =
     NamedTypes<Named<"services", ServiceRows>, Named<"instances", InstanceRows>,
                Named<"explanation", Explanation>, Named<"planAnswer", PlanAnswer>>;
+template <In<ServiceRequests, ServiceAnswers> T>
+inline constexpr bool is_admin_body<T> = true;
 
 }  // namespace cluster::wire
 

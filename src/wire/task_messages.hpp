@@ -1,5 +1,5 @@
 // Requests of operators' tools about tasks and jobs, and about changes of any rows, on the admin
-// lane of masters (admin_messages.hpp).
+// lane of masters (admin_body.hpp).
 #pragma once
 
 #include <cstdint>
@@ -7,12 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "base/compiled_variant.hpp"
 #include "base/fields.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
 #include "model/job.hpp"
 #include "model/records.hpp"
+#include "wire/admin_body.hpp"
 #include "wire/task_span.hpp"
 #include "wire/task_standing.hpp"
 
@@ -147,5 +147,7 @@ using TaskRequests =
 using TaskAnswers =
     NamedTypes<Named<"tasks", TaskRows>, Named<"job", JobAnswer>, Named<"jobs", JobRows>,
                Named<"task", TaskAnswer>, Named<"changes", ChangesAnswer>>;
+template <In<TaskRequests, TaskAnswers> T>
+inline constexpr bool is_admin_body<T> = true;
 
 }  // namespace cluster::wire

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "text.hpp"
+#include "wire/resource_messages.hpp"
 
 namespace cluster::app {
 

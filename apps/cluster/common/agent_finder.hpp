@@ -4,6 +4,7 @@
 #include <string>
 
 #include "client.hpp"
+#include "model/records.hpp"
 
 namespace cluster::app {
 

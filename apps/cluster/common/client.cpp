@@ -16,6 +16,8 @@
 #include "security.hpp"
 #include "shell_word.hpp"
 #include "text.hpp"
+#include "wire/service_messages.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::app {
 namespace {
@@ -199,8 +201,8 @@ Client::Client(FoundCluster cluster, Duration timeout)
 
 Result<wire::AdminBody> Client::ask_any(wire::AdminBody request, Duration timeout) {
   Duration quiet{};
-  if (auto* get_job = std::get_if<wire::GetJob>(&request)) quiet = get_job->wait;
-  if (auto* services = std::get_if<wire::GetServices>(&request)) quiet = services->wait;
+  if (auto* get_job = request.get_if<wire::GetJob>()) quiet = get_job->wait;
+  if (auto* services = request.get_if<wire::GetServices>()) quiet = services->wait;
   return wait(admin_.ask(std::move(request), timeout), timeout, quiet);
 }
 
@@ -226,7 +228,7 @@ Result<wire::AdminBody> ask_any_when_able(Client& client, const wire::AdminBody&
   const auto deadline = std::chrono::steady_clock::now() + client.timeout();
   while (true) {
     auto answer = client.ask_any(request);
-    const auto* failure = answer ? std::get_if<wire::Failure>(&*answer) : nullptr;
+    const auto* failure = answer ? answer->get_if<wire::Failure>() : nullptr;
     const Error* why = failure != nullptr ? &failure->error : answer ? nullptr : &answer.error();
     const bool is_early = why != nullptr && why->code == Errc::unsupported;
     if (!is_early || std::chrono::steady_clock::now() >= deadline) return answer;

@@ -12,6 +12,7 @@
 #include "cluster/runtime.hpp"
 #include "cluster/tls.hpp"
 #include "security.hpp"
+#include "wire/member_messages.hpp"
 
 namespace cluster::app {
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "text.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::app {
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "client.hpp"
+#include "model/records.hpp"
 
 namespace cluster::app {
 

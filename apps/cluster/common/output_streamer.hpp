@@ -11,8 +11,9 @@
 #include <vector>
 
 #include "admin/client.hpp"
-#include "model/records.hpp"
 #include "runtime/host.hpp"
+#include "wire/file_messages.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::app {
 

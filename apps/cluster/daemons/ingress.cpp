@@ -6,6 +6,7 @@
 
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/runtime.hpp"
 #include "local_cluster.hpp"
 #include "proxy/instance_worker.hpp"
 #include "signals.hpp"

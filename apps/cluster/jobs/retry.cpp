@@ -7,6 +7,7 @@
 #include "job_finder.hpp"
 #include "job_result.hpp"
 #include "text.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::app {
 namespace {

@@ -9,6 +9,7 @@
 #include "job_result.hpp"
 #include "jobs/schedules.hpp"
 #include "text.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::app {
 namespace {

@@ -12,6 +12,7 @@
 
 #include "shell_word.hpp"
 #include "text.hpp"
+#include "wire/resource_messages.hpp"
 
 namespace cluster::app {
 namespace {

@@ -5,6 +5,7 @@
 #include "agentlib/process/run_files.hpp"
 #include "client.hpp"
 #include "proxy/local_services.hpp"
+#include "wire/monitor_messages.hpp"
 
 namespace cluster::app {
 namespace {

@@ -17,6 +17,7 @@
 #include "replog/recovery/backup_restore.hpp"
 #include "stream_file.hpp"
 #include "text.hpp"
+#include "wire/file_messages.hpp"
 
 namespace cluster::app {
 namespace {

@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "model/records.hpp"
 #include "registry/shared_snapshot.hpp"
 #include "replog/protocol/messages.hpp"
 #include "replog/recovery/inspection.hpp"

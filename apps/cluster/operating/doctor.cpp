@@ -16,6 +16,10 @@
 #include "node/admin_socket.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "text.hpp"
+#include "wire/access_messages.hpp"
+#include "wire/member_messages.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/service_messages.hpp"
 
 namespace cluster::app {
 namespace {

@@ -13,6 +13,7 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "text.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::app {
 namespace {

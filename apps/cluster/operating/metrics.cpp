@@ -6,6 +6,7 @@
 #include "client.hpp"
 #include "metrics_text.hpp"
 #include "text.hpp"
+#include "wire/resource_messages.hpp"
 
 namespace cluster::app {
 namespace {

@@ -12,6 +12,8 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "text.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::app {
 namespace {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "client.hpp"
+#include "wire/service_messages.hpp"
 
 namespace cluster::app {
 

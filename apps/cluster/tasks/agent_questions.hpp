@@ -8,6 +8,7 @@
 
 #include "client.hpp"
 #include "text.hpp"
+#include "wire/resource_messages.hpp"
 
 namespace cluster::app {
 

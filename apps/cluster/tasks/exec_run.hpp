@@ -15,6 +15,8 @@
 #include <thread>
 
 #include "client.hpp"
+#include "wire/exec_messages.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::app {
 

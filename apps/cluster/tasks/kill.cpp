@@ -15,6 +15,8 @@
 #include "shell_word.hpp"
 #include "task_finder.hpp"
 #include "text.hpp"
+#include "wire/schedule_messages.hpp"
+#include "wire/service_messages.hpp"
 
 namespace cluster::app {
 namespace {

@@ -6,6 +6,7 @@
 
 #include "cli.hpp"
 #include "client.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::app {
 

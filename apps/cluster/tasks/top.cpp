@@ -11,6 +11,7 @@
 #include "cli.hpp"
 #include "signals.hpp"
 #include "usage_table.hpp"
+#include "wire/monitor_messages.hpp"
 
 namespace cluster::app {
 namespace {

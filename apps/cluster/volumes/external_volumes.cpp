@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "wire/service_messages.hpp"
+
 namespace cluster::app {
 namespace {
 

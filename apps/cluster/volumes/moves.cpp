@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "agent_finder.hpp"
+#include "wire/service_messages.hpp"
 
 namespace cluster::app {
 namespace {

@@ -8,6 +8,8 @@
 #include <thread>
 #include <utility>
 
+#include "wire/service_messages.hpp"
+
 namespace cluster::app {
 namespace {
 

@@ -8,8 +8,10 @@
 #include <vector>
 
 #include "client.hpp"
+#include "model/service_volumes.hpp"
 #include "tasks/agent_questions.hpp"
 #include "tasks/exec_run.hpp"
+#include "wire/monitor_messages.hpp"
 
 namespace cluster::app {
 

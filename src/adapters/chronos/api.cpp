@@ -120,8 +120,8 @@ void ChronosApi::apply(const std::shared_ptr<Call>& call, const std::shared_ptr<
        .cancel = {},
        .caller = call->caller},
       [call, go_on, &host = parts_.host](const wire::AdminBody& response) {
-        if (std::holds_alternative<wire::Done>(response)) return host.post(go_on);
-        const auto* failure = std::get_if<wire::Failure>(&response);
+        if (response.is<wire::Done>()) return host.post(go_on);
+        const auto* failure = response.get_if<wire::Failure>();
         call->reply->respond(
             refusal(failure != nullptr ? failure->error
                                        : Error{Errc::no_leader, "this master has stopped leading"},

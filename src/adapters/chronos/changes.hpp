@@ -9,7 +9,7 @@
 #include "adapters/chronos/request_path.hpp"
 #include "adapters/marathon/answer.hpp"
 #include "registry/state/cluster_state.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::chronos {
 

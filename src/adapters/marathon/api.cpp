@@ -319,13 +319,13 @@ void MarathonApi::tell_listeners(const Call& call, const Changes& changes) {
   for (const wire::AdminBody& request : changes.requests) {
     AppEvent event{.type = call.path.kind == "pods" ? of_pods : "api_post_event",
                    .fields = {{"clientIp", call.request.address}, {"uri", call.request.path}}};
-    if (const auto* deploy = std::get_if<wire::DeployRequest>(&request)) {
+    if (const auto* deploy = request.get_if<wire::DeployRequest>()) {
       event.services = {deploy->job.name};
       const auto app = deploy->settings.notes.find(app_note);
       if (app != deploy->settings.notes.end()) {
         if (auto definition = parse_json(app->second)) event.fields["appDefinition"] = *definition;
       }
-    } else if (const auto* change = std::get_if<wire::ChangeServiceRequest>(&request)) {
+    } else if (const auto* change = request.get_if<wire::ChangeServiceRequest>()) {
       event.services = {change->name};
     } else {
       continue;
@@ -344,8 +344,8 @@ void MarathonApi::apply(const std::shared_ptr<Call>& call, std::shared_ptr<Chang
        .cancel = {},
        .caller = call->caller},
       [call, changes, next, go_on, &host = parts_.host](const wire::AdminBody& response) {
-        if (std::holds_alternative<wire::Done>(response)) return host.post(go_on);
-        const auto* failure = std::get_if<wire::Failure>(&response);
+        if (response.is<wire::Done>()) return host.post(go_on);
+        const auto* failure = response.get_if<wire::Failure>();
         Error error = failure != nullptr
                           ? failure->error
                           : Error{Errc::no_leader, "this master has stopped leading"};

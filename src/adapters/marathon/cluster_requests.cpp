@@ -69,7 +69,7 @@ void MarathonApi::abdicate(const std::shared_ptr<Call>& call) {
                            .cancel = {},
                            .caller = call->caller},
                           [call](const wire::AdminBody& response) {
-                            if (const auto* failure = std::get_if<wire::Failure>(&response)) {
+                            if (const auto* failure = response.get_if<wire::Failure>()) {
                               return call->reply->respond(refusal(failure->error, call->caller));
                             }
                             call->reply->respond(answer({{"message", "Leadership abdicated"}}));

@@ -146,9 +146,8 @@ std::string version_of(const ServiceVersion& version) {
 }
 
 Reading::Reading(const operators::View& view, const registry::CallerRights& rights) : view_(view) {
-  services_ = std::get<wire::ServiceRows>(operators::answer(wire::GetServices{}, view, rights));
-  tasks_ =
-      std::get<wire::TaskRows>(operators::answer(wire::GetTasks{.ended = false}, view, rights));
+  services_ = operators::answer(wire::GetServices{}, view, rights).get<wire::ServiceRows>();
+  tasks_ = operators::answer(wire::GetTasks{.ended = false}, view, rights).get<wire::TaskRows>();
   // Clients connect to the host of a task.
   std::map<AgentId, std::string> hosts;  // Only the few agents with another name.
   for (const auto& [id, agent] : view.state.agents) {

@@ -151,7 +151,7 @@ struct MasterLink::Session : std::enable_shared_from_this<Session> {
   // The driver must not be called from here.
   void on(Role& role, const wire::SchedulerMessage* message) {
     if (message == nullptr) return end();
-    if (const auto* subscribed = std::get_if<wire::Subscribed>(message)) {
+    if (const auto* subscribed = message->get_if<wire::Subscribed>()) {
       role.framework = subscribed->framework;
       tell_executors(role);
       if (node->parts() != nullptr) {
@@ -160,7 +160,7 @@ struct MasterLink::Session : std::enable_shared_from_this<Session> {
       if (&role != &roles.front()) return;
     }
     RoleMessage news{.role = role.name, .message = *message};
-    const auto* update = std::get_if<wire::Update>(message);
+    const auto* update = message->get_if<wire::Update>();
     if (update != nullptr && node->parts() != nullptr) {
       const ClusterState& state = node->parts()->registry.state();
       news.place = place_of(state, {role.framework, update->status.task});

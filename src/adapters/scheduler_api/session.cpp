@@ -99,21 +99,21 @@ void SchedulerSession::on_event(LinkEvent event) {
 
 void SchedulerSession::on(RoleMessage& event) {
   wire::SchedulerMessage& message = event.message;
-  if (const auto* subscribed = std::get_if<wire::Subscribed>(&message)) {
+  if (const auto* subscribed = message.get_if<wire::Subscribed>()) {
     on(*subscribed);
-  } else if (const auto* error = std::get_if<wire::SchedulerError>(&message)) {
+  } else if (const auto* error = message.get_if<wire::SchedulerError>()) {
     on(*error);
-  } else if (auto* offers = std::get_if<wire::Offers>(&message)) {
+  } else if (auto* offers = message.get_if<wire::Offers>()) {
     on(event.role, *offers);
-  } else if (const auto* update = std::get_if<wire::Update>(&message)) {
+  } else if (const auto* update = message.get_if<wire::Update>()) {
     on(event.role, *update, event.place);
-  } else if (const auto* rescind = std::get_if<wire::Rescind>(&message)) {
+  } else if (const auto* rescind = message.get_if<wire::Rescind>()) {
     if (offers_.erase(rescind->offer) > 0) send(rescind_event(rescind->offer));
-  } else if (const auto* operation = std::get_if<wire::OperationUpdate>(&message)) {
+  } else if (const auto* operation = message.get_if<wire::OperationUpdate>()) {
     on(event.role, *operation);
-  } else if (const auto* data = std::get_if<wire::ExecutorMessage>(&message)) {
+  } else if (const auto* data = message.get_if<wire::ExecutorMessage>()) {
     on(*data);
-  } else if (std::holds_alternative<wire::SchedulerRedirect>(message)) {
+  } else if (message.is<wire::SchedulerRedirect>()) {
     on_redirect();
   }
 }

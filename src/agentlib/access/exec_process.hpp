@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cluster/result.hpp"
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 #include "wire/exec_messages.hpp"
 
 namespace cluster::agentlib {

@@ -16,7 +16,7 @@
 #include "agentlib/access/exec_link.hpp"
 #include "agentlib/access/exec_process.hpp"
 #include "cluster/result.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::agentlib {
 

@@ -6,6 +6,7 @@
 #include "agentlib/access/sandbox_files.hpp"
 #include "agentlib/model.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "wire/file_messages.hpp"
 
 namespace cluster::agentlib {
 namespace {
@@ -49,13 +50,13 @@ Result<wire::AdminBody> read_part(const std::string& directory, const wire::Read
 
 bool serve_files(runtime::Host& host, const std::string& directory, const wire::AdminBody& request,
                  const std::function<void(Result<wire::AdminBody>)>& answer) {
-  const auto* list = std::get_if<wire::ListFiles>(&request);
-  const auto* read = std::get_if<wire::ReadFile>(&request);
+  const auto* list = request.get_if<wire::ListFiles>();
+  const auto* read = request.get_if<wire::ReadFile>();
   if (list == nullptr && read == nullptr) return false;
   host.post_disk([&host, directory, request, answer] {
-    const auto* wanted = std::get_if<wire::ListFiles>(&request);
+    const auto* wanted = request.get_if<wire::ListFiles>();
     auto response = wanted != nullptr ? list_files(directory, *wanted)
-                                      : read_part(directory, std::get<wire::ReadFile>(request));
+                                      : read_part(directory, request.get<wire::ReadFile>());
     host.post([answer, response = std::move(response)]() mutable { answer(std::move(response)); });
   });
   return true;

@@ -7,7 +7,7 @@
 
 #include "cluster/result.hpp"
 #include "runtime/host.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::agentlib {
 

@@ -12,7 +12,7 @@
 #include "agentlib/files/owned_file.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

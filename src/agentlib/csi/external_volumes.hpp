@@ -22,7 +22,8 @@
 #include "cluster/agent_extensions.hpp"
 #include "cluster/logger.hpp"
 #include "cluster/task.hpp"
-#include "model/records.hpp"
+#include "model/reservations.hpp"
+#include "model/task_key.hpp"
 #include "wire/monitor_messages.hpp"
 
 namespace cluster::agentlib {

@@ -10,7 +10,7 @@
 #include <variant>
 
 #include "cluster/result.hpp"
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 #include "wire/executor_messages.hpp"
 
 namespace cluster::agentlib {

@@ -7,7 +7,7 @@
 #include "agentlib/process/run_files.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task.hpp"
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "cluster/task.hpp"
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

@@ -126,7 +126,7 @@ void TaskProber::on_output(const Key& key, std::uint64_t session, Result<wire::A
   const auto found = checks_.find(key);
   if (found == checks_.end() || found->second.entry.session != session) return;
   if (!body) return finish(key, body.error().context);
-  const auto& output = std::get<wire::ExecOutput>(*body);
+  const auto& output = body->get<wire::ExecOutput>();
   Check& check = found->second;
   check.output += output.output.size();
   check.error += output.error.size();

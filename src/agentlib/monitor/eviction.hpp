@@ -12,7 +12,7 @@
 
 #include "agentlib/monitor/machine_load.hpp"
 #include "cluster/usage.hpp"
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

@@ -143,15 +143,15 @@ void TaskMonitor::offer(const Resources& unused) {
 }
 
 bool TaskMonitor::serve(const wire::AdminBody& request, Answer answer) {
-  if (std::holds_alternative<wire::GetUsage>(request)) {
+  if (request.is<wire::GetUsage>()) {
     measure([answer = std::move(answer)](const std::vector<TaskUsage>& usage) {
       answer(wire::AdminBody(wire::UsageRows{usage}));
     });
-  } else if (std::holds_alternative<wire::GetVolumes>(request)) {
+  } else if (request.is<wire::GetVolumes>()) {
     list_volumes_for(std::move(answer));
-  } else if (const auto* remove = std::get_if<wire::RemoveVolume>(&request)) {
+  } else if (const auto* remove = request.get_if<wire::RemoveVolume>()) {
     remove_volume_for(remove->name, std::move(answer));
-  } else if (const auto* change = std::get_if<wire::ChangeVolume>(&request);
+  } else if (const auto* change = request.get_if<wire::ChangeVolume>();
              change != nullptr && change->action == wire::VolumeAction::snapshot) {
     snapshot_for(*change, std::move(answer));
   } else {
@@ -163,12 +163,13 @@ bool TaskMonitor::serve(const wire::AdminBody& request, Answer answer) {
 void TaskMonitor::list_volumes_for(Answer answer) {
   if (options_.external) {
     answer = lifeline_.guard([this, whole = std::move(answer)](const Result<wire::AdminBody>& own) {
-      answer_later(
-          whole, [external = options_.external, all = std::get<wire::VolumeRows>(*own)]() mutable {
-            for (wire::VolumeRow& row : external->list()) all.rows.push_back(std::move(row));
-            std::ranges::sort(all.rows, {}, &wire::VolumeRow::name);
-            return wire::AdminBody(std::move(all));
-          });
+      answer_later(whole,
+                   [external = options_.external, all = own->get<wire::VolumeRows>()]() mutable {
+                     for (wire::VolumeRow& row : external->list())
+                       all.rows.push_back(std::move(row));
+                     std::ranges::sort(all.rows, {}, &wire::VolumeRow::name);
+                     return wire::AdminBody(std::move(all));
+                   });
     });
   }
   host_.post_background([&host = host_, directory = options_.directory + "/volumes",

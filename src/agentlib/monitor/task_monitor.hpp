@@ -17,7 +17,8 @@
 #include "cluster/agent_extensions.hpp"
 #include "cluster/metrics.hpp"
 #include "runtime/host.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/monitor_messages.hpp"
 
 namespace cluster::agentlib {
 

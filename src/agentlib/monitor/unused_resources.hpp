@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cluster/usage.hpp"
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

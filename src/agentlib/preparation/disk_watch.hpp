@@ -13,7 +13,7 @@
 #include <thread>
 #include <vector>
 
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

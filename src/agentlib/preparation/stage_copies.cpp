@@ -19,6 +19,7 @@
 #include "agentlib/model.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "base/random.hpp"
+#include "wire/exec_messages.hpp"
 
 namespace cluster::agentlib {
 
@@ -50,7 +51,7 @@ class AgentAnswer {
     state_->changed.wait(lock, cancel, [this] { return state_->body.has_value(); });
     if (!state_->body) return Error{Errc::cancelled, "it was cancelled"};
     Result<wire::AdminBody> body = *std::move(state_->body);
-    const auto* failure = body ? std::get_if<wire::Failure>(&*body) : nullptr;
+    const auto* failure = body ? body->get_if<wire::Failure>() : nullptr;
     if (failure != nullptr) body = Result<wire::AdminBody>(Error(failure->error));
     auto answer = admin::expect<Answer>(std::move(body));
     if (answer) return answer;

@@ -16,8 +16,8 @@
 #include "cluster/agent_extensions.hpp"
 #include "cluster/task_settings.hpp"
 #include "cluster/types.hpp"
-#include "model/records.hpp"
-#include "wire/admin_messages.hpp"
+#include "model/task_key.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::agentlib {
 

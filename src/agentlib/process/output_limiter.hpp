@@ -16,7 +16,7 @@
 #include <utility>
 
 #include "cluster/logger.hpp"
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

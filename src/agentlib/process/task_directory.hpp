@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 
 namespace cluster::agentlib {
 

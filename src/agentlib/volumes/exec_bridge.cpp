@@ -61,7 +61,7 @@ void ExecBridge::read(Side side) {
                                .error = command.error,
                                .wait = bridge_read_wait};
   TaskCommands::Answer answer = checked([this, side](const wire::AdminBody& body) {
-    const auto* output = std::get_if<wire::ExecOutput>(&body);
+    const auto* output = body.get_if<wire::ExecOutput>();
     if (output == nullptr) return finish(Error{Errc::protocol, "the response is of another kind"});
     on_output(side, *output);
   });

@@ -56,7 +56,7 @@ template <class Rows, class Query, class Id>
 auto row_with(const operators::View& view, const Query& query, const Id& id, const char* kind,
               const registry::CallerRights& rights)
     -> Result<typename decltype(Rows::rows)::value_type> {
-  auto rows = std::get<Rows>(operators::answer(query, view, rights));
+  auto rows = operators::answer(query, view, rights).template get<Rows>();
   const auto found =
       std::ranges::find_if(rows.rows, [&](const auto& row) { return row.record.id.value() == id; });
   if (found == rows.rows.end()) return Error{Errc::not_found, "no " + std::string(kind) + " " + id};
@@ -190,7 +190,7 @@ void WebApi::serve_get(WebCall call) {
 void WebApi::serve_overview(const WebCall& call, const registry::CallerRights& rights) {
   operators::Request request = call.request_for(wire::GetStatus{});
   parts_.operators.handle(std::move(request), [this, call, rights](const wire::AdminBody& answer) {
-    const auto* status = std::get_if<wire::MasterStatus>(&answer);
+    const auto* status = answer.get_if<wire::MasterStatus>();
     if (status == nullptr) return call.refuse(Errc::failed, "the master has no status");
     read(
         call,
@@ -211,7 +211,7 @@ void WebApi::serve_services(const WebCall& call) {
       call.request_for(wire::GetServices{.name = name}),
       [call, name, tag = std::move(tag),
        applied = parts_.registry.state().applied()](const wire::AdminBody& answer) {
-        const auto* services = std::get_if<wire::ServiceRows>(&answer);
+        const auto* services = answer.get_if<wire::ServiceRows>();
         if (services == nullptr) return call.refuse(answer_json(answer).error());
         if (!name.empty() && services->rows.empty()) {
           return call.refuse(Errc::not_found, "no service " + name);
@@ -229,7 +229,7 @@ void WebApi::ask(const WebCall& call, wire::AdminBody request, const std::string
   parts_.operators.handle(
       call.request_for(std::move(request)), [this, call, done](const wire::AdminBody& answer) {
         // Only answers about tasks come on the node thread in any case.
-        const auto* task = std::get_if<wire::TaskAnswer>(&answer);
+        const auto* task = answer.get_if<wire::TaskAnswer>();
         auto json = task == nullptr ? answer_json(answer, done)
                                     : object_json(*task, parts_.registry.state());
         json ? call.respond(*std::move(json)) : call.refuse(json.error());

@@ -11,6 +11,8 @@
 #include "base/text/json_writer.hpp"
 #include "operator/access.hpp"
 #include "operator/lists/amounts.hpp"
+#include "wire/access_messages.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::gateway {
 namespace {

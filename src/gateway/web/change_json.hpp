@@ -11,7 +11,8 @@
 
 #include "cluster/result.hpp"
 #include "gateway/web/call.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/service_messages.hpp"
 
 namespace cluster::gateway {
 

@@ -57,10 +57,10 @@ void EventStreams::respond(const WebCall& call) const {
           wire::GetChanges{.cursor = call.parameter("cursor"),
                            .wait = std::chrono::seconds(std::clamp(seconds, 0, change_wait_max))}),
       [call](const wire::AdminBody& answer) {
-        if (const auto* changes = std::get_if<wire::ChangesAnswer>(&answer)) {
+        if (const auto* changes = answer.get_if<wire::ChangesAnswer>()) {
           return call.respond(changes_json(*changes));
         }
-        const auto* failed = std::get_if<wire::Failure>(&answer);
+        const auto* failed = answer.get_if<wire::Failure>();
         call.refuse(failed ? failed->error
                            : Error{Errc::no_leader, "this master has stopped leading"});
       });
@@ -95,9 +95,9 @@ void EventStreams::read_next(const std::shared_ptr<Stream>& stream) {
 }
 
 void EventStreams::send(const std::shared_ptr<Stream>& stream, const wire::AdminBody& answer) {
-  const auto* changes = std::get_if<wire::ChangesAnswer>(&answer);
+  const auto* changes = answer.get_if<wire::ChangesAnswer>();
   if (changes == nullptr) {  // Another master leads now, or the caller has lost its rights.
-    const auto* failed = std::get_if<wire::Failure>(&answer);
+    const auto* failed = answer.get_if<wire::Failure>();
     if (failed != nullptr) {
       std::string why;
       append_json_string(failed->error.context, why);

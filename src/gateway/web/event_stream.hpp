@@ -10,7 +10,8 @@
 #include "gateway/gateway.hpp"
 #include "gateway/web/call.hpp"
 #include "runtime/host.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::gateway {
 

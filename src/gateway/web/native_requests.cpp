@@ -2,6 +2,13 @@
 
 #include <string>
 
+#include "wire/access_messages.hpp"
+#include "wire/member_messages.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/schedule_messages.hpp"
+#include "wire/service_messages.hpp"
+#include "wire/task_messages.hpp"
+
 namespace cluster::gateway {
 
 std::optional<wire::AdminBody> native_request(const WebCall& call) {

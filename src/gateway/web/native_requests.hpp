@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "gateway/web/call.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::gateway {
 

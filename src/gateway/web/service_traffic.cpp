@@ -9,6 +9,7 @@
 #include "registry/driver.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/access_objects.hpp"
+#include "wire/monitor_messages.hpp"
 
 namespace cluster::gateway {
 namespace {

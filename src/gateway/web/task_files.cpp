@@ -10,6 +10,7 @@
 #include "operator/lists/text.hpp"
 #include "operator/queries/task_query.hpp"
 #include "registry/driver.hpp"
+#include "wire/monitor_messages.hpp"
 
 namespace cluster::gateway {
 namespace {

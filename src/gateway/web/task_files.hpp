@@ -9,6 +9,7 @@
 #include "gateway/gateway.hpp"
 #include "gateway/web/call.hpp"
 #include "gateway/web/downloads.hpp"
+#include "model/records.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::gateway {

@@ -310,31 +310,31 @@ void Frameworks::check(Timestamp at, Effects& effects) {
 
 void Frameworks::on(Timestamp at, const FrameworkId& id, const wire::SchedulerMessage& call,
                     Effects& effects) {
-  if (const auto* accepted = std::get_if<wire::Accept>(&call)) {
+  if (const auto* accepted = call.get_if<wire::Accept>()) {
     parts_.offers.accept(at, id, *accepted, effects);
-  } else if (const auto* declined = std::get_if<wire::Decline>(&call)) {
+  } else if (const auto* declined = call.get_if<wire::Decline>()) {
     parts_.offers.decline(at, id, *declined);
-  } else if (std::holds_alternative<wire::Suppress>(call)) {
+  } else if (call.is<wire::Suppress>()) {
     parts_.allocator.suppress(id);
     parts_.reserves.suppress(id);
-  } else if (std::holds_alternative<wire::Revive>(call)) {
+  } else if (call.is<wire::Revive>()) {
     parts_.allocator.revive(id);
     parts_.reserves.revive(id);
     parts_.offers.on_change(at);
-  } else if (const auto* killed = std::get_if<wire::Kill>(&call)) {
+  } else if (const auto* killed = call.get_if<wire::Kill>()) {
     kill(at, TaskKey{id, killed->task}, effects);
-  } else if (const auto* acknowledged = std::get_if<wire::Acknowledge>(&call)) {
+  } else if (const auto* acknowledged = call.get_if<wire::Acknowledge>()) {
     acknowledge(TaskKey{id, acknowledged->task}, acknowledged->sequence, effects);
-  } else if (const auto* asked = std::get_if<wire::Reconcile>(&call)) {
+  } else if (const auto* asked = call.get_if<wire::Reconcile>()) {
     reconcile(at, id, *asked, effects);
-  } else if (const auto* message = std::get_if<wire::ExecutorMessage>(&call)) {
+  } else if (const auto* message = call.get_if<wire::ExecutorMessage>()) {
     pass_on(id, *message, effects);
-  } else if (const auto* heard = std::get_if<wire::OperationAcknowledgement>(&call)) {
+  } else if (const auto* heard = call.get_if<wire::OperationAcknowledgement>()) {
     parts_.operations.on(id, *heard, effects);
-  } else if (std::holds_alternative<wire::Explain>(call)) {
+  } else if (call.is<wire::Explain>()) {
     effects.send(session_of(id),
                  wire::SchedulerMessage(wire::Explained{parts_.allocator.explain(id)}));
-  } else if (std::holds_alternative<wire::Teardown>(call)) {
+  } else if (call.is<wire::Teardown>()) {
     if (id == jobs_framework()) {
       return refuse_call(id, Errc::permission, "the cluster's own framework can't be removed",
                          effects);

@@ -21,7 +21,7 @@
 #include "operator/lists/lists.hpp"
 #include "operator/queries/role_queries.hpp"
 #include "registry/state/access_control.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::operators {
 

@@ -102,7 +102,7 @@ void Changes::on(Request request, Reply reply) {
   if (waits_.size() >= limits_.waiting_max) {
     return reply(failure(Errc::overloaded, "too many clients wait for changes; try again later"));
   }
-  auto& get = std::get<wire::GetChanges>(request.body);
+  auto& get = request.body.get<wire::GetChanges>();
   const Duration wait = std::clamp(get.wait, Duration::zero(), limits_.wait_max);
   waits_.push_back({.request = std::move(get),
                     .caller = std::move(request.caller),

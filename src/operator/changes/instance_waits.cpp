@@ -36,7 +36,7 @@ void InstanceWaits::on(Time now, Request request, Reply reply) {
   if (waits_.size() >= limits_.waiting_max) {
     return reply(failure(Errc::overloaded, "too many clients wait for instances; try again later"));
   }
-  auto& get = std::get<wire::GetInstances>(request.body);
+  auto& get = request.body.get<wire::GetInstances>();
   const Duration wait = std::clamp(get.wait, Duration::zero(), limits_.wait_max);
   waits_.push_back({.request = std::move(get),
                     .caller = std::move(request.caller),

@@ -12,7 +12,10 @@
 
 #include "model/records.hpp"
 #include "operator/lists/listing.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/service_messages.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::operators {
 

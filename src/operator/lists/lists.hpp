@@ -11,7 +11,12 @@
 #include "base/fields.hpp"
 #include "model/records.hpp"
 #include "operator/lists/listing.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/access_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/schedule_messages.hpp"
+#include "wire/service_messages.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::operators {
 

@@ -9,6 +9,7 @@
 
 #include "operator/queries/holdings.hpp"
 #include "operator/queries/queries.hpp"
+#include "wire/resource_messages.hpp"
 
 namespace cluster::operators {
 

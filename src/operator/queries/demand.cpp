@@ -79,7 +79,7 @@ Demand demand_of(const View& view, const registry::CallerRights& rights, WallTim
     }
     return true;
   });
-  const auto agents = std::get<wire::AgentRows>(answer(wire::GetAgents{}, view, rights));
+  const auto agents = answer(wire::GetAgents{}, view, rights).get<wire::AgentRows>();
   return demand_of(agents, waiting, ends, now);
 }
 

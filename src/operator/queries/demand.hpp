@@ -9,7 +9,8 @@
 
 #include "operator/lists/listing.hpp"
 #include "operator/queries/queries.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/resource_messages.hpp"
 
 namespace cluster::operators {
 

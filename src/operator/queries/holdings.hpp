@@ -6,8 +6,8 @@
 #include <optional>
 #include <string_view>
 
-#include "model/records.hpp"
-#include "wire/admin_messages.hpp"
+#include "cluster/resources.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::operators {
 

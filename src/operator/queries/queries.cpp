@@ -16,6 +16,7 @@
 #include "planner/explanation.hpp"
 #include "planner/plan.hpp"
 #include "registry/state/access_objects.hpp"
+#include "wire/access_messages.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -178,52 +179,44 @@ wire::AdminBody job_row(const View& view, const JobId& job) {
 }  // namespace
 
 bool is_query(const wire::AdminBody& body) {
-  return std::holds_alternative<wire::GetAgents>(body) ||
-         std::holds_alternative<wire::GetFrameworks>(body) ||
-         std::holds_alternative<wire::GetTasks>(body) ||
-         std::holds_alternative<wire::GetJobs>(body) ||
-         std::holds_alternative<wire::GetJob>(body) ||
-         std::holds_alternative<wire::GetRoles>(body) ||
-         std::holds_alternative<wire::GetSecrets>(body) ||
-         std::holds_alternative<wire::GetAudit>(body) ||
-         std::holds_alternative<wire::GetAccess>(body) ||
-         std::holds_alternative<wire::GetServices>(body) ||
-         std::holds_alternative<wire::GetSchedules>(body) ||
-         std::holds_alternative<wire::GetBookings>(body) ||
-         std::holds_alternative<wire::GetExplanation>(body) ||
-         std::holds_alternative<wire::PlanRequest>(body);
+  return body.is<wire::GetAgents>() || body.is<wire::GetFrameworks>() ||
+         body.is<wire::GetTasks>() || body.is<wire::GetJobs>() || body.is<wire::GetJob>() ||
+         body.is<wire::GetRoles>() || body.is<wire::GetSecrets>() || body.is<wire::GetAudit>() ||
+         body.is<wire::GetAccess>() || body.is<wire::GetServices>() ||
+         body.is<wire::GetSchedules>() || body.is<wire::GetBookings>() ||
+         body.is<wire::GetExplanation>() || body.is<wire::PlanRequest>();
 }
 
 wire::AdminBody answer(const wire::AdminBody& query, const View& view, const CallerRights& rights) {
-  if (std::holds_alternative<wire::GetAgents>(query)) return agent_rows(view);
-  if (std::holds_alternative<wire::GetFrameworks>(query)) return framework_rows(view, rights);
-  if (std::holds_alternative<wire::GetJobs>(query)) return job_rows(view, rights);
-  if (std::holds_alternative<wire::GetRoles>(query)) return role_rows(view, rights);
-  if (std::holds_alternative<wire::GetSecrets>(query)) return secret_rows(view, rights);
-  if (std::holds_alternative<wire::GetAccess>(query)) return access_rows(view, rights);
-  if (const auto* tasks = std::get_if<wire::GetTasks>(&query)) {
+  if (query.is<wire::GetAgents>()) return agent_rows(view);
+  if (query.is<wire::GetFrameworks>()) return framework_rows(view, rights);
+  if (query.is<wire::GetJobs>()) return job_rows(view, rights);
+  if (query.is<wire::GetRoles>()) return role_rows(view, rights);
+  if (query.is<wire::GetSecrets>()) return secret_rows(view, rights);
+  if (query.is<wire::GetAccess>()) return access_rows(view, rights);
+  if (const auto* tasks = query.get_if<wire::GetTasks>()) {
     return task_rows(view, *tasks, rights);
   }
-  if (const auto* job = std::get_if<wire::GetJob>(&query)) return job_row(view, job->job);
-  if (const auto* task = std::get_if<wire::GetTask>(&query)) return answer(*task, view, rights);
-  if (const auto* services = std::get_if<wire::GetServices>(&query)) {
+  if (const auto* job = query.get_if<wire::GetJob>()) return job_row(view, job->job);
+  if (const auto* task = query.get_if<wire::GetTask>()) return answer(*task, view, rights);
+  if (const auto* services = query.get_if<wire::GetServices>()) {
     return service_rows(view, *services, rights);
   }
-  if (const auto* bookings = std::get_if<wire::GetBookings>(&query)) {
+  if (const auto* bookings = query.get_if<wire::GetBookings>()) {
     return booking_rows(view, *bookings);
   }
-  if (const auto* schedules = std::get_if<wire::GetSchedules>(&query)) {
+  if (const auto* schedules = query.get_if<wire::GetSchedules>()) {
     return schedule_rows(view, *schedules, rights);
   }
-  if (const auto* why = std::get_if<wire::GetExplanation>(&query)) {
+  if (const auto* why = query.get_if<wire::GetExplanation>()) {
     return explanation(view, why->name, rights);
   }
-  if (const auto* request = std::get_if<wire::PlanRequest>(&query)) {
+  if (const auto* request = query.get_if<wire::PlanRequest>()) {
     auto planned = planner::plan(view.state, view.live, *request, rights);
     if (!planned) return wire::Failure{std::move(planned).error()};
     return *std::move(planned);
   }
-  if (const auto* audit = std::get_if<wire::GetAudit>(&query)) {
+  if (const auto* audit = query.get_if<wire::GetAudit>()) {
     return audit_rows(view.state.audit, *audit);
   }
   return failure(Errc::invalid_argument, "this is no query");

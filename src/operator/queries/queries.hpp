@@ -10,7 +10,9 @@
 #include "master/parts/offer_book.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/cluster_state.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/service_messages.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::operators {
 

@@ -14,7 +14,8 @@
 #include "operator/queries/holdings.hpp"
 #include "operator/queries/queries.hpp"
 #include "registry/state/holdings.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/resource_messages.hpp"
 
 namespace cluster::operators {
 

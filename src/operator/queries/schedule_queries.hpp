@@ -3,6 +3,7 @@
 
 #include "operator/queries/queries.hpp"
 #include "registry/state/access_control.hpp"
+#include "wire/schedule_messages.hpp"
 
 namespace cluster::operators {
 

@@ -7,7 +7,7 @@
 #include "operator/queries/queries.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/cluster_state.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::operators {
 

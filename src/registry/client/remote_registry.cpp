@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "registry/client/remote_watch.hpp"
+#include "wire/member_messages.hpp"
 
 namespace cluster::registry {
 namespace {

@@ -6,6 +6,7 @@
 
 #include "registry/client/remote_registry.hpp"
 #include "registry/common/transient.hpp"
+#include "wire/member_messages.hpp"
 
 namespace cluster::registry {
 

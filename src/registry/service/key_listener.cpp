@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "wire/file_messages.hpp"
+
 namespace cluster::registry {
 
 using runtime::SessionId;
@@ -47,7 +49,7 @@ void KeyListener::on_message(SessionId session, Bytes bytes) {
   auto refuse = [&](const char* why) {
     answer(session, message->id, wire::Failure{Error{Errc::unsupported, why}});
   };
-  if (const auto* asked = std::get_if<wire::ReadSnapshot>(&message->body)) {
+  if (const auto* asked = message->body.get_if<wire::ReadSnapshot>()) {
     if (!options_.serves_clients && !is_of_member(session)) {
       return refuse("members alone may read this member's state");
     }

@@ -57,8 +57,7 @@ KeyListing listing_of(const KeysState& state, const KeyListRequest& question) {
 }  // namespace
 
 bool is_about_keys(const wire::AdminBody& question) {
-  return std::holds_alternative<wire::AskKeys>(question) ||
-         std::holds_alternative<wire::WatchKeys>(question);
+  return question.is<wire::AskKeys>() || question.is<wire::WatchKeys>();
 }
 
 KeyService::KeyService(runtime::Host& host, std::shared_ptr<Core> keys, KeyServiceLimits limits)
@@ -73,10 +72,10 @@ KeyService::~KeyService() {
 void KeyService::answer(const wire::AdminBody& question, Done done) {
   ++asked_;
   if (!has_room(done)) return;
-  if (const auto* asked = std::get_if<wire::AskKeys>(&question)) {
+  if (const auto* asked = question.get_if<wire::AskKeys>()) {
     return ask(*asked, std::move(done));
   }
-  if (const auto* watched = std::get_if<wire::WatchKeys>(&question)) {
+  if (const auto* watched = question.get_if<wire::WatchKeys>()) {
     return watch(*watched, std::move(done));
   }
   done(Error{Errc::invalid_argument, "this is no question about keys"});

@@ -18,7 +18,8 @@
 #include "registry/client/remote_keys.hpp"
 #include "registry/key_registry_core.hpp"
 #include "runtime/host.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/member_messages.hpp"
 
 namespace cluster::registry {
 

@@ -10,7 +10,7 @@
 #include "cluster/allocator.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/types.hpp"
-#include "model/records.hpp"
+#include "model/task_key.hpp"
 
 namespace cluster {
 

@@ -6,6 +6,8 @@
 #include "cluster/runtime.hpp"
 #include "runtime/transport.hpp"
 #include "tests/catch.hpp"
+#include "wire/member_messages.hpp"
+#include "wire/task_messages.hpp"
 
 using namespace cluster;
 using std::chrono::milliseconds;
@@ -34,7 +36,7 @@ class FakeMaster : public runtime::SessionHandler {
   void on_message(runtime::SessionId session, Bytes bytes) override {
     auto message = wire::decode_admin_message(bytes.view());
     if (!message) return host_.transport().close(session);
-    if (!std::holds_alternative<wire::GetStatus>(message->body)) {
+    if (!message->body.is<wire::GetStatus>()) {
       ++questions;
       last_ = {session, message->id};
     }
@@ -173,7 +175,7 @@ TEST_CASE("a master that seemed to stand still may answer all the same", "[node]
   World world;
   FakeMaster still(world.host, [](const auto&) { return std::nullopt; });
   FakeMaster other(world.host, [&](const auto& asked) -> std::optional<wire::AdminBody> {
-    if (!std::holds_alternative<wire::GetStatus>(asked)) still.answer_late(wire::KeysAnswer{});
+    if (!asked.template is<wire::GetStatus>()) still.answer_late(wire::KeysAnswer{});
     return std::nullopt;
   });
   admin::Client client(world.host, {still.endpoint, other.endpoint});
@@ -188,7 +190,7 @@ TEST_CASE("a slow answer is waited for while its master lives", "[node][admin_cl
   World world;
   int signs = 0;
   FakeMaster slow(world.host, [&](const auto& asked) -> std::optional<wire::AdminBody> {
-    if (!std::holds_alternative<wire::GetStatus>(asked)) return std::nullopt;
+    if (!asked.template is<wire::GetStatus>()) return std::nullopt;
     if (++signs == 4) slow.answer_late(wire::KeysAnswer{});
     return wire::MasterStatus{};
   });

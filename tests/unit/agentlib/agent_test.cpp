@@ -10,7 +10,11 @@
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
 #include "tests/unit/agentlib/support.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/exec_messages.hpp"
+#include "wire/file_messages.hpp"
+#include "wire/member_messages.hpp"
+#include "wire/monitor_messages.hpp"
 
 using namespace agent_test;
 
@@ -37,13 +41,13 @@ class PlayedMaster final : public runtime::SessionHandler {
     auto message = wire::decode_agent_message(bytes.view());
     if (!message) return;
     std::lock_guard lock(mutex_);
-    if (auto* request = std::get_if<wire::RegisterAgentRequest>(&*message)) {
+    if (auto* request = message->get_if<wire::RegisterAgentRequest>()) {
       requests_.push_back(*request);
       session_ = session;
       send(wire::AgentRegistered{
           .cluster = cluster_, .term = 1, .ping_interval = 1s, .hears_access = has_permissions});
     }
-    if (auto* question = std::get_if<wire::AccessQuery>(&*message)) {
+    if (auto* question = message->get_if<wire::AccessQuery>()) {
       wire::AccessVerdict verdict{.id = question->id, .is_enforced = true};
       if (question->id != 0) {
         verdict.refusal = "nobody has the right " + std::string(to_string(question->right)) +
@@ -51,7 +55,7 @@ class PlayedMaster final : public runtime::SessionHandler {
       }
       send(verdict);
     }
-    if (auto* update = std::get_if<wire::AgentUpdate>(&*message)) {
+    if (auto* update = message->get_if<wire::AgentUpdate>()) {
       latest_[update->status.task] = update->status;
       if (acknowledges) {
         send(wire::AgentUpdateAck{update->framework, update->status.task, update->status.sequence});
@@ -176,11 +180,11 @@ TEST_CASE("an agent registers, runs a task to its end, and serves what it wrote"
     read.task = TaskId(bad);
     auto refused = Question::ask(runtime, agent->endpoint(), read);
     // Otherwise the codec has already closed the session.
-    CHECK(std::holds_alternative<wire::Failure>(refused));
+    CHECK(refused.is<wire::Failure>());
   }
   auto other = Question::ask(runtime, agent->endpoint(), wire::GetStatus{});
-  REQUIRE(std::holds_alternative<wire::Failure>(other));
-  CHECK(std::get<wire::Failure>(other).error.code == Errc::invalid_argument);
+  REQUIRE(other.is<wire::Failure>());
+  CHECK(other.get<wire::Failure>().error.code == Errc::invalid_argument);
 }
 
 TEST_CASE("who waits for a log hears as soon as the task writes", "[agentlib][agent]") {
@@ -218,8 +222,8 @@ TEST_CASE("an agent tells from where on it still has what a task wrote", "[agent
   auto answer = Question::ask(runtime, agent->endpoint(),
                               wire::ReadTaskLog{.framework = framework, .task = TaskId("t")});
 
-  REQUIRE(std::holds_alternative<wire::LogChunk>(answer));
-  const auto& chunk = std::get<wire::LogChunk>(answer);
+  REQUIRE(answer.is<wire::LogChunk>());
+  const auto& chunk = answer.get<wire::LogChunk>();
   CHECK(chunk.offset >= counting_size - (1 << 20));
   CHECK(chunk.offset <= counting_size - (1 << 19));
   CHECK(chunk.data == Bytes(ByteView(counted(chunk.offset, chunk.data.size()))));
@@ -447,8 +451,8 @@ TEST_CASE("the copy of a volume does not lend its right to a command in a task",
 
   const auto answer = Question::ask(runtime, agent->endpoint(), copy, command);
 
-  REQUIRE(std::holds_alternative<wire::Failure>(answer));
-  CHECK(std::get<wire::Failure>(answer).error.code == Errc::already_exists);
+  REQUIRE(answer.is<wire::Failure>());
+  CHECK(answer.get<wire::Failure>().error.code == Errc::already_exists);
 }
 
 TEST_CASE("an agent asks its master before it serves anybody else", "[agentlib][agent][access]") {
@@ -511,8 +515,8 @@ TEST_CASE("an agent asks its master before it serves anybody else", "[agentlib][
 
   const auto answer = Question::ask(runtime, agent->endpoint(), request);
 
-  REQUIRE(std::holds_alternative<wire::Failure>(answer));
-  CHECK(std::get<wire::Failure>(answer).error.code == Errc::permission);
-  CHECK(std::get<wire::Failure>(answer).error.context ==
+  REQUIRE(answer.is<wire::Failure>());
+  CHECK(answer.get<wire::Failure>().error.code == Errc::permission);
+  CHECK(answer.get<wire::Failure>().error.context ==
         std::string("nobody has the right ") + refusal);
 }

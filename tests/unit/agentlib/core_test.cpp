@@ -241,8 +241,7 @@ TEST_CASE("a registration lacks the refusals that a restarted agent would not kn
   const Effects opened = world.open(5000);
 
   REQUIRE(opened.then.size() == 1);
-  const auto& request =
-      std::get<wire::RegisterAgentRequest>(std::get<Send>(opened.then[0]).message);
+  const auto& request = std::get<Send>(opened.then[0]).message.get<wire::RegisterAgentRequest>();
   REQUIRE(request.tasks.size() == 1);
   CHECK(request.tasks[0].status.task == TaskId("stored"));
   // A master that has answered talks to this very process.
@@ -264,8 +263,7 @@ TEST_CASE(
   world.wake(0);
   const Effects opened = world.open(0);
   REQUIRE(opened.then.size() == 1);
-  const auto& request =
-      std::get<wire::RegisterAgentRequest>(std::get<Send>(opened.then[0]).message);
+  const auto& request = std::get<Send>(opened.then[0]).message.get<wire::RegisterAgentRequest>();
   CHECK(request.problems == problems);
   CHECK(world
             .hear(0,
@@ -349,7 +347,7 @@ TEST_CASE("a kill of an unknown task answers that it is killed", "[agentlib][cor
   CHECK(effects.changes.empty());
   REQUIRE(effects.then.size() == 1);
   const auto& send = std::get<Send>(effects.then[0]);
-  const auto& update = std::get<wire::AgentUpdate>(send.message);
+  const auto& update = send.message.get<wire::AgentUpdate>();
   CHECK(update.status.state == TaskState::killed);
   CHECK(update.status.task == TaskId("never"));
 }
@@ -370,7 +368,7 @@ TEST_CASE("a task that can't be run is refused with its reason, and not launched
   Effects effects = world.hear(1, run);
 
   REQUIRE(effects.then.size() == 1);
-  const auto& update = std::get<wire::AgentUpdate>(std::get<Send>(effects.then[0]).message);
+  const auto& update = std::get<Send>(effects.then[0]).message.get<wire::AgentUpdate>();
   CHECK(update.status.state == TaskState::error);
   CHECK(update.status.reason == "invalid_task");
   CHECK_FALSE(update.status.message.empty());

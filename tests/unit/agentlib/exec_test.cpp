@@ -136,7 +136,7 @@ class ExecWorld {
                  std::move(answer));
       });
       REQUIRE(body);
-      outcome.end = std::get<wire::ExecOutput>(*body);
+      outcome.end = body->get<wire::ExecOutput>();
       outcome.output += outcome.end.output.view();
       outcome.error += outcome.end.error.view();
     }
@@ -257,7 +257,7 @@ TEST_CASE("a hundred megabytes pass through a command unchanged", "[agentlib][ex
       all.read({.session = 1, .output = received, .wait = 5s}, std::move(answer));
     });
     if (!body) break;
-    const auto& output = std::get<wire::ExecOutput>(*body);
+    const auto& output = body->get<wire::ExecOutput>();
     received += output.output.size();
     ended = output.ended;
     pending += output.output.view();

@@ -8,6 +8,7 @@
 #include "agentlib/preparation/stage_copies.hpp"
 #include "agentlib/process/task_result.hpp"
 #include "tests/unit/agentlib/launcher_world.hpp"
+#include "wire/exec_messages.hpp"
 
 using namespace agent_test;
 namespace fs = std::filesystem;
@@ -53,14 +54,14 @@ class PlayedAgent {
 
  private:
   Result<wire::AdminBody> answer(const wire::AdminBody& request) {
-    if (const auto* start = std::get_if<wire::StartExec>(&request)) {
+    if (const auto* start = request.get_if<wire::StartExec>()) {
       CHECK(start->kind == wire::ExecKind::read_outputs);
       CHECK(start->task == TaskId("maker"));
       CHECK(start->arguments == std::vector<std::string>{"reader"});
       if (busy > 0) return --busy, Error{Errc::overloaded, "busy"};
       return wire::AdminBody(wire::Done{});
     }
-    if (const auto* read = std::get_if<wire::ReadExec>(&request)) {
+    if (const auto* read = request.get_if<wire::ReadExec>()) {
       constexpr std::size_t part = 100'000;
       if (breaks > 0 && read->output > 0) return --breaks, Error{Errc::unreachable, "gone"};
       const std::string data = stream_.substr(static_cast<std::size_t>(read->output), part);
@@ -71,7 +72,7 @@ class PlayedAgent {
       if (exit_code != 0) output.error = Bytes("first\nthey are not kept any more\n");
       return wire::AdminBody(std::move(output));
     }
-    CHECK(std::get<wire::ControlExec>(request).close);
+    CHECK(request.get<wire::ControlExec>().close);
     ++closed;
     return wire::AdminBody(wire::Done{});
   }

@@ -82,17 +82,17 @@ class ChronosWorld {
 
  private:
   void make(const wire::AdminBody& request) {
-    if (const auto* deploy = std::get_if<wire::DeployRequest>(&request)) {
+    if (const auto* deploy = request.get_if<wire::DeployRequest>()) {
       const auto known = find(deploy->job.name);
       auto changed = schedules::create(known ? &*known : nullptr, *deploy, "test", now_);
       if (changed) REQUIRE(schedules::follow(state_, changed->record));
       return store(changed);
     }
-    if (const auto* stop = std::get_if<wire::StopJobRequest>(&request)) {
+    if (const auto* stop = request.get_if<wire::StopJobRequest>()) {
       return apply(StopJob{.job = stop->job, .reason = "test", .at = now_});
     }
-    REQUIRE(std::holds_alternative<wire::ChangeScheduleRequest>(request));
-    const auto& change = std::get<wire::ChangeScheduleRequest>(request);
+    REQUIRE(request.is<wire::ChangeScheduleRequest>());
+    const auto& change = request.get<wire::ChangeScheduleRequest>();
     const std::string document = document_of_schedule(change.name);
     if (change.action == wire::ScheduleAction::remove) {
       return apply(

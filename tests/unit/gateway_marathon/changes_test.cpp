@@ -97,8 +97,8 @@ class World {
   }
 
   void make(const wire::AdminBody& request) {
-    const auto* deploy = std::get_if<wire::DeployRequest>(&request);
-    const auto* change = std::get_if<wire::ChangeServiceRequest>(&request);
+    const auto* deploy = request.get_if<wire::DeployRequest>();
+    const auto* change = request.get_if<wire::ChangeServiceRequest>();
     REQUIRE((deploy != nullptr || change != nullptr));
     const std::string name = deploy != nullptr ? deploy->job.name : change->name;
     const auto known = services::find_service(state_, name);

@@ -3,6 +3,7 @@
 
 #include "adapters/mesos/codec.hpp"
 #include "tests/unit/master/world.hpp"
+#include "wire/resource_messages.hpp"
 
 namespace cluster::gateway::test {
 namespace {
@@ -37,7 +38,7 @@ TEST_CASE("a maintenance schedule concerns all agents of a machine, and replaces
   Machines world;
   const Changes changes = world.changes(schedule_of("host", 2'000'000'000, 1'000'000'000));
   REQUIRE(changes.requests.size() == 2);
-  const auto& change = std::get<AgentChange>(changes.requests[0]);
+  const auto& change = changes.requests[0].get<AgentChange>();
   const MaintenanceWindow expected{WallTime(std::chrono::seconds(2)),
                                    WallTime(std::chrono::seconds(3))};
   CHECK(std::get<AgentChange::Window>(change.to) == expected);
@@ -48,7 +49,7 @@ TEST_CASE("a maintenance schedule concerns all agents of a machine, and replaces
   empty.mutable_update_maintenance_schedule()->mutable_schedule();
   const Changes removal = world.changes(empty);
   REQUIRE(removal.requests.size() == 1);
-  CHECK(std::get<AgentChange>(removal.requests[0]) ==
+  CHECK(removal.requests[0].get<AgentChange>() ==
         AgentChange{.agent = AgentId("a"), .to = AgentChange::Window()});
 }
 
@@ -69,11 +70,11 @@ TEST_CASE("agents are drained, deactivated and declared gone", "[gateway][operat
   MasterCall call;
   call.set_type(MasterCall::DRAIN_AGENT);
   call.mutable_drain_agent()->mutable_agent_id()->set_value("a");
-  CHECK(std::get<AgentChange>(world.changes(call).requests.at(0)) ==
+  CHECK(world.changes(call).requests.at(0).get<AgentChange>() ==
         AgentChange{.agent = AgentId("a"), .to = AgentRecord::Service::draining});
   call.set_type(MasterCall::MARK_AGENT_GONE);
   call.mutable_mark_agent_gone()->mutable_agent_id()->set_value("b");
-  CHECK(std::get<AgentChange>(world.changes(call).requests.at(0)) ==
+  CHECK(world.changes(call).requests.at(0).get<AgentChange>() ==
         AgentChange{.agent = AgentId("b"), .to = AgentChange::Gone{}});
 }
 
@@ -85,7 +86,7 @@ TEST_CASE("weights must be positive and have a role", "[gateway][operator]") {
   weight.set_weight(2.5);
   CHECK(world.changes(call).status == 400);
   weight.set_role("eng");
-  CHECK(std::get<wire::SetWeightRequest>(world.changes(call).requests.at(0)) ==
+  CHECK(world.changes(call).requests.at(0).get<wire::SetWeightRequest>() ==
         wire::SetWeightRequest{"eng", Scalar::thousandths(2500)});
   weight.set_weight(0);
   CHECK(world.changes(call).status == 400);
@@ -100,7 +101,7 @@ TEST_CASE("quotas are set, replaced and removed", "[gateway][operator]") {
   quota.set_role("eng");
   (*quota.mutable_guarantees())["cpus"].set_value(2);
   (*quota.mutable_limits())["gpus"].set_value(0);
-  CHECK(std::get<wire::SetQuotaRequest>(world.changes(call).requests.at(0)) ==
+  CHECK(world.changes(call).requests.at(0).get<wire::SetQuotaRequest>() ==
         wire::SetQuotaRequest{.role = "eng",
                               .guarantee = {{"cpus", Scalar::whole(2)}},
                               .limit = {{"gpus", Scalar()}},
@@ -118,7 +119,7 @@ TEST_CASE("quotas are set, replaced and removed", "[gateway][operator]") {
   cpus.set_name("cpus");
   cpus.set_type(mesos::Value::SCALAR);
   cpus.mutable_scalar()->set_value(3);
-  const auto older = std::get<wire::SetQuotaRequest>(world.changes(set).requests.at(0));
+  const auto older = world.changes(set).requests.at(0).get<wire::SetQuotaRequest>();
   CHECK(older.guarantee == std::map<std::string, Scalar>{{"cpus", Scalar::whole(3)}});
   CHECK(older.limit == older.guarantee);
 
@@ -128,7 +129,7 @@ TEST_CASE("quotas are set, replaced and removed", "[gateway][operator]") {
   CHECK(world.changes(remove).status == 400);
   world.apply(SetQuota{.role = "eng", .guarantee = older.guarantee, .limit = {}});
   CHECK(world.changes(set).status == 400);
-  CHECK(std::get<wire::SetQuotaRequest>(world.changes(remove).requests.at(0)) ==
+  CHECK(world.changes(remove).requests.at(0).get<wire::SetQuotaRequest>() ==
         wire::SetQuotaRequest{.role = "eng"});
 }
 
@@ -176,7 +177,7 @@ TEST_CASE("operators reserve each kind of resources for a role, and create volum
               MasterCall::RESERVE_RESOURCES));
   CHECK(reserved.status == 202);
   REQUIRE(reserved.requests.size() == 1);
-  CHECK(std::get<wire::ChangeReservationRequest>(reserved.requests[0]) ==
+  CHECK(reserved.requests[0].get<wire::ChangeReservationRequest>() ==
         wire::ChangeReservationRequest{.agent = AgentId("a"),
                                        .reservation = {holders, *Resources::parse("cpus:1;disk:9")},
                                        .volume = {}});
@@ -188,7 +189,7 @@ TEST_CASE("operators reserve each kind of resources for a role, and create volum
       call_of(R"({"create_volumes":{"agent_id":{"value":"a"},"volumes":[)" + volume + "]}}",
               MasterCall::CREATE_VOLUMES));
   REQUIRE(created.requests.size() == 1);
-  CHECK(std::get<wire::ChangeReservationRequest>(created.requests[0]).volume ==
+  CHECK(created.requests[0].get<wire::ChangeReservationRequest>().volume ==
         Volume{.id = VolumeId("eng_x00data"),
                .holders = holders,
                .disk = Scalar::whole(5),
@@ -200,7 +201,7 @@ TEST_CASE("operators reserve each kind of resources for a role, and create volum
                   reservation + "}}}",
               MasterCall::GROW_VOLUME));
   REQUIRE(grown.requests.size() == 1);
-  const auto& growth = std::get<wire::ChangeReservationRequest>(grown.requests[0]);
+  const auto& growth = grown.requests[0].get<wire::ChangeReservationRequest>();
   CHECK(growth.kind == OperationRecord::Kind::grow_volume);
   CHECK(growth.volume.disk == Scalar::whole(5));
   CHECK(growth.reservation == Reservation{holders, *Resources::parse("disk:2")});
@@ -208,7 +209,7 @@ TEST_CASE("operators reserve each kind of resources for a role, and create volum
       world.changes(call_of(R"({"shrink_volume":{"agent_id":{"value":"a"},"volume":)" + volume +
                                 R"(,"subtract":{"value":2}}})",
                             MasterCall::SHRINK_VOLUME));
-  CHECK(std::get<wire::ChangeReservationRequest>(shrunk.requests.at(0)).kind ==
+  CHECK(shrunk.requests.at(0).get<wire::ChangeReservationRequest>().kind ==
         OperationRecord::Kind::shrink_volume);
 
   // With a source, the resources leave their reservation first.
@@ -219,10 +220,10 @@ TEST_CASE("operators reserve each kind of resources for a role, and create volum
                                 R"("reservations":[{"type":"DYNAMIC","role":"ops"}]}]}})",
                             MasterCall::RESERVE_RESOURCES));
   REQUIRE(moved.requests.size() == 2);
-  const auto& left = std::get<wire::ChangeReservationRequest>(moved.requests[0]);
+  const auto& left = moved.requests[0].get<wire::ChangeReservationRequest>();
   CHECK(left.kind == OperationRecord::Kind::unreserve);
   CHECK(left.reservation == Reservation{holders, *Resources::parse("cpus:1")});
-  const auto& taken = std::get<wire::ChangeReservationRequest>(moved.requests[1]);
+  const auto& taken = moved.requests[1].get<wire::ChangeReservationRequest>();
   CHECK(taken.kind == OperationRecord::Kind::reserve);
   CHECK(taken.reservation.holders == Holders{{.role = "ops"}});
 

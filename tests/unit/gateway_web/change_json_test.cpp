@@ -2,6 +2,10 @@
 
 #include "http/target.hpp"
 #include "tests/catch.hpp"
+#include "wire/access_messages.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/schedule_messages.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -32,8 +36,8 @@ Request request_in(const WebCall& call) {
   const auto change = read_change(call, read_any_file);
   INFO((change ? "" : change.error().context));
   REQUIRE(change);
-  REQUIRE(std::holds_alternative<Request>(change->request));
-  return std::get<Request>(change->request);
+  REQUIRE(change->request.is<Request>());
+  return change->request.get<Request>();
 }
 
 std::string problem_with(const char* target, const char* body = "") {

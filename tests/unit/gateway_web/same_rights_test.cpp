@@ -90,8 +90,8 @@ const std::map<std::string, WebRequest>& web_requests() {
 Result<wire::DeployRequest> read_row(std::string_view text) {
   for (const TableRow& row : request_table()) {
     if (row.name != text) continue;
-    if (const auto* deploy = std::get_if<wire::DeployRequest>(&row.request)) return *deploy;
-    return wire::DeployRequest{.job = std::get<wire::SubmitJobRequest>(row.request).job};
+    if (const auto* deploy = row.request.get_if<wire::DeployRequest>()) return *deploy;
+    return wire::DeployRequest{.job = row.request.get<wire::SubmitJobRequest>().job};
   }
   return Error{Errc::invalid_argument, "there is no such row"};
 }
@@ -145,7 +145,7 @@ class ServedMaster {
     const auto made = master_.ask(
         "admin", wire::MakeTokenRequest{.principal = principal, .lifetime = std::chrono::hours(1)});
     REQUIRE(made);
-    return token = std::get<wire::TokenAnswer>(*made).token;
+    return token = made->get<wire::TokenAnswer>().token;
   }
   Answer over_http(const std::string& principal, const WebRequest& request) {
     return send(gateway_->endpoint(), request, token_of(principal));

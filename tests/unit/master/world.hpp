@@ -246,19 +246,17 @@ class World {
   // Checked in every test: no agent is told to launch a task before the launch is committed.
   void check_is_committed(const AnyMessage& message) const {
     const auto* to_agent = std::get_if<wire::AgentMessage>(&message);
-    const auto* run = to_agent ? std::get_if<wire::RunTask>(to_agent) : nullptr;
+    const auto* run = to_agent ? to_agent->get_if<wire::RunTask>() : nullptr;
     if (run) REQUIRE(state.find(TaskKey{run->framework, run->task}));
   }
 
   template <class Variant, class Message>
   static bool take(const Variant& body, std::vector<Message>& found) {
-    return std::visit(
-        [&](const auto& one) {
-          constexpr bool is_asked = std::is_same_v<std::decay_t<decltype(one)>, Message>;
-          if constexpr (is_asked) found.push_back(one);
-          return is_asked;
-        },
-        body);
+    return body.visit([&](const auto& one) {
+      constexpr bool is_asked = std::is_same_v<std::decay_t<decltype(one)>, Message>;
+      if constexpr (is_asked) found.push_back(one);
+      return is_asked;
+    });
   }
 };
 

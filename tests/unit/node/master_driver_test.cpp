@@ -247,11 +247,11 @@ class PlayedAgent final : public runtime::SessionHandler {
     if (session != session_) return;
     auto message = wire::decode_agent_message(bytes.view());
     if (!message) return diary_.write("garbage");
-    if (const auto* redirect = std::get_if<wire::AgentRedirect>(&*message)) {
+    if (const auto* redirect = message->get_if<wire::AgentRedirect>()) {
       leader_ = redirect->leader;
       host_.transport().close(session_);
       dial_soon();
-    } else if (const auto* run = std::get_if<wire::RunTask>(&*message)) {
+    } else if (const auto* run = message->get_if<wire::RunTask>()) {
       diary_.write("run " + run->task.value());
       TaskStatus status{.task = run->task, .state = TaskState::running, .sequence = 1};
       send(wire::AgentUpdate{run->framework, status});
@@ -260,13 +260,13 @@ class PlayedAgent final : public runtime::SessionHandler {
       status.exit = TaskExit{};
       ended_[TaskKey{run->framework, run->task}] = status;
       send(wire::AgentUpdate{run->framework, status});
-    } else if (const auto* ack = std::get_if<wire::AgentUpdateAck>(&*message)) {
+    } else if (const auto* ack = message->get_if<wire::AgentUpdateAck>()) {
       if (ack->sequence < 2) return;
       ended_.erase(TaskKey{ack->framework, ack->task});
       diary_.write("forget " + ack->task.value());
-    } else if (std::holds_alternative<wire::AgentRegistered>(*message)) {
+    } else if (message->is<wire::AgentRegistered>()) {
       diary_.write("registered");
-    } else if (std::holds_alternative<wire::AgentPing>(*message)) {
+    } else if (message->is<wire::AgentPing>()) {
       send(wire::AgentPong{});
     }
   }
@@ -523,8 +523,8 @@ TEST_CASE("a leader that is fenced sends everyone to the next one, where work go
   CHECK(diary.has("forget t2"));
   CHECK(ask(three.outside.host(), three.of(old).endpoint, wire::GetAgents{}) ==
         wire::AdminBody(wire::AdminRedirect{three.of(next).endpoint}));
-  CHECK(std::holds_alternative<wire::AgentRows>(
-      ask(three.outside.host(), three.of(next).endpoint, wire::GetAgents{})));
+  CHECK(
+      ask(three.outside.host(), three.of(next).endpoint, wire::GetAgents{}).is<wire::AgentRows>());
 }
 
 TEST_CASE("when the leading master dies another one leads, and nothing that was accepted is lost",
@@ -560,7 +560,7 @@ TEST_CASE("a master node says which process it is", "[node][master]") {
 
   auto status = ask(outside.host(), endpoint, wire::GetStatus{});
 
-  REQUIRE(std::holds_alternative<wire::MasterStatus>(status));
-  CHECK(std::get<wire::MasterStatus>(status).process == ::getpid());
-  CHECK(std::get<wire::MasterStatus>(status).cluster == driver_cluster);
+  REQUIRE(status.is<wire::MasterStatus>());
+  CHECK(status.get<wire::MasterStatus>().process == ::getpid());
+  CHECK(status.get<wire::MasterStatus>().cluster == driver_cluster);
 }

@@ -18,6 +18,8 @@
 #include "node/admin_socket.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/sockets.hpp"
+#include "wire/member_messages.hpp"
+#include "wire/resource_messages.hpp"
 
 using namespace cluster;
 using Catch::Contains;

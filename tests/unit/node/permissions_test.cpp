@@ -46,7 +46,7 @@ TEST_CASE("a master admits each request over the network only from those who may
   const auto made = master.ask(
       "admin", wire::MakeTokenRequest{.principal = "viewer", .lifetime = std::chrono::hours(1)});
   REQUIRE(made);
-  const std::string token = std::get<wire::TokenAnswer>(*made).token;
+  const std::string token = made->get<wire::TokenAnswer>().token;
   CHECK(master.ask("nobody", wire::GetJobs{}, token));
   CHECK(is_refused(master.ask("admin", wire::GetMembers{}, "cluster_wrong_token")));
   CHECK(is_refused(master.ask("master", wire::BeginBackup{}, token)));
@@ -54,7 +54,7 @@ TEST_CASE("a master admits each request over the network only from those who may
   // Refusals are recorded, though not all of them.
   const auto audit = master.ask("admin", wire::GetAudit{});
   REQUIRE(audit);
-  const auto& rows = std::get<wire::AuditRows>(*audit).rows;
+  const auto& rows = audit->get<wire::AuditRows>().rows;
   const auto refusals = std::count_if(rows.begin(), rows.end(), [](const AuditRecord& row) {
     return row.refused.find("the right \"") != std::string::npos && row.from == "127.0.0.1";
   });

@@ -81,7 +81,7 @@ TEST_CASE("each request needs its right, whoever sends it", "[operator][access]"
     for (const std::string& principal : table_principals()) CHECK(may_send(principal, row.request));
   }
   // A new request needs a row.
-  CHECK(kinds.size() + wire::AdminAnswers::names.size() == wire::AdminBodyTypes::names.size());
+  CHECK(kinds.size() + wire::AdminAnswers::names.size() == wire::AdminBodies::size);
 
   for (const GrantRecord& grant : table_grants()) world.apply(SetGrant{grant});
   for (const TableRow& row : request_table()) {
@@ -113,11 +113,11 @@ TEST_CASE("lists have only what the caller may see", "[operator][access]") {
   const auto count = [&](const char* principal, const wire::AdminBody& list) {
     REQUIRE(world.send(principal, list).empty());
     const wire::AdminBody response = std::exchange(world.responses, {}).at(0);
-    if (const auto* jobs = std::get_if<wire::JobRows>(&response)) return jobs->jobs.size();
-    if (const auto* tasks = std::get_if<wire::TaskRows>(&response)) return tasks->rows.size();
-    if (const auto* all = std::get_if<wire::AccessRows>(&response)) return all->grants.size();
-    if (const auto* agents = std::get_if<wire::AgentRows>(&response)) return agents->rows.size();
-    return std::get<wire::FrameworkRows>(response).rows.size();
+    if (const auto* jobs = response.get_if<wire::JobRows>()) return jobs->jobs.size();
+    if (const auto* tasks = response.get_if<wire::TaskRows>()) return tasks->rows.size();
+    if (const auto* all = response.get_if<wire::AccessRows>()) return all->grants.size();
+    if (const auto* agents = response.get_if<wire::AgentRows>()) return agents->rows.size();
+    return response.get<wire::FrameworkRows>().rows.size();
   };
   CHECK(count("viewer", wire::GetJobs{}) == 2);
   CHECK(count("front", wire::GetJobs{}) == 1);

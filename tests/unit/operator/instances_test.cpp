@@ -56,7 +56,7 @@ struct InstanceWorld : ServiceWorld {
     const auto all = std::exchange(replies, {});
     REQUIRE(all.size() <= 1);
     if (all.empty()) return std::nullopt;
-    return std::get<wire::InstanceRows>(all.front());
+    return all.front().get<wire::InstanceRows>();
   }
 
   JobSpec plain_job(const std::string& id, const std::string& name) {

@@ -1,6 +1,8 @@
 // Tests the requests about tasks and jobs, and how their results are found.
 #include "tests/unit/operator/tool_world.hpp"
 
+#include "wire/monitor_messages.hpp"
+
 namespace cluster::operators::test {
 namespace {
 
@@ -72,7 +74,7 @@ TEST_CASE("a view shows the state at its time, whatever changes later", "[operat
   world.update(agent, TaskState::finished, 2);
   world.apply_all();
 
-  const auto rows = std::get<wire::TaskRows>(answer(wire::GetTasks{}, view)).rows;
+  const auto rows = answer(wire::GetTasks{}, view).get<wire::TaskRows>().rows;
   REQUIRE(rows.size() == 1);
   CHECK(rows[0].status.state == TaskState::running);
   world.ask(wire::GetTasks{});
@@ -126,8 +128,8 @@ TEST_CASE("of two different jobs with one id, the first is stored and the second
   world.apply_requests();
   REQUIRE(world.responses.size() == 2);
   CHECK(world.responses[0] == wire::AdminBody(wire::Done{}));
-  REQUIRE(std::holds_alternative<wire::Failure>(world.responses[1]));
-  CHECK(std::get<wire::Failure>(world.responses[1]).error.code == Errc::already_exists);
+  REQUIRE(world.responses[1].is<wire::Failure>());
+  CHECK(world.responses[1].get<wire::Failure>().error.code == Errc::already_exists);
 }
 
 TEST_CASE("a list of the largest jobs that are accepted fits into one response",
@@ -167,8 +169,8 @@ TEST_CASE("a request for a job waits for its change, or its time", "[operator][j
     world.ask(wire::StopJobRequest{JobId("j")});
     world.apply_requests();
     REQUIRE(world.responses.size() == 2);
-    CHECK(std::holds_alternative<wire::Done>(world.responses[0]));
-    CHECK(std::get<wire::JobAnswer>(world.responses[1]).job.revision > revision);
+    CHECK(world.responses[0].is<wire::Done>());
+    CHECK(world.responses[1].get<wire::JobAnswer>().job.revision > revision);
   }
   SECTION("the end of this leader") {
     world.lead_again();

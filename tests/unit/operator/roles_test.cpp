@@ -3,6 +3,7 @@
 #include "operator/queries/queries.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/registry/commands.hpp"
+#include "wire/resource_messages.hpp"
 
 namespace cluster::operators::test {
 namespace {
@@ -40,7 +41,7 @@ class RoleWorld {
   std::map<std::string, wire::RoleRow> roles() {
     std::map<std::string, wire::RoleRow> rows;
     const wire::AdminBody all = answer(wire::GetRoles{}, {.state = state.view()});
-    for (const wire::RoleRow& row : std::get<wire::RoleRows>(all).rows) rows[row.record.name] = row;
+    for (const wire::RoleRow& row : all.get<wire::RoleRows>().rows) rows[row.record.name] = row;
     return rows;
   }
 
@@ -75,7 +76,7 @@ TEST_CASE("a task has the role and the class of its job", "[operator][roles]") {
   RoleWorld world;
   world.run("search", "eng/search", "cpus:2");
   const wire::AdminBody all = answer(wire::GetTasks{}, {.state = world.state.view()});
-  const auto& rows = std::get<wire::TaskRows>(all).rows;
+  const auto& rows = all.get<wire::TaskRows>().rows;
   REQUIRE(rows.size() == 1);
   CHECK(rows[0].standing == wire::TaskStanding{.role = "eng/search", .task_class = "batch"});
 }

@@ -64,13 +64,13 @@ class ToolWorld : public master::test::World {
   Response response() {
     const auto all = std::exchange(responses, {});
     REQUIRE(all.size() == 1);
-    REQUIRE(std::holds_alternative<Response>(all[0]));
-    return std::get<Response>(all[0]);
+    REQUIRE(all[0].is<Response>());
+    return all[0].get<Response>();
   }
   // Returns the error of the only response, or none if it is Done.
   std::optional<Error> outcome() {
     REQUIRE(responses.size() == 1);
-    if (std::holds_alternative<wire::Failure>(responses[0])) return response<wire::Failure>().error;
+    if (responses[0].is<wire::Failure>()) return response<wire::Failure>().error;
     response<wire::Done>();
     return std::nullopt;
   }

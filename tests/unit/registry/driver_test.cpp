@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "registry/key_entries.hpp"
+#include "registry/key_registry_core.hpp"
 #include "registry/state/command_codec.hpp"
 #include "registry/state/format.hpp"
 #include "runtime/transport.hpp"

@@ -70,8 +70,8 @@ std::vector<T> sent_of(const std::vector<Action>& actions) {
   std::vector<T> found;
   for (const Action& action : actions) {
     const auto* send = std::get_if<Send>(&action);
-    if (send != nullptr && std::holds_alternative<T>(send->message)) {
-      found.push_back(std::get<T>(send->message));
+    if (send != nullptr && send->message.is<T>()) {
+      found.push_back(send->message.get<T>());
     }
   }
   return found;

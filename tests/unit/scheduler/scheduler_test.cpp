@@ -79,7 +79,7 @@ class SmallMaster final : public runtime::SessionHandler {
   void on_message(runtime::SessionId session, Bytes bytes) override {
     const auto message = wire::decode_scheduler_message(bytes.view());
     if (!message) return journal_.write("garbage");
-    if (const auto* subscribe = std::get_if<wire::Subscribe>(&*message)) {
+    if (const auto* subscribe = message->get_if<wire::Subscribe>()) {
       if (removed_) {
         return send(session, wire::SchedulerError{Error{Errc::closed, "removed"}, true});
       }
@@ -88,7 +88,7 @@ class SmallMaster final : public runtime::SessionHandler {
       send(session, wire::Subscribed{std::move(id), 1, seconds(1)});
       send(session, wire::Offers{{wire::Offer{OfferId(1), AgentId("a1"), "host",
                                               *Resources::parse("cpus:4")}}});
-    } else if (const auto* accept = std::get_if<wire::Accept>(&*message)) {
+    } else if (const auto* accept = message->get_if<wire::Accept>()) {
       for (const Bytes& spec : accept->tasks) {
         const auto task = wire::decode_task_spec(spec.view());
         if (!task) return journal_.write("garbage");
@@ -96,13 +96,13 @@ class SmallMaster final : public runtime::SessionHandler {
         send(session,
              wire::Update{{.task = task->id, .state = TaskState::finished, .sequence = 1}});
       }
-    } else if (const auto* heard = std::get_if<wire::Acknowledge>(&*message)) {
+    } else if (const auto* heard = message->get_if<wire::Acknowledge>()) {
       journal_.write("acknowledged " + heard->task.value());
-    } else if (std::holds_alternative<wire::Suppress>(*message)) {
+    } else if (message->is<wire::Suppress>()) {
       journal_.write("suppress");
-    } else if (std::holds_alternative<wire::Explain>(*message)) {
+    } else if (message->is<wire::Explain>()) {
       send(session, wire::Explained{why});
-    } else if (std::holds_alternative<wire::Teardown>(*message)) {
+    } else if (message->is<wire::Teardown>()) {
       removed_ = true;
       journal_.write("teardown");
       send(session, wire::SchedulerError{Error{Errc::closed, "removed"}, true});

@@ -28,7 +28,7 @@ class AdminGenerator : public RandomValues {
       is_readable_ = std::ranges::count(JsonBodies::names, bodies.members[i].name) > 0;
       fill_variant(bodies, &message.body, i);
       is_readable_ = false;
-      if (auto* node = std::get_if<wire::NodeAnswer>(&message.body)) {
+      if (auto* node = message.body.get_if<wire::NodeAnswer>()) {
         node->status.voters = below(9);  // The schema has fewer bits for these.
         node->status.voters_up = below(9);
       }

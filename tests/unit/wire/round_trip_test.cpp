@@ -42,7 +42,7 @@ void check_round_trip(const T& value, Decode decode) {
 TEST_CASE("every message of the agent lane comes back as it was", "[wire]") {
   for (std::uint64_t seed = 1; seed <= round_trip_seeds; ++seed) {
     auto messages = Generator(seed).agent_messages();
-    REQUIRE(messages.size() == std::variant_size_v<wire::AgentMessage::Variant>);
+    REQUIRE(messages.size() == wire::AgentMessageTypes::kinds().size());
     for (std::size_t i = 0; i < messages.size(); ++i) {
       CAPTURE(seed, i);
       REQUIRE(messages[i].index() == i);
@@ -54,7 +54,7 @@ TEST_CASE("every message of the agent lane comes back as it was", "[wire]") {
 TEST_CASE("every message of the scheduler lane comes back as it was", "[wire]") {
   for (std::uint64_t seed = 1; seed <= round_trip_seeds; ++seed) {
     auto messages = Generator(seed).scheduler_messages();
-    REQUIRE(messages.size() == std::variant_size_v<wire::SchedulerMessage::Variant>);
+    REQUIRE(messages.size() == wire::SchedulerMessageTypes::kinds().size());
     for (std::size_t i = 0; i < messages.size(); ++i) {
       CAPTURE(seed, i);
       REQUIRE(messages[i].index() == i);
@@ -67,7 +67,7 @@ TEST_CASE("every message of the admin lane comes back as it was", "[wire]") {
   for (std::uint64_t seed = 1; seed <= round_trip_seeds; ++seed) {
     auto messages = Generator(seed).admin_messages();
     std::ranges::sort(messages, {}, [](const auto& message) { return message.body.index(); });
-    REQUIRE(messages.size() == std::variant_size_v<wire::AdminBody::Variant>);
+    REQUIRE(messages.size() == wire::AdminBodyTypes::kinds().size());
     for (std::size_t i = 0; i < messages.size(); ++i) {
       CAPTURE(seed, i);
       REQUIRE(messages[i].body.index() == i);
@@ -107,7 +107,7 @@ TEST_CASE("a duration that is longer than any real one is cut, and does not over
   auto back = wire::decode_scheduler_message(bytes.view());
 
   REQUIRE(back);
-  Duration timeout = std::get<wire::Subscribe>(*back).failover_timeout;
+  Duration timeout = back->get<wire::Subscribe>().failover_timeout;
   CHECK(timeout > std::chrono::hours(24 * 365 * 20));
   CHECK(timeout < std::chrono::hours(24 * 365 * 40));
 }

@@ -10,6 +10,7 @@
 #include "adapters/operator_api/named_values.hpp"
 #include "agentlib/access/sandbox_files.hpp"
 #include "cluster/usage.hpp"
+#include "model/records.hpp"
 #include "schema/mesos/agent.pb.h"
 
 namespace cluster::gateway {

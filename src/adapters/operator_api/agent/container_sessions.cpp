@@ -5,6 +5,7 @@
 
 #include "adapters/operator_api/agent/agent_index.hpp"
 #include "agentlib/agent_parts.hpp"
+#include "wire/file_messages.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -105,7 +106,7 @@ void ContainerSessions::launch(const AgentCall::LaunchNestedContainerSession& ca
   }
   sessions_[id] = {.command = start.session, .format = format.format};
   ask(std::move(start), [this, id, format, reply](const wire::AdminBody& answer) {
-    if (const auto* failure = std::get_if<wire::Failure>(&answer)) {
+    if (const auto* failure = answer.get_if<wire::Failure>()) {
       sessions_.erase(id);
       const int status = failure->error.code == Errc::not_found ? 404 : 400;
       return reply->respond(refusal(status, failure->error.context));
@@ -135,9 +136,9 @@ void ContainerSessions::on_output(const std::string& id, const wire::AdminBody& 
   const auto found = sessions_.find(id);
   if (found == sessions_.end()) return;
   Session& session = found->second;
-  const auto* output = std::get_if<wire::ExecOutput>(&answer);
+  const auto* output = answer.get_if<wire::ExecOutput>();
   if (output == nullptr) {
-    const auto* failure = std::get_if<wire::Failure>(&answer);
+    const auto* failure = answer.get_if<wire::Failure>();
     return finish(session, {.problem = failure ? failure->error.context : "The session has ended"});
   }
   session.output += output->output.size();
@@ -205,7 +206,7 @@ void ContainerSessions::write_next(const std::string& id, std::vector<AgentCall>
   ask(std::move(request),
       [this, id, calls = std::move(calls), next,
        on_written = std::move(on_written)](const wire::AdminBody& answer) mutable {
-        if (const auto* failure = std::get_if<wire::Failure>(&answer)) {
+        if (const auto* failure = answer.get_if<wire::Failure>()) {
           return on_written(refusal(400, failure->error.context));
         }
         write_next(id, std::move(calls), next + 1, std::move(on_written));
@@ -268,7 +269,7 @@ void ContainerSessions::follow(const std::shared_ptr<Follower>& follower, bool s
                                .wait = output_wait};
   ask(read, [this, follower, standard_error, type, &offset](const wire::AdminBody& answer) {
     if (follower->is_gone) return;
-    const auto* chunk = std::get_if<wire::LogChunk>(&answer);
+    const auto* chunk = answer.get_if<wire::LogChunk>();
     if (chunk != nullptr) {
       offset = chunk->offset + chunk->data.size();
       send_data(*follower->stream, follower->format, type, chunk->data);

@@ -16,9 +16,11 @@
 #include "adapters/operator_api/api_request.hpp"
 #include "cluster/agent.hpp"
 #include "gateway/http.hpp"
+#include "model/task_key.hpp"
 #include "runtime/host.hpp"
 #include "schema/mesos/agent.pb.h"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/exec_messages.hpp"
 
 namespace cluster::gateway {
 

@@ -14,6 +14,7 @@
 #include "agentlib/executor/executor_link.hpp"
 #include "cluster/agent.hpp"
 #include "gateway/http.hpp"
+#include "model/records.hpp"
 #include "runtime/host.hpp"
 #include "schema/mesos/executor.pb.h"
 

@@ -11,7 +11,7 @@ namespace {
 
 template <class Rows, class Query>
 Rows rows_of(const operators::View& view, const Query& query) {
-  return std::get<Rows>(operators::answer(query, view));
+  return operators::answer(query, view).template get<Rows>();
 }
 
 template <class Entries, class Name>

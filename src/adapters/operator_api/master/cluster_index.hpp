@@ -7,7 +7,8 @@
 #include <vector>
 
 #include "operator/queries/queries.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/resource_messages.hpp"
 
 namespace cluster::gateway {
 

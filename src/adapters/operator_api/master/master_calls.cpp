@@ -215,8 +215,8 @@ void MasterEndpoints::apply(const Asked& asked, std::vector<wire::AdminBody> req
   parts_.operators.handle(
       {.body = std::move(next), .who = asked.who, .cancel = {}, .caller = asked.caller},
       [&host = parts_.host, go_on = std::move(go_on), on_applied](const wire::AdminBody& answer) {
-        if (std::holds_alternative<wire::Done>(answer)) return host.post(go_on);
-        const auto* failure = std::get_if<wire::Failure>(&answer);
+        if (answer.is<wire::Done>()) return host.post(go_on);
+        const auto* failure = answer.get_if<wire::Failure>();
         const Error error = failure != nullptr
                                 ? failure->error
                                 : Error{Errc::no_leader, "This master has stopped leading"};

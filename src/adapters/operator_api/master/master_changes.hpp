@@ -7,7 +7,7 @@
 
 #include "registry/state/cluster_state.hpp"
 #include "schema/mesos/master.pb.h"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
 
 namespace cluster::gateway {
 

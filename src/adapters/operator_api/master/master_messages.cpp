@@ -190,7 +190,7 @@ void write(const ClusterIndex& cluster, MasterResponse::GetRoles& to) {
     }
   }
   const wire::AdminBody rows = operators::answer(wire::GetRoles{}, cluster.view());
-  for (const wire::RoleRow& row : std::get<wire::RoleRows>(rows).rows) {
+  for (const wire::RoleRow& row : rows.get<wire::RoleRows>().rows) {
     mesos::Role& role = *to.add_roles();
     role.set_name(row.record.name);
     role.set_weight(row.record.weight.to_double());

@@ -255,7 +255,7 @@ std::string roles_page(const ClusterIndex& cluster) {
   out.key("roles");
   out.open_array();
   const wire::AdminBody roles = operators::answer(wire::GetRoles{}, cluster.view());
-  for (const wire::RoleRow& row : std::get<wire::RoleRows>(roles).rows) {
+  for (const wire::RoleRow& row : roles.get<wire::RoleRows>().rows) {
     out.open_object();
     out.field("name", row.record.name);
     out.field("weight", row.record.weight.to_double());

@@ -17,12 +17,12 @@ void serve_instances(const MasterParts& parts, const WebCall& call) {
   }
   parts.operators.handle(
       call.request_for(std::move(request)), [call](const wire::AdminBody& answer) {
-        if (const auto* instances = std::get_if<wire::InstanceRows>(&answer)) {
+        if (const auto* instances = answer.get_if<wire::InstanceRows>()) {
           // A cursor consists of hexadecimal digits.
           return call.respond("{\"cursor\":\"" + instances->cursor +
                               "\",\"instances\":" + operators::json_of(*instances) + "}");
         }
-        if (const auto* failure = std::get_if<wire::Failure>(&answer)) {
+        if (const auto* failure = answer.get_if<wire::Failure>()) {
           return call.refuse(failure->error);
         }
         call.refuse(Errc::no_leader, "this master has stopped leading");

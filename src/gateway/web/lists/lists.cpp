@@ -179,7 +179,7 @@ Result<std::string> list_page(std::string_view name, const Parameters& parameter
                               const operators::View& view, const registry::CallerRights& rights) {
   // The answers contain only what the caller may see.
   const auto answer_page = [&](const auto& query, auto rows, auto... now) {
-    rows = std::get<decltype(rows)>(operators::answer(query, view, rights));
+    rows = operators::answer(query, view, rights).template get<decltype(rows)>();
     return page_of(operators::list_of(rows, now...), parameters, view);
   };
   constexpr WallTime now;  // Only tables show ages.
@@ -192,12 +192,11 @@ Result<std::string> list_page(std::string_view name, const Parameters& parameter
   if (name == "agents") return agents_page(parameters, view);
   if (name == "services") {
     const auto services =
-        std::get<wire::ServiceRows>(operators::answer(wire::GetServices{}, view, rights));
+        operators::answer(wire::GetServices{}, view, rights).get<wire::ServiceRows>();
     return services_page(services, parameters, view.state.applied);
   }
   if (name == "grants" || name == "tokens") {
-    const auto access =
-        std::get<wire::AccessRows>(operators::answer(wire::GetAccess{}, view, rights));
+    const auto access = operators::answer(wire::GetAccess{}, view, rights).get<wire::AccessRows>();
     const bool is_of_grants = name == "grants";
     return page_of(
         is_of_grants ? operators::grants_of(access, now) : operators::tokens_of(access, now),

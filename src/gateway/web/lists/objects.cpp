@@ -6,6 +6,7 @@
 
 #include "operator/json/object_json.hpp"
 #include "operator/lists/text.hpp"
+#include "wire/access_messages.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -41,18 +42,18 @@ std::string object_json(const wire::TaskAnswer& task, const ClusterState& state)
 }
 
 Result<std::string> answer_json(const wire::AdminBody& answer, const std::string& done) {
-  if (std::holds_alternative<wire::Done>(answer)) return done;
-  if (const auto* job = std::get_if<wire::JobAnswer>(&answer)) {
+  if (answer.is<wire::Done>()) return done;
+  if (const auto* job = answer.get_if<wire::JobAnswer>()) {
     return text_of(json_of(job->job, {.tasks = false, .settings = true, .commands = true}));
   }
-  if (const auto* token = std::get_if<wire::TokenAnswer>(&answer)) {
+  if (const auto* token = answer.get_if<wire::TokenAnswer>()) {
     return text_of({{"id", token->id}, {"token", token->token}});
   }
-  if (const auto* plan = std::get_if<wire::PlanAnswer>(&answer)) return operators::to_json(*plan);
-  if (const auto* explanation = std::get_if<wire::Explanation>(&answer)) {
+  if (const auto* plan = answer.get_if<wire::PlanAnswer>()) return operators::to_json(*plan);
+  if (const auto* explanation = answer.get_if<wire::Explanation>()) {
     return operators::to_json(*explanation);
   }
-  if (const auto* failure = std::get_if<wire::Failure>(&answer)) return failure->error;
+  if (const auto* failure = answer.get_if<wire::Failure>()) return failure->error;
   return Error{Errc::no_leader, "this master has stopped leading"};
 }
 

@@ -4,9 +4,11 @@
 #include <string>
 
 #include "base/text/json_writer.hpp"
+#include "cluster/usage.hpp"
 #include "operator/queries/queries.hpp"
 #include "registry/state/cluster_state.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/resource_messages.hpp"
 
 namespace cluster::gateway {
 

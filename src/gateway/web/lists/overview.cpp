@@ -150,8 +150,7 @@ std::string overview_json(const operators::View& view, const wire::MasterStatus&
   JsonWriter out(text);
   out.open_object();
   std::vector<Problem> problems;
-  write_services(out,
-                 std::get<wire::ServiceRows>(operators::answer(wire::GetServices{}, view, rights)),
+  write_services(out, operators::answer(wire::GetServices{}, view, rights).get<wire::ServiceRows>(),
                  problems);
   for (const wire::MasterRow& master : masters.members) {
     if (master.reachable) continue;

@@ -6,7 +6,8 @@
 
 #include "operator/queries/queries.hpp"
 #include "registry/state/access_control.hpp"
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/member_messages.hpp"
 
 namespace cluster::gateway {
 

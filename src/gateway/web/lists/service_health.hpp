@@ -4,7 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "wire/admin_messages.hpp"
+#include "wire/admin_body.hpp"
+#include "wire/service_messages.hpp"
 
 namespace cluster::gateway {
 

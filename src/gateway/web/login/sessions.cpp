@@ -74,7 +74,7 @@ void Sessions::describe(const WebCall& call) const {
   // The master responds to this request before the call returns.
   parts_.operators.handle({.body = wire::GetStatus{}, .who = {}, .cancel = {}},
                           [&status](const wire::AdminBody& answer) {
-                            if (const auto* own = std::get_if<wire::MasterStatus>(&answer)) {
+                            if (const auto* own = answer.get_if<wire::MasterStatus>()) {
                               status = *own;
                             }
                           });
@@ -219,8 +219,8 @@ void Sessions::open_session(const WebCall& call, const OidcIdentity& identity) c
        .caller = {.name = identity.name, .from = call.caller.from, .is_trusted = true}},
       [call, session = cookie(session_cookie, place, settings_.lifetime, "Strict"),
        login = cookie(login_cookie, "", Duration(), "Lax")](const wire::AdminBody& answer) {
-        const auto* made = std::get_if<wire::TokenAnswer>(&answer);
-        const auto* failure = std::get_if<wire::Failure>(&answer);
+        const auto* made = answer.get_if<wire::TokenAnswer>();
+        const auto* failure = answer.get_if<wire::Failure>();
         if (made == nullptr) {
           return refuse_login(call, failure ? failure->error.context
                                             : "this master does not lead; log in at the leader");

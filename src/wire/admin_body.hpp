@@ -1,0 +1,62 @@
+// The messages of the admin lane, on which operators' tools ask masters and agents. Each request
+// has one response, matched by `id`. A master that does not lead responds with AdminRedirect,
+// except to requests that every master can answer: GetStatus and GetMetrics about itself, and those
+// about users' keys and the log's members, which the log forwards to its leader.
+//
+// Each subject has a header of its own with its requests and answers, such as task_messages.hpp.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/compiled_variant.hpp"
+#include "base/fields.hpp"
+#include "cluster/result.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster::wire {
+
+struct Done {
+  friend bool operator==(const Done&, const Done&) = default;
+};
+struct Failure {
+  Error error;
+  CLUSTER_FIELDS(error)
+  friend bool operator==(const Failure&, const Failure&) = default;
+};
+struct AdminRedirect {
+  std::optional<Endpoint> leader;
+  CLUSTER_FIELDS(leader)
+  friend bool operator==(const AdminRedirect&, const AdminRedirect&) = default;
+};
+
+using CommonAnswers =
+    NamedTypes<Named<"done", Done>, Named<"failure", Failure>, Named<"redirect", AdminRedirect>>;
+
+// The header of each subject adds its own messages.
+template <class T>
+inline constexpr bool is_admin_body = In<T, CommonAnswers>;
+
+struct AdminBodyTypes {
+  template <class T>
+  static constexpr bool has = is_admin_body<T>;
+  static VariantKinds kinds();
+};
+using AdminBody = CompiledVariant<AdminBodyTypes>;
+
+struct AdminMessage {
+  std::uint64_t id = 0;
+  AdminBody body;
+  // Only for requests to a node's own socket: the node forwards the request once to the process at
+  // this endpoint. None: it answers the request itself if it can, and otherwise asks the leader.
+  std::optional<Endpoint> at = std::nullopt;
+  std::string token{};  // See `Caller::token`.
+  CLUSTER_FIELDS(id, body, at, token)
+  friend bool operator==(const AdminMessage&, const AdminMessage&) = default;
+};
+
+Bytes encode(const AdminMessage&);
+Result<AdminMessage> decode_admin_message(ByteView);
+
+}  // namespace cluster::wire
