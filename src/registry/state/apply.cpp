@@ -37,24 +37,27 @@ const JobRecord* ClusterState::find(const JobId& id) const { return tables_.jobs
 
 // Events.
 
-void RegistryApply::tell(Kind kind, const AgentId& agent) {
-  events_.push_back(ClusterEvent{.kind = kind, .agent = agent});
+ClusterEvent& RegistryApply::tell(Kind kind) {
+  // An event is large, so it is made in place. The entries of a job's task have two.
+  if (events_.empty()) events_.reserve(2);
+  ClusterEvent& event = events_.emplace_back();
+  event.kind = kind;
+  return event;
 }
+void RegistryApply::tell(Kind kind, const AgentId& agent) { tell(kind).agent = agent; }
 void RegistryApply::tell(Kind kind, const FrameworkId& framework) {
-  events_.push_back(ClusterEvent{.kind = kind, .framework = framework});
+  tell(kind).framework = framework;
 }
 void RegistryApply::tell(Kind kind, const TaskRecord& task, Account account) {
-  events_.push_back(ClusterEvent{.kind = kind,
-                                 .agent = task.agent,
-                                 .framework = task.key.framework,
-                                 .task = task.key,
-                                 .job = task.job ? task.job->job : JobId(),
-                                 .resources = task.resources,
-                                 .account = std::move(account)});
+  ClusterEvent& event = tell(kind);
+  event.agent = task.agent;
+  event.framework = task.key.framework;
+  event.task = task.key;
+  if (task.job) event.job = task.job->job;
+  event.resources = task.resources;
+  event.account = std::move(account);
 }
-void RegistryApply::tell(Kind kind, const JobId& job) {
-  events_.push_back(ClusterEvent{.kind = kind, .job = job});
-}
+void RegistryApply::tell(Kind kind, const JobId& job) { tell(kind).job = job; }
 void RegistryApply::refuse(ClusterEvent named, std::string message) {
   named.kind = Kind::refused;
   named.message = std::move(message);
@@ -308,12 +311,14 @@ void RegistryApply::on(const KillTask& command) {
 }
 
 void RegistryApply::on(const EndTask& command) {
-  ClusterEvent named{.framework = command.key.framework, .task = command.key};
+  const auto refuse_with = [&](std::string_view why) {
+    refuse({.framework = command.key.framework, .task = command.key}, std::string(why));
+  };
   TaskPhase now = phase(command.key);
   if (!registry::step(now, TaskEvent::end)) {
-    return refuse(named, std::string(registry::why_not(now, TaskEvent::end)));
+    return refuse_with(registry::why_not(now, TaskEvent::end));
   }
-  if (!is_terminal(command.status.state)) return refuse(named, "that state is not an end");
+  if (!is_terminal(command.status.state)) return refuse_with("that state is not an end");
   end(command.key, TaskEvent::end, command.status, command.steps);
 }
 
@@ -329,9 +334,10 @@ void RegistryApply::on(const AcknowledgeTask& command) {
 // Ends an open task, whatever the cause. The end of an orphan needs no acknowledgement.
 void RegistryApply::end(const TaskKey& key, TaskEvent event, const TaskStatus& status,
                         const std::vector<TaskDetails::Step>& steps) {
-  auto next = registry::step(phase(key), event);
+  TaskRecord& task = row_to_change(tables_.tasks, key);
+  auto next = registry::step(phase(task), event);
   CLUSTER_CHECK(next, "only an open task ends", key.framework, key.task);
-  change(tables_.tasks, key, [&](TaskRecord& row) {
+  change(task, [&](TaskRecord& row) {
     row.status = status;
     row.status.task = row.key.task;
     row.status.agent = row.agent;
@@ -342,7 +348,6 @@ void RegistryApply::end(const TaskKey& key, TaskEvent event, const TaskStatus& s
     details.steps.assign(steps.end() - static_cast<std::ptrdiff_t>(kept), steps.end());
     row.details = std::move(details);
   });
-  const TaskRecord& task = *state_.find(key);
   Account account = account_of(state_, task);
   state_.tasks_of_agents_.at(task.agent).release(task.key.framework, task.resources, account);
   state_.ended_tasks_.insert(task.key);

@@ -52,6 +52,7 @@ struct RegistryApply {
 
  private:
   // Events.
+  ClusterEvent& tell(Kind);
   void tell(Kind, const AgentId&);
   void tell(Kind, const FrameworkId&);
   void tell(Kind, const TaskRecord&, Account = {});
@@ -81,15 +82,17 @@ struct RegistryApply {
   std::string problem_of_ref(const JobRef&) const;
   void instance_launched(const JobRef&, const TaskRecord&);
   void instance_ended(const TaskRecord&);
-  void change_instance(const JobId&, std::size_t stage, std::size_t index, auto change);
+  void change_instance(JobRecord&, std::size_t stage, std::size_t index, auto change);
   void settle(const JobId&, WallTime);  // Ends the job if it has reached its end.
   void end_job(const JobId&, JobState, WallTime);
-  void change_job(const JobId& job, auto body) {
-    change(tables_.jobs, job, [&](JobRecord& row) {
+  // The job comes from `tables_.jobs.change`.
+  void change_job(JobRecord& job, auto body) {
+    change(job, [&](JobRecord& row) {
       body(row);
       row.revision = at_.value();
     });
   }
+  void change_job(const JobId& id, auto body) { change_job(row_to_change(tables_.jobs, id), body); }
   // Adds a job that is valid and new. `is_wanted`: its tasks are launched at once.
   void add_job(JobSpec, WallTime, bool is_wanted);
   std::string problem_of_instances(const SetInstances&) const;
@@ -141,13 +144,21 @@ struct RegistryApply {
   void trim_ended_jobs();
 
   // Changes an existing row and updates the digest.
-  template <class Rows, class Change>
-  void change(Rows& rows, const typename Rows::Key& key, Change body) {
+  template <class Rows>
+  static auto& row_to_change(Rows& rows, const typename Rows::Key& key) {
     auto* row = rows.change(key);
     CLUSTER_CHECK(row != nullptr, "a row that is changed is there");
-    registry::subtract(state_.digest_, registry::row_of(*row));
-    body(*row);
-    registry::add(state_.digest_, registry::row_of(*row));
+    return *row;
+  }
+  template <class Row, class Change>
+  void change(Row& row, Change body) {
+    registry::subtract(state_.digest_, registry::row_of(row));
+    body(row);
+    registry::add(state_.digest_, registry::row_of(row));
+  }
+  template <class Rows, class Change>
+  void change(Rows& rows, const typename Rows::Key& key, Change body) {
+    change(row_to_change(rows, key), body);
   }
   template <class Rows, class Row>
   Row& insert(Rows& rows, Row row) {

@@ -18,9 +18,8 @@
 
 namespace cluster {
 
-void RegistryApply::change_instance(const JobId& id, std::size_t stage, std::size_t index,
+void RegistryApply::change_instance(JobRecord& job, std::size_t stage, std::size_t index,
                                     auto body) {
-  JobRecord& job = *tables_.jobs.change(id);
   registry::subtract(state_.digest_, registry::row_of(job, stage, index));
   job.tasks[stage].change(index, body);
   registry::add(state_.digest_, registry::row_of(job, stage, index));
@@ -43,14 +42,14 @@ std::string RegistryApply::problem_of_ref(const JobRef& ref) const {
 }
 
 void RegistryApply::instance_launched(const JobRef& ref, const TaskRecord& task) {
-  change_instance(ref.job, ref.stage, ref.index, [&](JobTask& instance) {
+  JobRecord& job = row_to_change(tables_.jobs, ref.job);
+  change_instance(job, ref.stage, ref.index, [&](JobTask& instance) {
     instance.state = JobTask::State::launched;
     instance.attempt = ref.attempt;
     instance.task = task.key.task;
   });
   ClusterState::JobCounts& counts = state_.job_counts_[ref.job];
   ++counts.launched;
-  const JobRecord& job = *state_.find(ref.job);
   if (!job.stages.empty()) {
     ++counts.stages[ref.stage].launched;
     if (job.stages[ref.stage].began_at == WallTime{}) {
@@ -58,7 +57,7 @@ void RegistryApply::instance_launched(const JobRef& ref, const TaskRecord& task)
                    [&](StageRecord& stage) { stage.began_at = task.launched_at; });
     }
   }
-  change_job(ref.job, [](JobRecord&) {});
+  change_job(job, [](JobRecord&) {});
   tell(Kind::job_changed, ref.job);
 }
 
@@ -152,7 +151,7 @@ std::string why_failed(const StageSpec& stage, std::uint32_t index, const JobTas
 
 void RegistryApply::instance_ended(const TaskRecord& task) {
   const JobRef ref = *task.job;
-  const JobRecord* job = tables_.jobs.change(ref.job);
+  JobRecord* job = tables_.jobs.change(ref.job);
   CLUSTER_CHECK(job != nullptr, "a job outlives its launched tasks", ref.job);
   const JobTask& before = job->tasks[ref.stage][ref.index];
   CLUSTER_CHECK(before.state == JobTask::State::launched && before.task == task.key.task,
@@ -168,7 +167,7 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
     status.message = "the results of this job have over 4 MiB together; use outputs instead";
   }
 
-  change_instance(ref.job, ref.stage, ref.index, [&](JobTask& instance) {
+  change_instance(*job, ref.stage, ref.index, [&](JobTask& instance) {
     const StageSpec& stage = job->spec.stages[ref.stage];
     end_instance(instance, {.status = status,
                             .stage = stage,
@@ -186,7 +185,7 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
   if (instance.state == JobTask::State::succeeded) --counts.open;
   if (has_stages) counts.result_size += instance.output->result.size();
 
-  change_job(ref.job, [&](JobRecord& row) {
+  change_job(*job, [&](JobRecord& row) {
     if (!has_failed) return;
     if (!has_stages) row.state = JobState::stopping;
     if (!has_stages || row.message.empty()) {
@@ -344,7 +343,7 @@ void RegistryApply::on(const SetInstances& command) {
     }
     for (std::size_t i = range.first; i < std::min(end, job.tasks.front().size()); ++i) {
       if (is_wanted(job.tasks.front()[i]) == range.is_wanted) continue;
-      change_instance(command.job, 0, i, [&](JobTask& task) {
+      change_instance(job, 0, i, [&](JobTask& task) {
         task.retired_at = range.is_wanted ? WallTime{} : command.at;
       });
     }
