@@ -37,7 +37,7 @@ constexpr Duration long_silence_max = std::chrono::seconds(2);  // If the reques
 // take.
 Duration wait_of(const wire::AdminBody& request) {
   if (auto* get_job = request.get_if<wire::GetJob>()) return get_job->wait;
-  const bool is_planning = request.is<wire::PlanRequest>() || request.is<wire::GetExplanation>();
+  const bool is_planning = request.is<wire::PlanRequest, wire::GetExplanation>();
   if (is_planning) return planning_max;
   if (auto* read = request.get_if<wire::ReadTaskLog>()) return read->wait;
   if (auto* watch = request.get_if<wire::WatchKeys>()) return watch->wait + commit_max;
@@ -51,7 +51,7 @@ Duration wait_of(const wire::AdminBody& request) {
 // Returns what is wrong with a request. A master closes the session if it cannot decode one, and
 // that would look like an outage. Bytes that the master passes on are not looked at.
 Result<void> check(const wire::AdminBody& request) {
-  const bool is_bytes = request.is<wire::AskKeys>() || request.is<wire::WriteExec>();
+  const bool is_bytes = request.is<wire::AskKeys, wire::WriteExec>();
   if (is_bytes) return {};
   const Bytes bytes = wire::encode(wire::AdminMessage{.id = 1, .body = request});
   if (auto decoded = wire::decode_admin_message(bytes.view()); !decoded) {
@@ -78,14 +78,14 @@ std::string problem_of(const Error& error) { return Error{error.code, error.cont
 
 // True if the request only asks, so that it makes no difference whether it has arrived.
 bool is_question(const wire::AdminBody& body) {
-  return body
-      .is<wire::GetStatus, wire::GetAgents, wire::GetFrameworks, wire::GetTasks, wire::GetTask,
-          wire::GetJobs, wire::GetJob, wire::GetMembers, wire::GetMetrics, wire::GetNode,
-          wire::GetRoles, wire::GetAudit, wire::GetUsage, wire::GetVolumes, wire::GetSecrets,
-          wire::GetAccess, wire::GetChanges, wire::GetServices, wire::GetInstances,
-          wire::GetExplanation, wire::PlanRequest, wire::CheckAccess, wire::GetSchedules,
-          wire::BeginBackup, wire::ReadSnapshot, wire::ReadEntries, wire::WatchKeys,
-          wire::ReadTaskLog, wire::ReadExec, wire::ListFiles, wire::ReadFile, wire::GetNames>();
+  return body.is<wire::GetStatus, wire::GetAgents, wire::GetFrameworks, wire::GetTasks,
+                 wire::GetTask, wire::GetJobs, wire::GetJob, wire::GetMembers, wire::GetMetrics,
+                 wire::GetNode, wire::GetRoles, wire::GetAudit, wire::GetUsage, wire::GetVolumes,
+                 wire::GetSecrets, wire::GetAccess, wire::GetChanges, wire::GetServices,
+                 wire::GetInstances, wire::GetExplanation, wire::PlanRequest, wire::CheckAccess,
+                 wire::GetSchedules, wire::GetBookings, wire::BeginBackup, wire::ReadSnapshot,
+                 wire::ReadEntries, wire::WatchKeys, wire::ReadTaskLog, wire::ReadExec,
+                 wire::ListFiles, wire::ReadFile, wire::GetNames>();
 }
 
 // True if the leader has changed or is about to change: a retry finds the new one.
@@ -159,8 +159,7 @@ class Client::Impl final : public runtime::SessionHandler {
     }
     // A peer that seemed to hang may still respond. A refusal from it is ignored, because another
     // master has the request now.
-    const bool is_refusal =
-        message->body.is<wire::AdminRedirect>() || message->body.is<wire::Failure>();
+    const bool is_refusal = message->body.is<wire::AdminRedirect, wire::Failure>();
     if (!is_refusal) finish(at->first, std::move(message->body));
   }
 

@@ -2,12 +2,12 @@
 #include "admin/client.hpp"
 
 #include <functional>
+#include <map>
 
 #include "cluster/runtime.hpp"
 #include "runtime/transport.hpp"
 #include "tests/catch.hpp"
-#include "wire/member_messages.hpp"
-#include "wire/task_messages.hpp"
+#include "wire/admin_messages.hpp"
 
 using namespace cluster;
 using std::chrono::milliseconds;
@@ -217,6 +217,28 @@ TEST_CASE("only a change that a master has received may have been applied",
   CHECK(outcome_of(silent.endpoint, question) == Outcome::maybe);
   CHECK(outcome_of(silent.endpoint, wire::GetJobs{}) == Outcome::not_applied);
   CHECK(outcome_of(deserted(world.host), question) == Outcome::not_applied);
+}
+
+TEST_CASE("no request that only reads may have been applied", "[node][admin_client]") {
+  World world;
+  FakeMaster silent(world.host, [](const auto&) { return std::nullopt; });
+  admin::Client client(world.host, {silent.endpoint});
+  std::map<std::string_view, Op<wire::AdminBody>> answers;
+  for (std::size_t i = 0; i < wire::AdminBodies::size; ++i) {
+    const std::string_view name = wire::AdminBodies::names[i];
+    if (!name.starts_with("get") && !name.starts_with("read") && !name.starts_with("list"))
+      continue;
+    wire::AdminBody request;
+    request.reset(i);
+    answers.emplace(name, client.ask(std::move(request), milliseconds(300)));
+  }
+  REQUIRE(answers.contains("getBookings"));
+  for (auto& [name, pending] : answers) {
+    CAPTURE(name);
+    const auto answer = pending.get();
+    REQUIRE_FALSE(answer);
+    CHECK(answer.error().outcome == Outcome::not_applied);
+  }
 }
 
 TEST_CASE("one process asked for by itself is asked once", "[node][admin_client]") {
