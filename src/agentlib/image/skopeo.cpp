@@ -16,7 +16,7 @@ namespace cluster::agentlib {
 namespace {
 
 constexpr std::size_t message_size_max = 64 << 10;
-constexpr std::size_t text_size_max = 8 << 20;  // Limits manifests and configurations.
+constexpr std::size_t document_size_max = 8 << 20;  // Limits manifests and configurations.
 
 // Registries answer in many words for the same few reasons.
 Errc kind_of_answer(std::string answer) {
@@ -131,7 +131,7 @@ Result<std::string> SkopeoImage::read_text(const char* method, std::string* valu
     if (!count) return std::move(count).error();
     if (*count == 0) break;
     text.append(buffer.data(), *count);
-    if (text.size() > text_size_max) {
+    if (text.size() > document_size_max) {
       return Error{Errc::corrupt, "the image's manifest or configuration is larger than 8 MB"};
     }
   }

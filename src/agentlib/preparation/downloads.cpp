@@ -26,7 +26,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr const char* abandoned = "/abandoned";
+constexpr const char* abandoned_folder = "/abandoned";
 
 std::string scheme_of(const std::string& url) {
   const std::size_t end = url.find("://");
@@ -120,7 +120,7 @@ Downloads::Downloads(DownloadOptions options) : options_(std::move(options)) {
   // `clean` deletes what an earlier agent has left, because large files take long.
   const std::string partial = options_.directory + "/partial";
   std::error_code error;
-  fs::rename(partial, options_.directory + abandoned, error);
+  fs::rename(partial, options_.directory + abandoned_folder, error);
   if (error) fs::remove_all(partial, ignored);
   for (const char* name : {"/partial", "/files", "/etags"}) {
     fs::create_directories(options_.directory + name, ignored);
@@ -352,7 +352,7 @@ void Downloads::clean(std::chrono::system_clock::time_point now,
   std::vector<CachedFile> files;
   std::uint64_t total = 0;
   std::error_code error;
-  fs::remove_all(options_.directory + abandoned, error);
+  fs::remove_all(options_.directory + abandoned_folder, error);
   for (fs::directory_iterator at(options_.directory + "/files", error), last; !error && at != last;
        at.increment(error)) {
     struct stat info {};
