@@ -111,8 +111,8 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
   if (const auto* control = body.get_if<wire::ControlExec>()) {
     return of_command(control->session);
   }
-  const bool only_shows = body.is<wire::GetMetrics>() || body.is<wire::GetUsage>() ||
-                          body.is<wire::GetVolumes>() || body.is<wire::GetNames>();
+  const bool only_shows =
+      body.is<wire::GetMetrics, wire::GetUsage, wire::GetVolumes, wire::GetNames>();
   return {only_shows ? Right::view : Right::agents, {}};
 }
 

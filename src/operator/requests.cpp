@@ -59,8 +59,7 @@ ClusterCommand command_of(const Change& change, WallTime at) {
 
 void Requests::on(master::Timestamp at, master::Core& core, Request request, Reply reply,
                   master::Effects& effects) {
-  if (is_query(request.body) && !request.body.is<wire::GetJob>() &&
-      !request.body.is<wire::GetServices>()) {
+  if (is_query(request.body) && !request.body.is<wire::GetJob, wire::GetServices>()) {
     return queries_.push_back(
         {.body = std::move(request.body),
          .reply = std::move(reply),

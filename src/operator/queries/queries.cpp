@@ -179,12 +179,10 @@ wire::AdminBody job_row(const View& view, const JobId& job) {
 }  // namespace
 
 bool is_query(const wire::AdminBody& body) {
-  return body.is<wire::GetAgents>() || body.is<wire::GetFrameworks>() ||
-         body.is<wire::GetTasks>() || body.is<wire::GetJobs>() || body.is<wire::GetJob>() ||
-         body.is<wire::GetRoles>() || body.is<wire::GetSecrets>() || body.is<wire::GetAudit>() ||
-         body.is<wire::GetAccess>() || body.is<wire::GetServices>() ||
-         body.is<wire::GetSchedules>() || body.is<wire::GetBookings>() ||
-         body.is<wire::GetExplanation>() || body.is<wire::PlanRequest>();
+  return body
+      .is<wire::GetAgents, wire::GetFrameworks, wire::GetTasks, wire::GetJobs, wire::GetJob,
+          wire::GetRoles, wire::GetSecrets, wire::GetAudit, wire::GetAccess, wire::GetServices,
+          wire::GetSchedules, wire::GetBookings, wire::GetExplanation, wire::PlanRequest>();
 }
 
 wire::AdminBody answer(const wire::AdminBody& query, const View& view, const CallerRights& rights) {

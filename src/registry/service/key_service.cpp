@@ -57,7 +57,7 @@ KeyListing listing_of(const KeysState& state, const KeyListRequest& question) {
 }  // namespace
 
 bool is_about_keys(const wire::AdminBody& question) {
-  return question.is<wire::AskKeys>() || question.is<wire::WatchKeys>();
+  return question.is<wire::AskKeys, wire::WatchKeys>();
 }
 
 KeyService::KeyService(runtime::Host& host, std::shared_ptr<Core> keys, KeyServiceLimits limits)
