@@ -9,6 +9,8 @@ target_compile_definitions(cluster_options INTERFACE
   $<BUILD_INTERFACE:_GLIBCXX_ASSERTIONS>)
 target_compile_options(cluster_options INTERFACE
   $<BUILD_INTERFACE:-Wall;-Wextra;-Wpedantic;-Wshadow;-Wconversion;-Wno-mismatched-new-delete;-Wno-restrict;-Wno-missing-field-initializers>
+  # Nobody replaces our functions at run time, so position-independent code may inline them.
+  $<BUILD_INTERFACE:$<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>>
   # Several sources as one: what is another file's own is not shadowed, nor seen by anybody else.
   $<$<BOOL:${CLUSTER_UNITY}>:$<BUILD_INTERFACE:-Wno-shadow;-Wno-subobject-linkage>>
   $<$<BOOL:${CLUSTER_WERROR}>:$<BUILD_INTERFACE:-Werror>>)

@@ -25,19 +25,16 @@ target_link_libraries(cluster_app
 set_target_properties(cluster_app PROPERTIES POSITION_INDEPENDENT_CODE ON)  # Like the libraries.
 cluster_precompiled(cluster_app cluster_precompiled_library)
 cluster_cold(cluster_app)
-# The sources that include the JSON library, which takes longer to parse than the rest, are compiled
-# together. cli.cpp and the users of toml_reader.hpp are compiled alone because of CLI11 and toml++.
+# CLI11 and toml++ take long to parse, so their users are not compiled with the other sources.
 cluster_unity(cluster_app 0)
 set_target_properties(cluster_app PROPERTIES UNITY_BUILD_MODE GROUP)
 set(others 0)
 foreach(source IN LISTS sources)
-  file(STRINGS ${source} heavy REGEX "<CLI/|toml_reader.hpp|nlohmann/|key_text.hpp|state_json.hpp")
-  if(heavy MATCHES "<CLI/|toml_reader")
-    continue()
-  elseif(heavy)
-    set(group json)
+  file(STRINGS ${source} heavy REGEX "<CLI/|toml_reader.hpp")
+  if(heavy)
+    set(group parsers)
   else()
-    math(EXPR group "${others} / 50")
+    math(EXPR group "${others} / 80")
     math(EXPR others "${others} + 1")
   endif()
   set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
