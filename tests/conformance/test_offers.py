@@ -160,6 +160,9 @@ class OfferTests(FormatCase):
         self.assertEqual(update(suppressed_roles=["other"]), 400)
         self.assertEqual(update(name="after", roles=["ops"]), 200)
         framework.stream.until(lambda event: event.get("rescind", {}).get("offer_id") == offer["id"])
+        # The other agent may have been offered for the old role before the update.
+        framework.stream.skipped[:] = [event for event in framework.stream.skipped
+                                       if event["offers"]["offers"][0]["allocation_info"] != {"role": "eng"}]
         self.assertEqual(framework.offer()["allocation_info"], {"role": "ops"})
 
         def names() -> list[str]:
