@@ -1,5 +1,6 @@
 """Each check in tools/check.d finds the violation that it is meant for and accepts everything
 else."""
+import json
 import os
 import shutil
 import sys
@@ -14,6 +15,7 @@ import layers
 import names
 import scripts
 import shape
+import sources
 import standalone
 import tree
 import words
@@ -227,6 +229,19 @@ class Standalone(Tree):
         self.put("src/base/bad.hpp", "#pragma once\nstruct Other { Part part; std::string name; };\n")
         self.expect(standalone.check(self.root), "src/base/bad.hpp: uses Part: include src/base/part.hpp",
                     "src/base/bad.hpp: uses a type of <string>: include it")
+
+
+class Sources(Tree):
+    def test_a_source_may_not_use_what_an_earlier_one_declares(self):
+        self.put("first.cpp", "using Json = int;\n")
+        self.put("second.cpp", "Json value;\n")
+        self.put("Unity/unity_0.cxx", f'#include "{self.root}/first.cpp"\n#include "{self.root}/second.cpp"\n')
+        unit = os.path.join(self.root, "Unity/unity_0.cxx")
+        self.put("compile_commands.json",
+                 json.dumps([{"directory": self.root, "file": unit, "command": f"c++ -o unit.o -c {unit}"}]))
+        problems = sources.check(self.root)
+        self.assertEqual([problem.split(": ")[:2] for problem in problems],
+                         [[f"{self.root}/second.cpp", "does not compile alone"]])
 
 
 if __name__ == "__main__":

@@ -12,6 +12,8 @@
 namespace cluster::app {
 namespace {
 
+using Json = nlohmann::ordered_json;
+
 struct CompactKeysOptions {
   KeyOptions keys;
   std::uint64_t revision = 0;

@@ -18,8 +18,8 @@ constexpr std::uint32_t format_with_documents = 8;
 
 class WaitingHttpApi final : public gateway::HttpApi {
  public:
-  WaitingHttpApi(bool (*serves)(std::string_view), MakeLeaderApi make)
-      : serves_(serves), make_(std::move(make)) {}
+  WaitingHttpApi(bool (*is_served)(std::string_view), MakeLeaderApi make)
+      : serves_(is_served), make_(std::move(make)) {}
 
   Result<void> open(const gateway::ApiContext& context) override {
     context_ = &context;

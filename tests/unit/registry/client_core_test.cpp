@@ -18,7 +18,7 @@ struct Client {
   using Effects = ClientCore::Effects;
 
   struct Recorder final : registry::Waiter {
-    explicit Recorder(std::vector<Result<KeyAnswer>>& results) : results(results) {}
+    explicit Recorder(std::vector<Result<KeyAnswer>>& into) : results(into) {}
     void answer(Result<KeyAnswer> result) override { results.push_back(std::move(result)); }
     std::vector<Result<KeyAnswer>>& results;
   };

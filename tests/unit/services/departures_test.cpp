@@ -22,12 +22,12 @@ struct EightInstances : ServiceWorld {
   // Returns the instances that go. `health` has those that are not ready.
   Indexes stopped(std::uint32_t count, const std::map<std::uint32_t, Health>& health = {}) const {
     const JobRecord& record = *state.find(JobId("web.1"));
-    const Instances now = instances_of(state, record, [&](const TaskRecord& task, Instance& one) {
-      const auto known = health.find(task.job->index);
-      one.health = known == health.end() ? Health::ready : known->second;
+    const Instances known = instances_of(state, record, [&](const TaskRecord& task, Instance& one) {
+      const auto found = health.find(task.job->index);
+      one.health = found == health.end() ? Health::ready : found->second;
     });
     const SetInstances command =
-        stop(state, now, {.count = count, .ready_max = count, .surplus = count}, wall);
+        stop(state, known, {.count = count, .ready_max = count, .surplus = count}, wall);
     Indexes indexes;
     for (const SetInstances::Range& range : command.ranges) {
       CHECK_FALSE(range.is_wanted);

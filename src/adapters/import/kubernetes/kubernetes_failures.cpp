@@ -89,8 +89,8 @@ class FailurePolicy {
 
 void read_failures(FieldReader<batch_job_fields>& job, StageSpec& stage) {
   const bool is_for_each = job.has("backoffLimitPerIndex");
-  const std::uint32_t all = job.whole("backoffLimit", usual_retries, retries_most);
-  const std::uint32_t each = job.whole("backoffLimitPerIndex", all, retries_most);
+  const std::uint32_t in_total = job.whole("backoffLimit", usual_retries, retries_most);
+  const std::uint32_t each = job.whole("backoffLimitPerIndex", in_total, retries_most);
   stage.attempts_max = std::min(each, rules::attempts_limit - 1) + 1;
   if (is_for_each) {
     stage.settings.keep_going = job.whole("maxFailedIndexes", 1, retries_most) > 0;
