@@ -132,7 +132,7 @@ class JobTasks {
     for (const Ref<Chunk>& chunk : chunks_) {
       for (std::size_t i = 0; i < chunk->tasks.size();) {
         std::size_t end = i + 1;
-        while (end < chunk->tasks.size() && chunk->tasks[end] == chunk->tasks[i]) ++end;
+        while (end < chunk->tasks.size() && is_same(chunk->tasks[end], chunk->tasks[i])) ++end;
         const std::size_t count = chunk->is_uniform() ? chunk->count : end - i;
         use(first + i, count, chunk->tasks[i]);
         i = end;
@@ -155,6 +155,12 @@ class JobTasks {
  private:
   static constexpr std::size_t chunk_size = 256;
 
+  // Does not read the ids, which are rarely in the processor's cache. No two instances have had the
+  // same task, so only empty ids are equal, and those share their text.
+  static bool is_same(const JobTask& a, const JobTask& b) {
+    return &a.task.value() == &b.task.value() && a == b;
+  }
+
   struct Chunk : Counted {
     std::uint32_t count = 0;
     std::vector<JobTask> tasks;  // One stands for all `count` if they are equal.
@@ -163,7 +169,8 @@ class JobTasks {
     void spread() { tasks.resize(count, JobTask(tasks.front())); }
     // Keeps one task for all if all are equal. The one at `changed` is compared first.
     void gather(std::size_t changed) {
-      if (is_uniform() || !(tasks[changed] == tasks.front()) || !(tasks.back() == tasks.front())) {
+      if (is_uniform() || !is_same(tasks[changed], tasks.front()) ||
+          !is_same(tasks.back(), tasks.front())) {
         return;
       }
       for (const JobTask& task : tasks) {

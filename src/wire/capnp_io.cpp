@@ -13,7 +13,7 @@ Bytes flat_bytes(capnp::MessageBuilder& message) {
 }  // namespace
 
 Bytes encode_message(void (*fill)(void* context, capnp::MessageBuilder&), void* context,
-                     unsigned words_expected) {
+                     unsigned words_expected, std::vector<std::uint64_t>* room) {
   const auto finish = [&](capnp::MessageBuilder& message) {
     fill(context, message);
     const auto segments = message.getSegmentsForOutput();
@@ -25,15 +25,21 @@ Bytes encode_message(void (*fill)(void* context, capnp::MessageBuilder&), void* 
     return flat_bytes(whole);
   };
   try {
+    if (room != nullptr) {  // The builder needs zeros, and leaves zeros.
+      if (room->size() < words_expected) room->resize(words_expected);
+      capnp::MallocMessageBuilder message(
+          kj::arrayPtr(reinterpret_cast<capnp::word*>(room->data()), room->size()));
+      return finish(message);
+    }
     if (words_expected > usual_words_max) {
       capnp::MallocMessageBuilder message(words_expected);
       return finish(message);
     }
     // Asked for a kibibyte or more, glibc's allocator first merges all its small free blocks, which
     // takes longer than the encoding.
-    alignas(capnp::word) std::array<char, usual_words_max * sizeof(capnp::word)> room{};
+    alignas(capnp::word) std::array<char, usual_words_max * sizeof(capnp::word)> stack{};
     capnp::MallocMessageBuilder message(
-        kj::arrayPtr(reinterpret_cast<capnp::word*>(room.data()), usual_words_max));
+        kj::arrayPtr(reinterpret_cast<capnp::word*>(stack.data()), usual_words_max));
     return finish(message);
   } catch (const kj::Exception& e) {
     // Only a list of more than half a gibibyte can't be built, and limits refuse those long before.

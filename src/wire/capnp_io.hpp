@@ -42,17 +42,21 @@ inline constexpr unsigned usual_words_max = 256;  // Most messages are not large
 
 // Does the work of `encode_as` for all types.
 Bytes encode_message(void (*fill)(void* context, capnp::MessageBuilder&), void* context,
-                     unsigned words_expected);
+                     unsigned words_expected, std::vector<std::uint64_t>* room);
 
 // Calls `fill(Root::Builder)`, and calls it again if the message is larger than `words_expected`.
 // The bytes are a flat, unpacked message in one segment, because pointers between segments would
 // take an extra word each.
+//
+// Whoever encodes many large messages keeps a `room` for them, at first an empty one. Otherwise
+// glibc may return the memory to the kernel after each message.
 template <class Root, class Fill>
-Bytes encode_as(Fill fill, unsigned words_expected = usual_words_max) {
+Bytes encode_as(Fill fill, unsigned words_expected = usual_words_max,
+                std::vector<std::uint64_t>* room = nullptr) {
   const auto call = [](void* context, capnp::MessageBuilder& message) {
     (*static_cast<Fill*>(context))(message.initRoot<Root>());
   };
-  return encode_message(call, &fill, words_expected);
+  return encode_message(call, &fill, words_expected, room);
 }
 
 // Calls `read(Root::Reader, Decoding&)`. Fails with `code` if the bytes are not whole words, end

@@ -57,7 +57,8 @@ class RowHash {
  public:
   explicit RowHash(RowKind kind) { word(static_cast<std::uint64_t>(kind)); }
 
-  void word(std::uint64_t w) {
+  // In a large unit gcc stops inlining before it gets to this.
+  [[gnu::always_inline]] void word(std::uint64_t w) {
     a_ ^= std::rotl(w * c1, 31) * c2;
     a_ = (std::rotl(a_, 27) + b_) * 5 + 0x52dce729;
     b_ ^= std::rotl(w * c2, 33) * c1;

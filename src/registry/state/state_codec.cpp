@@ -147,7 +147,7 @@ Bytes encode(const StateHead& head) {
   });
 }
 
-Bytes encode(const RowsPart& part) {
+Bytes encode(const RowsPart& part, std::vector<std::uint64_t>* room) {
   Bytes bytes;
   for_each_table(
       [&]<class Row>(const TableInfo& info, const std::vector<const Row*>& rows) {
@@ -160,7 +160,7 @@ Bytes encode(const RowsPart& part) {
                             .template as<EncodedList<Row>>();
               for (unsigned i = 0; i < size; ++i) write_row(to[i], *rows[i]);
             },
-            128 * size + 128);  // Reserves space for rows of 1 KiB each.
+            128 * size + 128, room);  // Reserves space for rows of 1 KiB each.
       },
       part);
   return bytes;

@@ -40,7 +40,8 @@ struct StatePart : ClusterTables<ListOfRows, ListOfRows> {
 using RowsPart = ClusterTables<RowRefs, RowRefs>;
 
 Bytes encode(const StateHead&);
-Bytes encode(const RowsPart&);
+// `room`: see `wire::encode_as`.
+Bytes encode(const RowsPart&, std::vector<std::uint64_t>* room = nullptr);
 Bytes encode(const StateEnd&);
 
 // Decodes a part; fails with `unsupported` if a newer version wrote it. `known` holds values of

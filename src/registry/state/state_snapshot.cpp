@@ -74,9 +74,7 @@ class Frames {
 
   void begin_compression() { compressor_.emplace(); }
 
-  template <class Part>
-  Result<void> put(const Part& part) {
-    const Bytes whole = registry::encode(part);
+  Result<void> put(const Bytes& whole) {
     const ByteView smaller = compressor_ ? compressor_->compress(whole.view()) : ByteView();
     const ByteView body = smaller.empty() ? whole.view() : smaller;
     const std::uint32_t mark = smaller.empty() ? 0 : compressed_bit;
@@ -89,7 +87,7 @@ class Frames {
   Result<void> put_rows(const Rows& rows, std::vector<const Row*>& some, const RowsPart& part) {
     Result<void> written;
     const auto flush = [&] {
-      if (written && !some.empty()) written = put(part);
+      if (written && !some.empty()) written = put(registry::encode(part, &room_));
       some.clear();
     };
     for_each_row(rows, [&](const Row& row) {
@@ -103,6 +101,7 @@ class Frames {
  private:
   SnapshotWriter& out_;
   std::optional<Compressor> compressor_;
+  std::vector<std::uint64_t> room_;
 };
 
 bool is_last(const Result<StatePart>& part) { return !part || part->is_end; }
@@ -182,7 +181,7 @@ struct RegistrySnapshot {
   Result<void> write(SnapshotWriter& out) const {
     Frames frames(out);
     auto written = out.write(magic);
-    if (written) written = frames.put(head);
+    if (written) written = frames.put(registry::encode(head));
     frames.begin_compression();
     RowsPart part;
     for_each_table(
@@ -190,7 +189,7 @@ struct RegistrySnapshot {
           if (written) written = frames.put_rows(rows, some, part);
         },
         tables, part);
-    return written ? frames.put(StateEnd{}) : written;
+    return written ? frames.put(registry::encode(StateEnd{})) : written;
   }
 
   // Accepts parts in any number and records the first problem. Examines each row once, while it is
@@ -286,7 +285,9 @@ struct RegistrySnapshot {
       }
       for (const TasksOfAgent* its : agents_of_rows) {
         __builtin_prefetch(its->keys.data() + its->keys.size(), 1);
-        __builtin_prefetch(its->held.data(), 1);
+        if (its->held.empty()) continue;
+        __builtin_prefetch(&its->held.front(), 1);
+        __builtin_prefetch(&its->held.front().account, 1);
       }
     }
     void take(std::vector<JobRecord>& rows, ClusterState::Jobs& jobs) {
@@ -329,6 +330,7 @@ struct RegistrySnapshot {
     void charge(const JobSpec& job, const std::vector<Launched>& tasks) {
       std::vector<Account> accounts;
       for (std::size_t i = 0; i < job.stages.size(); ++i) accounts.push_back(account_of(job, i));
+      if (std::ranges::count(accounts, Account()) == std::ssize(accounts)) return;
       for (const auto& [task, of_agent] : tasks) {
         const Account& account = accounts[task->job->stage];
         if (account == Account()) continue;
