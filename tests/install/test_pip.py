@@ -30,7 +30,8 @@ def options_of_build():
     if cache["CLUSTER_CCACHE"].endswith("NOTFOUND"):
         raise unittest.SkipTest("without ccache this would compile the whole library again")
     return shlex.join(f"-D{name}={cache[name]}" for name in (
-        "CMAKE_BUILD_TYPE", "CMAKE_CXX_FLAGS", "CLUSTER_UNITY", "CLUSTER_WERROR", "CLUSTER_PRECOMPILE"))
+        "CMAKE_BUILD_TYPE", "CMAKE_CXX_FLAGS", "CLUSTER_COLD_FLAGS", "CLUSTER_UNITY", "CLUSTER_WERROR",
+        "CLUSTER_PRECOMPILE"))
 
 
 def make_repository(folder):
