@@ -48,8 +48,8 @@ Bytes encode_message(void (*fill)(void* context, capnp::MessageBuilder&), void* 
 // The bytes are a flat, unpacked message in one segment, because pointers between segments would
 // take an extra word each.
 //
-// Whoever encodes many large messages keeps a `room` for them, at first an empty one. Otherwise
-// glibc may return the memory to the kernel after each message.
+// A caller with many large messages passes the same `room` for all, at first an empty one.
+// Otherwise glibc may return the memory to the kernel after each message.
 template <class Root, class Fill>
 Bytes encode_as(Fill fill, unsigned words_expected = usual_words_max,
                 std::vector<std::uint64_t>* room = nullptr) {

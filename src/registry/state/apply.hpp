@@ -143,13 +143,13 @@ struct RegistryApply {
   void trim_removed_frameworks();
   void trim_ended_jobs();
 
-  // Changes an existing row and updates the digest.
   template <class Rows>
   static auto& row_to_change(Rows& rows, const typename Rows::Key& key) {
     auto* row = rows.change(key);
     CLUSTER_CHECK(row != nullptr, "a row that is changed is there");
     return *row;
   }
+  // Changes an existing row and updates the digest.
   template <class Row, class Change>
   void change(Row& row, Change body) {
     registry::subtract(state_.digest_, registry::row_of(row));
