@@ -144,7 +144,7 @@ struct RegistryApply {
   void trim_ended_jobs();
 
   template <class Rows>
-  static auto& row_to_change(Rows& rows, const typename Rows::Key& key) {
+  static typename Rows::mapped_type& row_to_change(Rows& rows, const typename Rows::Key& key) {
     auto* row = rows.change(key);
     CLUSTER_CHECK(row != nullptr, "a row that is changed is there");
     return *row;
