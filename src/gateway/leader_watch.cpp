@@ -30,6 +30,13 @@ LeaderWatch::LeaderWatch(const MasterParts& parts, const Endpoint& own, Observer
   parts_.operators.set_http(to_string(own));
   parts_.operators.on_http([this] { look(); });
   parts_.master.on_leading(lifeline_.guard([this](bool) { look(); }));
+  parts_.registry.subscribe(lifeline_.guard([this](Position, const std::vector<ClusterEvent>&) {
+    if (news_.is_open_to_all != is_open_to_all()) look();
+  }));
+  parts_.operators.after_start(lifeline_.guard([this] {
+    is_starting_ = false;
+    look();
+  }));
   look();
 }
 
@@ -38,12 +45,15 @@ LeaderWatch::~LeaderWatch() {
   parts_.operators.set_http("");
 }
 
+bool LeaderWatch::is_open_to_all() const {
+  return !is_starting_ && parts_.registry.state().grants().empty();
+}
+
 // The log does not report a new leader, so it is asked.
 void LeaderWatch::look() {
   const Leadership now = parts_.log.leadership();
-  LeaderNews news{.is_self = parts_.master.is_leading(),
-                  .leader = {},
-                  .is_enforced = !parts_.registry.state().grants().empty()};
+  LeaderNews news{
+      .is_self = parts_.master.is_leading(), .leader = {}, .is_open_to_all = is_open_to_all()};
   for (const Peer& member : parts_.master.members()) {
     if (member.id == parts_.log.self()) continue;
     if (auto http = parse_endpoint(parts_.operators.http_of(member.id))) {

@@ -18,7 +18,7 @@ struct LeaderNews {
   // The HTTP address of another master that leads. None while this master is not connected to it,
   // because clients of a dead leader would wait for it instead of asking the next master.
   std::optional<Endpoint> leader;
-  bool is_enforced = false;        // There are permissions, so callers must prove who they are.
+  bool is_open_to_all = false;     // It is known that there are no permissions.
   std::vector<Endpoint> others{};  // The HTTP addresses of the other masters that are connected.
 
   friend bool operator==(const LeaderNews&, const LeaderNews&) = default;
@@ -41,10 +41,12 @@ class LeaderWatch {
 
  private:
   void look();
+  bool is_open_to_all() const;
 
   MasterParts parts_;
   const Observer observer_;
   LeaderNews news_;
+  bool is_starting_ = true;
   std::unique_ptr<runtime::Alarm> alarm_;
   runtime::Lifeline lifeline_;
 };

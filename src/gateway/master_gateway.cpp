@@ -13,6 +13,7 @@
 #include "gateway/web/api.hpp"
 #include "gateway/web/site.hpp"
 #include "http/server.hpp"
+#include "operator/service.hpp"
 
 namespace cluster {
 namespace gateway {
@@ -83,6 +84,7 @@ class MasterGateway final : public Gateway {
       for (const auto& api : apis_) api->on_leader(news);
       server_->executor()->execute([this, news] { news_ = news; });
     });
+    parts.operators.after_start([node = node_] { node->open(); });
   }
 
   void leave() override {
@@ -161,8 +163,8 @@ class MasterGateway final : public Gateway {
     }
     if (request.path != "/health") return reply->respond(no_such_api(request));
     // The pages look for another master with this request if their own has gone.
-    node_->run([reply = std::move(reply)](const MasterParts* parts) {
-      reply->respond(parts == nullptr ? refusal(503, "The master is starting") : HttpResponse());
+    context_->host.post([node = node_, reply = std::move(reply)] {
+      reply->respond(node->parts() ? HttpResponse() : refusal(503, "The master is starting"));
     });
   }
 

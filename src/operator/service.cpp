@@ -36,6 +36,7 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
     : host_(host),
       parts_(std::move(parts)),
       options_(std::move(options)),
+      gate_(host, parts_.log),
       log_requests_(parts_.log, parts_.read_state),
       audit_(host, parts_.log, parts_.registry.state()),
       peers_(host, options_.self, parts_.master.members(), options_.ping_interval),
@@ -89,7 +90,7 @@ void Service::handle(Request request, Reply reply) {
   if (body.is<wire::GetStatus>()) return reply(status_for(request.caller));
   const bool is_about_keys = registry::is_about_keys(body) && parts_.keys != nullptr;
   if (is_about_keys || is_about_log(body) || body.is<wire::GetMetrics>()) {
-    return answer_here(std::move(request), std::move(reply), parts_.master.is_leading());
+    return answer_after_catch_up(std::move(request), std::move(reply));
   }
   parts_.master.act(lifeline_.guard(
       [this, request = std::move(request), reply = std::move(reply)](
@@ -107,6 +108,23 @@ void Service::handle(Request request, Reply reply) {
         requests_->on(at, *core, std::move(request), std::move(reply), effects);
         answer_queries();
       }));
+}
+
+void Service::answer_after_catch_up(Request request, Reply reply) {
+  if (gate_.has_caught_up() || request.caller.is_trusted) {
+    return answer_here(std::move(request), std::move(reply), parts_.master.is_leading());
+  }
+  // Operators need these to find out why there is no leader.
+  if (request.body.is<wire::GetMetrics, wire::GetMembers>()) {
+    return gate_.after_start([this, request = std::move(request), reply = std::move(reply)] {
+      answer_here(request, reply, parts_.master.is_leading());
+    });
+  }
+  gate_.catch_up(
+      [this, request = std::move(request), reply = std::move(reply)](const Result<void>& result) {
+        if (!result) return reply(wire::Failure{result.error()});
+        answer_here(request, reply, parts_.master.is_leading());
+      });
 }
 
 void Service::answer_here(Request request, Reply reply, bool is_current) {
@@ -160,8 +178,11 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
   const ClusterState& state = parts_.registry.state();
   const Leadership leadership = parts_.log.leadership();
   const auto caller = parts_.master.identify(sender);
-  const VisibleCounts counts = count_visible(
-      state, caller ? registry::AccessControl(state).rights_of(*caller) : registry::CallerRights());
+  const bool knows_rights =
+      caller && (caller->is_trusted || !gate_.is_starting() || parts_.master.is_leading());
+  const VisibleCounts counts =
+      count_visible(state, knows_rights ? registry::AccessControl(state).rights_of(*caller)
+                                        : registry::CallerRights());
   wire::MasterStatus status{.self = options_.self,
                             .cluster = options_.cluster,
                             .term = leadership.term,

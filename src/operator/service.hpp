@@ -22,6 +22,7 @@
 #include "cluster/metrics.hpp"
 #include "master/driver.hpp"
 #include "operator/audit_writer.hpp"
+#include "operator/catch_up_gate.hpp"
 #include "operator/changes/changes.hpp"
 #include "operator/changes/instances.hpp"
 #include "operator/log_requests.hpp"
@@ -86,6 +87,9 @@ class Service {
   // `read` is not called.
   void read(std::function<void(const View*)> read, bool with_waiting_tasks = false);
 
+  // A part that examines rights itself waits for this first: see `CatchUpGate::after_start`.
+  void after_start(std::function<void()> then) { gate_.after_start(std::move(then)); }
+
   // Tells the other masters where this one serves HTTP.
   void set_http(std::string endpoint) { http_ = std::move(endpoint); }
   // Returns where a master serves HTTP; "" if it does not, or is not connected to this one.
@@ -105,8 +109,9 @@ class Service {
 
  private:
   void lead(bool leading);
-  // Answers a request that every master can answer. `is_current`: this master knows the latest
-  // grants and tokens.
+  // Answers a request that every master can answer, once its grants and tokens are recent enough.
+  void answer_after_catch_up(Request, Reply);
+  // `is_current`: this master knows even the latest grants and tokens.
   void answer_here(Request, Reply, bool is_current);
   void refuse(const Request&, const Error& why, const Reply&);
   // Everybody may find the leader, but the counts have only what the sender may see.
@@ -119,6 +124,7 @@ class Service {
   runtime::Host& host_;
   const ServiceParts parts_;
   const ServiceOptions options_;
+  CatchUpGate gate_;
   LogRequests log_requests_;
   AuditWriter audit_;
   std::uint64_t denied_ = 0;  // Requests whose senders lacked a right.

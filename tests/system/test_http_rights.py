@@ -14,6 +14,9 @@ SERVICE = ('{"name": "x", "kind": "service", "command": ["sleep", "1000"], "cpus
            ' "instances": 1}')
 SERVICE_ACTIONS = ("rollback", "pause", "resume", "promote", "cancel", "restart", "remove")
 
+# Mesos ignores the rest of a path, so these must not change which right is needed.
+MISLEADING_ENDINGS = ("/health", "/version", "/redirect", "/api/v1/scheduler", "/files/read")
+
 
 @dataclass
 class Request:
@@ -74,6 +77,7 @@ def requests(framework: str, task: str, agent: str, job: str) -> list[Request]:
         Request("run", "DELETE", "/v1/scheduler/task/kill/none"),
         Request("view", "POST", "/api/v1", '{"type": "GET_AGENTS"}'),
         Request("framework", "POST", "/api/v1/scheduler", json.dumps(subscribe)),
+        *(Request("view", "GET", "/state" + ending) for ending in MISLEADING_ENDINGS),
     ]
 
 
@@ -126,6 +130,54 @@ class HttpRightsTest(unittest.TestCase):
                         self.assertEqual(seen, {name} if name else set())
         for path, status in (("access?right=view", 200), ("access?right=view&principal=zoe", 401)):
             self.assertEqual(Browser(address).request("GET", "/cluster/v1/" + path).status, status)
+
+    @unittest.skipUnless(HAS_ADAPTERS, "needs the APIs of Mesos")
+    def test_the_rest_of_a_path_gives_no_right_on_an_agent(self) -> None:
+        cluster = Cluster("--masters", "1", "--agents", "1")
+        self.addCleanup(cluster.remove)
+        cluster("rights", "grant", "local", "admin", check=True)
+        cluster("rights", "grant", "reader", "output", check=True)
+        token = cluster("tokens", "make", "reader", check=True).stdout.strip()
+        agent = address_of(cluster, "agent-1")
+        until(lambda: self.status(agent, Request("", "GET", "/state"), "") == 403, 30,
+              "the agent knows that there are permissions")
+        for path in ("/state", "/flags", "/files/debug", "/slave(1)/containers"):
+            for ending in MISLEADING_ENDINGS:
+                self.assertEqual(self.status(agent, Request("", "GET", path + ending), ""), 403,
+                                 path + ending)
+        self.assertEqual(self.status(agent, Request("", "GET", "/files/debug"), token), 200)
+        self.assertEqual(self.status(agent, Request("", "GET", "/state/files/read"), token), 403)
+        kill = '{"type": "KILL_CONTAINER", "kill_container": {"container_id": {"value": "x"}}}'
+        for path in ("/api/v1", "/api/v1/files/api/v1"):
+            self.assertEqual(self.status(agent, Request("", "POST", path, kill), token), 403, path)
+        for path in ("/health", "/version", "/slave(1)/health"):
+            self.assertEqual(self.status(agent, Request("", "GET", path), ""), 200, path)
+
+    def test_nobody_gets_in_after_the_first_grant_or_a_restart(self) -> None:
+        cluster = Cluster("--masters", "1", "--agents", "0")
+        self.addCleanup(cluster.remove)
+        address = address_of(cluster)
+        paths = ["/metrics", "/cluster/v1/metrics/history"]
+        paths += ["/flags", "/metrics/snapshot"] if HAS_ADAPTERS else []
+
+        def is_refused(path: str) -> bool:
+            try:
+                status = self.status(address, Request("", "GET", path), "")
+            except OSError:
+                return False
+            self.assertIn(status, (401, 503), path)
+            return status == 401
+
+        cluster("rights", "grant", "local", "admin", check=True)
+        self.assertEqual([path for path in paths if not is_refused(path)], [])
+        cluster.kill("master-1")
+        for path in paths:
+            with cluster.start("master-1") as master:
+                try:
+                    while not is_refused(path):  # Without a pause, to be the first who asks.
+                        self.assertIsNone(master.poll(), "the master has exited")
+                finally:
+                    master.kill()
 
 
 if __name__ == "__main__":

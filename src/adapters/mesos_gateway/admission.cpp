@@ -21,9 +21,13 @@ HttpResponse unauthorized(std::string why) {
 
 }  // namespace
 
+std::string_view without_master_prefix(std::string_view path) {
+  constexpr std::string_view prefix = "/master/";
+  return path.starts_with(prefix) ? path.substr(prefix.size() - 1) : path;
+}
+
 bool is_open_endpoint(std::string_view path) {
-  return std::ranges::any_of(open_endpoints,
-                             [&](std::string_view endpoint) { return path.ends_with(endpoint); });
+  return std::ranges::find(open_endpoints, without_master_prefix(path)) != open_endpoints.end();
 }
 
 std::optional<HttpResponse> refuse_mesos(HttpRequest& request, const AdmissionRules& rules,
@@ -34,7 +38,7 @@ std::optional<HttpResponse> refuse_mesos(HttpRequest& request, const AdmissionRu
   const std::string_view path = request.path;
   if (is_open_endpoint(path)) return std::nullopt;
   std::string why;
-  if (path.ends_with("/api/v1/scheduler")) {
+  if (without_master_prefix(path) == "/api/v1/scheduler") {
     // For which roles, the master decides when the framework subscribes.
     if (access.rights_of(*caller).allows_some(Right::framework)) return std::nullopt;
     why = access.refusal(*caller, Right::framework, {});

@@ -8,7 +8,11 @@
 
 namespace cluster::gateway {
 
-// True for Mesos' endpoints that anybody may ask, such as /health.
+// Removes the prefix under which Mesos' masters serve the same paths.
+std::string_view without_master_prefix(std::string_view path);
+
+// True for Mesos' endpoints that anybody may ask, such as /health. Only the whole path counts,
+// because "/state/health" is served as "/state".
 bool is_open_endpoint(std::string_view path);
 
 // Returns the response to a request that must not be served: its sender

@@ -18,8 +18,9 @@ namespace {
 // Returns the right that a request needs for the whole agent.
 Right right_for(const HttpRequest& request) {
   using Call = mesos::agent::Call;
-  if (request.path.find("/files/") != std::string::npos) return Right::output;
-  if (!request.path.ends_with("/api/v1")) return Right::view;
+  const std::string_view endpoint = AgentEndpoints::endpoint_of(request.path);
+  if (endpoint.starts_with("/files/")) return Right::output;
+  if (endpoint != "/api/v1") return Right::view;
   if (is_compressed(request)) return Right::view;  // `answer` asks again when it knows the call.
   Call call;
   if (request.incoming || read_call(request, call)) return Right::exec;
@@ -57,7 +58,8 @@ class MesosAgentApi final : public AgentApi {
   }
 
   void handle(HttpRequest request, const std::shared_ptr<HttpReply>& reply) override {
-    const bool is_open = request.path.ends_with("/health") || request.path.ends_with("/version");
+    const std::string_view endpoint = AgentEndpoints::endpoint_of(request.path);
+    const bool is_open = endpoint == "/health" || endpoint == "/version";
     if (executors_->handle(request, reply) || (is_open && tools_->handle(request, reply))) return;
     ask(std::move(request), reply);
   }

@@ -23,12 +23,6 @@
 namespace cluster::gateway {
 namespace {
 
-// Removes the prefix under which Mesos' masters serve the same paths.
-std::string_view without_prefix(std::string_view path) {
-  constexpr std::string_view prefix = "/master/";
-  return path.starts_with(prefix) ? path.substr(prefix.size() - 1) : path;
-}
-
 class MesosMasterApi final : public HttpApi {
  public:
   Result<void> open(const ApiContext& context) override {
@@ -73,7 +67,8 @@ class MesosMasterApi final : public HttpApi {
   bool serves(const HttpRequest&) const override { return true; }
 
   void handle(HttpRequest request, std::shared_ptr<HttpReply> reply) override {
-    const bool is_open = !news_.is_enforced && !context_->admission.needs_proof;
+    const bool is_open = (news_.is_open_to_all || is_open_endpoint(request.path)) &&
+                         !context_->admission.needs_proof;
     if (is_open && caller_of(request).token.empty()) {
       return answer(std::move(request), std::move(reply));
     }
@@ -142,7 +137,7 @@ class MesosMasterApi final : public HttpApi {
     if (!is_open_endpoint(request.path)) {
       if (auto refused = decompress_body(request)) return reply->respond(*std::move(refused));
     }
-    const std::string_view path = without_prefix(request.path);
+    const std::string_view path = without_master_prefix(request.path);
     if (path == "/api/v1/scheduler") {
       if (!scheduler_) return reply->respond(refusal(503, "The master is starting"));
       return scheduler_->handle(std::move(request), std::move(reply));

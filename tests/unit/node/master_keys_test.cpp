@@ -1,103 +1,18 @@
 // Tests users' keys over real sockets and logs: three masters, and clients that are not members.
-#include <unistd.h>
-
-#include <array>
-#include <filesystem>
 #include <future>
 
-#include "admin/client.hpp"
-#include "cluster/runtime.hpp"
-#include "node/master_node.hpp"
-#include "tests/catch.hpp"
-#include "tests/unit/sockets.hpp"
+#include "tests/unit/node/three_masters.hpp"
 
 using namespace cluster;
 using Catch::Contains;
 using registry::KeyAnswer;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
+using test::key_masters;
+using test::key_patience;
+using test::ThreeMasters;
 
 namespace {
-
-constexpr std::size_t key_masters = 3;
-constexpr Duration key_patience = seconds(120);
-
-class KeyMasters {
- public:
-  KeyMasters() {
-    std::string path = std::filesystem::temp_directory_path() / "cluster-keys-XXXXXX";
-    REQUIRE(::mkdtemp(path.data()) != nullptr);
-    folder_ = path;
-    for (std::size_t i = 0; i < key_masters; ++i) {
-      peers_.push_back({NodeId(i + 1), {"127.0.0.1", test::free_port()}});
-    }
-    for (std::size_t i = 0; i < key_masters; ++i) start(i);
-    std::vector<Endpoint> all;
-    for (const Peer& peer : peers_) all.push_back(peer.endpoint);
-    client_ = std::make_unique<admin::Client>(own_.host(), all);
-  }
-  ~KeyMasters() {
-    for (auto& one : nodes_) one.reset();
-    client_.reset();
-    std::filesystem::remove_all(folder_);
-  }
-
-  // Returns a registry for a process that is not a master.
-  Registry keys() {
-    RegistryClientOptions options{.request_timeout = key_patience,
-                                  .progress_interval = milliseconds(100)};
-    for (const Peer& peer : peers_) options.members.push_back(peer.endpoint);
-    return Registry::connect(own_, std::move(options)).value();
-  }
-  // Returns the answer of one particular master.
-  Result<KeyAnswer> ask_at(std::size_t i, const registry::KeyCommand& command) {
-    auto answer = admin::expect<wire::KeysAnswer>(
-        client_->ask_at(peers_[i].endpoint, wire::AskKeys{registry::encode(command)}, key_patience)
-            .get());
-    if (!answer) return std::move(answer).error();
-    return registry::decode_answer(answer->answer.view()).value();
-  }
-  Result<registry::KeyNews> watch_at(std::size_t i, const registry::KeyWatchRequest& question,
-                                     Duration wait) {
-    auto answer = admin::expect<wire::KeyEvents>(
-        client_
-            ->ask_at(peers_[i].endpoint,
-                     wire::WatchKeys{.what = registry::encode(question), .wait = wait},
-                     key_patience)
-            .get());
-    if (!answer) return std::move(answer).error();
-    return registry::decode_key_news(answer->batch.view());
-  }
-  admin::Client& client() { return *client_; }
-  const Endpoint& endpoint(std::size_t i) const { return peers_[i].endpoint; }
-  void stop(std::size_t i) { nodes_[i].reset(); }
-
- private:
-  void start(std::size_t i) {
-    node::MasterNodeOptions options{.version = "test"};
-    options.log.self = peers_[i].id;
-    options.log.members = peers_;
-    options.log.cluster = ClusterUid(77);
-    options.log.directory = folder_ + "/" + std::to_string(i + 1);
-    options.log.election_timeout = seconds(2);
-    options.log.heartbeat_interval = milliseconds(50);
-    states_[i] = std::make_unique<registry::RegistryDriver>(runtimes_[i].host());
-    auto started = node::MasterNode::start(runtimes_[i].host(), *states_[i], options);
-    if (!started) FAIL(started.error().message());
-    nodes_[i] = *std::move(started);
-  }
-  static Runtime make_runtime() {
-    return Runtime::threads({.security = cluster::Insecure{}, .deliver_on_node_thread = true});
-  }
-
-  std::array<Runtime, key_masters> runtimes_{make_runtime(), make_runtime(), make_runtime()};
-  Runtime own_ = make_runtime();
-  std::string folder_;
-  std::vector<Peer> peers_;
-  std::array<std::unique_ptr<registry::RegistryDriver>, key_masters> states_;
-  std::array<std::unique_ptr<node::MasterNode>, key_masters> nodes_;
-  std::unique_ptr<admin::Client> client_;
-};
 
 PutKey put(std::string key, std::string value, LeaseId lease = {}) {
   return {.key = std::move(key), .value = Bytes(std::move(value)), .lease = lease};
@@ -118,7 +33,7 @@ T get(Op<T> op) {
 
 TEST_CASE("what one client puts through any master, another reads through any other",
           "[node][keys]") {
-  KeyMasters cluster;
+  ThreeMasters cluster;
   Registry one = cluster.keys(), two = cluster.keys();
   const Revision made = get(one.put("a", Bytes(std::string("\0\xff", 2))));
   const registry::KeyCommand read{.body = Transaction{.then = {ReadKeys{KeyRange::key("a"), {}}}}};
@@ -133,7 +48,7 @@ TEST_CASE("what one client puts through any master, another reads through any ot
 }
 
 TEST_CASE("a command of a session that is sent to every master is applied once", "[node][keys]") {
-  KeyMasters cluster;
+  ThreeMasters cluster;
   Registry keys = cluster.keys();
   const LeaseId session = get(keys.grant_lease(seconds(600))).id;
   const registry::KeyCommand command{.stamp = {session, 1, 1}, .body = put("a", "x")};
@@ -146,7 +61,7 @@ TEST_CASE("a command of a session that is sent to every master is applied once",
 
 TEST_CASE("the state's refusals are answers at once, and what is the leader's is not taken",
           "[node][keys]") {
-  KeyMasters cluster;
+  ThreeMasters cluster;
   Registry keys = cluster.keys();
   get(keys.set_namespace("small", {.keys = 1}));
   const KeyCallOptions small{.space = "small"};
@@ -176,7 +91,7 @@ TEST_CASE("the state's refusals are answers at once, and what is the leader's is
 
 TEST_CASE("a row of questions for changes tells each once, whoever answers them",
           "[node][keys][watch]") {
-  KeyMasters cluster;
+  ThreeMasters cluster;
   Registry keys = cluster.keys();
   Revision last;
   for (int i = 0; i < 6; ++i) last = get(keys.put(put("a", std::to_string(i))));
@@ -195,7 +110,7 @@ TEST_CASE("a row of questions for changes tells each once, whoever answers them"
 
 TEST_CASE("a question for changes ends in its time, and says how far it saw",
           "[node][keys][watch]") {
-  KeyMasters cluster;
+  ThreeMasters cluster;
   Registry keys = cluster.keys();
   Revision last;
   for (int i = 0; i < 3; ++i) last = get(keys.put(put("a", "x")));

@@ -72,15 +72,21 @@ AgentEndpoints::AgentEndpoints(Agent& agent, AgentFacts facts)
       downloads_(host_, files_),
       sessions_(agent, host_) {}
 
-bool AgentEndpoints::handle(HttpRequest& request, const std::shared_ptr<HttpReply>& reply) {
+std::string_view AgentEndpoints::endpoint_of(std::string_view path) {
   static constexpr std::array api = {agent_api};
-  if (request.path.ends_with(agent_api) &&
-      !find_endpoint(request.path, agent_process, api).empty()) {
+  if (path.ends_with(agent_api) && !find_endpoint(path, agent_process, api).empty()) {
+    return agent_api;
+  }
+  return find_endpoint(path, agent_process, agent_endpoints);
+}
+
+bool AgentEndpoints::handle(HttpRequest& request, const std::shared_ptr<HttpReply>& reply) {
+  const std::string_view endpoint = endpoint_of(request.path);
+  if (endpoint.empty()) return false;
+  if (endpoint == agent_api) {
     handle_api(request, reply);
     return true;
   }
-  const std::string_view endpoint = find_endpoint(request.path, agent_process, agent_endpoints);
-  if (endpoint.empty()) return false;
   if (endpoint.starts_with("/files/")) {
     handle_files(endpoint, request, reply);
     return true;

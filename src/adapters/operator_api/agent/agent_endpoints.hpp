@@ -26,6 +26,10 @@ class AgentEndpoints {
   // Called on the node thread, like the destructor. The agent must outlive this object.
   AgentEndpoints(Agent&, AgentFacts);
 
+  // Returns the endpoint that `handle` serves for a path, such as "/files/read" or "/api/v1"; ""
+  // if there is none. Many paths name one endpoint, so rights must depend on this result.
+  static std::string_view endpoint_of(std::string_view path);
+
   // Called on the gateway's thread. Returns false, and leaves the request as it is, if its path is
   // none of these endpoints.
   bool handle(HttpRequest&, const std::shared_ptr<HttpReply>&);
