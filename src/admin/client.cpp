@@ -7,13 +7,10 @@
 
 #include "runtime/leader_finder.hpp"
 #include "runtime/transport.hpp"
-#include "wire/access_messages.hpp"
 #include "wire/exec_messages.hpp"
 #include "wire/file_messages.hpp"
 #include "wire/member_messages.hpp"
 #include "wire/monitor_messages.hpp"
-#include "wire/resource_messages.hpp"
-#include "wire/schedule_messages.hpp"
 #include "wire/service_messages.hpp"
 #include "wire/task_messages.hpp"
 
@@ -75,18 +72,6 @@ Duration silence_of(const wire::AdminBody& request) {
 
 // Returns the text of an error whose outcome is reported with that of the whole request.
 std::string problem_of(const Error& error) { return Error{error.code, error.context}.message(); }
-
-// True if the request only asks, so that it makes no difference whether it has arrived.
-bool is_question(const wire::AdminBody& body) {
-  return body.is<wire::GetStatus, wire::GetAgents, wire::GetFrameworks, wire::GetTasks,
-                 wire::GetTask, wire::GetJobs, wire::GetJob, wire::GetMembers, wire::GetMetrics,
-                 wire::GetNode, wire::GetRoles, wire::GetAudit, wire::GetUsage, wire::GetVolumes,
-                 wire::GetSecrets, wire::GetAccess, wire::GetChanges, wire::GetServices,
-                 wire::GetInstances, wire::GetExplanation, wire::PlanRequest, wire::CheckAccess,
-                 wire::GetSchedules, wire::GetBookings, wire::BeginBackup, wire::ReadSnapshot,
-                 wire::ReadEntries, wire::WatchKeys, wire::ReadTaskLog, wire::ReadExec,
-                 wire::ListFiles, wire::ReadFile, wire::GetNames>();
-}
 
 // True if the leader has changed or is about to change: a retry finds the new one.
 bool is_transient(Errc code) {
@@ -194,7 +179,7 @@ class Client::Impl final : public runtime::SessionHandler {
     // Called when nobody waits for the answer of `session` any more.
     void give_up_answer() { may_be_applied |= std::exchange(is_sent, false); }
     Outcome outcome() const {
-      const bool may_be = (is_sent || may_be_applied) && !is_question(body);
+      const bool may_be = (is_sent || may_be_applied) && !wire::is_read_only(body);
       return may_be ? Outcome::maybe : Outcome::not_applied;
     }
   };

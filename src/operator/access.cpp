@@ -1,12 +1,12 @@
 #include "operator/access.hpp"
 
 #include <algorithm>
-#include <concepts>
 #include <utility>
 
 #include "model/job_settings.hpp"
 #include "operator/changes/instance_waits.hpp"
 #include "operator/queries/group_names.hpp"
+#include "operator/queries/queries.hpp"
 #include "operator/simple_changes.hpp"
 #include "registry/state/holdings.hpp"
 #include "schedules/times.hpp"
@@ -20,9 +20,6 @@ using registry::object_of;
 using registry::object_of_schedule;
 using registry::object_of_secret;
 using registry::object_of_service;
-
-template <class T, class... Types>
-concept OneOf = (std::same_as<T, Types> || ...);
 
 RequestNeeds needs(std::string what, Right right, AccessObject object = {}) {
   return {.what = std::move(what), .needs = {{right, std::move(object)}}};
@@ -81,28 +78,20 @@ struct Table {
 
   // Everybody may find the leader, and see what they may do.
   RequestNeeds operator()(
-      const OneOf<wire::GetStatus, wire::CheckAccess, wire::GetAccess> auto&) const {
+      const In<TypeList<wire::GetStatus, wire::CheckAccess, wire::GetAccess>> auto&) const {
     return {};
   }
 
-  // Lists have only the rows that the caller may see (queries.cpp).
-  RequestNeeds operator()(const wire::GetAgents&) const {
-    return needs_some("list agents", Right::view);
-  }
-  RequestNeeds operator()(const wire::GetFrameworks&) const {
-    return needs_some("list frameworks", Right::view);
-  }
-  RequestNeeds operator()(const wire::GetTasks&) const {
-    return needs_some("list tasks", Right::view);
+  // A query without an overload of its own has only the rows that the caller may see.
+  template <class Other>
+  RequestNeeds operator()(const Other&) const {
+    static_assert(wire::IsReadOnly<Other>, "every change needs a right");
+    const QueryAccess* query = find_query(request.body);
+    if (query == nullptr) return needs("ask something unknown", Right::permissions);
+    return needs_some(std::string(query->what), query->right);
   }
   RequestNeeds operator()(const wire::GetTask& get) const {
     return needs_some("see task " + name_of(get.task), Right::view);
-  }
-  RequestNeeds operator()(const wire::GetJobs&) const {
-    return needs_some("list jobs", Right::view);
-  }
-  RequestNeeds operator()(const wire::GetRoles&) const {
-    return needs_some("list roles", Right::view);
   }
   RequestNeeds operator()(const wire::GetChanges&) const {
     return needs_some("follow changes", Right::view);
@@ -113,9 +102,6 @@ struct Table {
   // They describe the whole cluster.
   RequestNeeds operator()(const wire::GetMetrics&) const {
     return needs("read metrics", Right::view);
-  }
-  RequestNeeds operator()(const wire::GetSecrets&) const {
-    return needs_some("list secrets", Right::secrets);
   }
   RequestNeeds operator()(const wire::GetAudit&) const {
     return needs("read the audit trail", Right::view);
@@ -136,15 +122,6 @@ struct Table {
   }
   RequestNeeds operator()(const wire::StopJobRequest& stop) const {
     return needs("stop job " + stop.job.value(), Right::run, object_of(state, stop.job));
-  }
-  RequestNeeds operator()(const wire::RetryJobRequest& retry) const {
-    return needs("retry job " + retry.job.value(), Right::run, object_of(state, retry.job));
-  }
-  RequestNeeds operator()(const OneOf<wire::GetServices, wire::GetExplanation> auto&) const {
-    return needs_some("see services", Right::view);
-  }
-  RequestNeeds operator()(const wire::GetSchedules&) const {
-    return needs_some("list schedules", Right::view);
   }
   RequestNeeds operator()(const wire::ChangeScheduleRequest& change) const {
     return needs(audit_text(change), Right::run, object_of_schedule(state, change.name));
@@ -187,16 +164,10 @@ struct Table {
                          object_of(state, remove.framework));
   }
 
-  RequestNeeds operator()(const wire::ChangeAgentRequest& change) const {
-    return needs(audit_text(change), Right::agents);
-  }
   // Whoever has the right for a role may divide what it has among the roles within it.
   RequestNeeds operator()(const wire::SetQuotaRequest& set) const {
     return needs(audit_text(set), Right::agents,
                  {.role = std::string(rules::role_around(set.role))});
-  }
-  RequestNeeds operator()(const wire::GetBookings&) const {
-    return needs_some("list reservations", Right::view);
   }
   RequestNeeds operator()(const wire::ChangeBookingRequest& change) const {
     std::string role = change.booking.role;
@@ -210,7 +181,7 @@ struct Table {
   }
   // The state knows the role of a volume; the request may name another one.
   RequestNeeds operator()(const wire::ChangeReservationRequest& asked) const {
-    SimpleChange change = change_of(asked, {});
+    SimpleChange change = change_of(asked, state, {});
     const AgentRecord* agent = state.find(asked.agent);
     if (agent != nullptr && is_of_volume(asked.kind)) {
       const Volume* volume = registry::find_volume(*agent, asked.volume.id);
@@ -219,7 +190,7 @@ struct Table {
     return needs(std::move(change.what), change.right, std::move(change.object));
   }
   RequestNeeds operator()(const IsSimpleChange auto& simple) const {
-    SimpleChange change = change_of(simple, {});
+    SimpleChange change = change_of(simple, state, {});
     return needs(std::move(change.what), change.right, std::move(change.object));
   }
 
@@ -229,10 +200,7 @@ struct Table {
   RequestNeeds operator()(const wire::ResealSecretRequest& reseal) const {
     return needs("encrypt secret " + reseal.name, Right::secrets, object_of_secret(reseal.name));
   }
-  RequestNeeds operator()(const wire::RemoveSecretRequest& remove) const {
-    return needs("remove secret " + remove.name, Right::secrets, object_of_secret(remove.name));
-  }
-  RequestNeeds operator()(const OneOf<wire::AskKeys, wire::WatchKeys> auto&) const {
+  RequestNeeds operator()(const In<TypeList<wire::AskKeys, wire::WatchKeys>> auto&) const {
     return needs("use keys", Right::keys);
   }
 
@@ -275,7 +243,7 @@ struct Table {
   }
   // A backup has everything that the masters store.
   RequestNeeds operator()(
-      const OneOf<wire::BeginBackup, wire::ReadSnapshot, wire::ReadEntries> auto&) const {
+      const In<TypeList<wire::BeginBackup, wire::ReadSnapshot, wire::ReadEntries>> auto&) const {
     return needs("take a backup", Right::members);
   }
 
@@ -315,22 +283,6 @@ std::string audit_text(const wire::ChangeServiceRequest& change) {
 
 std::string audit_text(const wire::ChangeScheduleRequest& change) {
   return std::string(word_of(change.action)) + " schedule " + change.name;
-}
-
-std::string audit_text(const wire::ChangeAgentRequest& change) {
-  using Change = wire::ChangeAgentRequest;
-  const std::string agent = "agent " + change.agent.value();
-  if (std::holds_alternative<Change::Gone>(change.to)) return "declare " + agent + " gone";
-  if (const auto* window = std::get_if<Change::Window>(&change.to)) {
-    return (*window ? "schedule maintenance of " : "cancel maintenance of ") + agent;
-  }
-  switch (std::get<AgentRecord::Service>(change.to)) {
-    case AgentRecord::Service::active: return "reactivate " + agent;
-    case AgentRecord::Service::deactivated: return "deactivate " + agent;
-    case AgentRecord::Service::draining:
-    case AgentRecord::Service::drained: break;
-  }
-  return "drain " + agent;
 }
 
 RequestNeeds needs_of(const Request& request, const ClusterState& state) {

@@ -33,7 +33,6 @@ RequestNeeds needs_of(const Request& request, const ClusterState&);
 Result<void> admit(Request&, Result<Caller> caller, const ClusterState&);
 
 // Describes a change for the audit trail.
-std::string audit_text(const wire::ChangeAgentRequest&);
 std::string audit_text(const wire::SetQuotaRequest&);
 std::string audit_text(const wire::ChangeBookingRequest&);
 std::string audit_text(const wire::ChangeServiceRequest&);

@@ -18,9 +18,6 @@
 namespace cluster::operators {
 namespace {
 
-using ServiceState = AgentRecord::Service;
-using Change = wire::ChangeAgentRequest;
-
 constexpr std::uint32_t format_of_secrets = 8;
 
 wire::AdminBody no_job(const JobId& job) {
@@ -31,35 +28,12 @@ wire::AdminBody other_job(const JobId& job) {
   return failure(Errc::already_exists, "job " + job.value() + " exists with another spec");
 }
 
-// Returns true if the agent already is what the change would make of it.
-bool is_done(const AgentRecord* agent, const Change& change) {
-  if (std::holds_alternative<Change::Gone>(change.to)) {
-    return !agent || agent->state == AgentRecord::State::gone;
-  }
-  if (!agent) return false;
-  if (const auto* window = std::get_if<Change::Window>(&change.to)) {
-    return agent->maintenance == *window;
-  }
-  const ServiceState wanted = std::get<ServiceState>(change.to);
-  return agent->service == wanted ||
-         (wanted == ServiceState::draining && agent->service == ServiceState::drained);
-}
-
-ClusterCommand command_of(const Change& change, WallTime at) {
-  if (std::holds_alternative<Change::Gone>(change.to)) {
-    return DeclareGone{.agent = change.agent, .reason = "by an operator", .at = at};
-  }
-  if (const auto* window = std::get_if<Change::Window>(&change.to)) {
-    return ScheduleMaintenance{.agent = change.agent, .window = *window};
-  }
-  return SetService{.agent = change.agent, .service = std::get<ServiceState>(change.to), .at = at};
-}
-
 }  // namespace
 
 void Requests::on(master::Timestamp at, master::Core& core, Request request, Reply reply,
                   master::Effects& effects) {
-  if (is_query(request.body) && !request.body.is<wire::GetJob, wire::GetServices>()) {
+  if (find_query(request.body) != nullptr &&
+      !request.body.is<wire::GetJob, wire::GetTask, wire::GetServices>()) {
     return queries_.push_back(
         {.body = std::move(request.body),
          .reply = std::move(reply),
@@ -72,18 +46,21 @@ void Requests::on(master::Timestamp at, master::Core& core, Request request, Rep
 template <class Other>
 void Requests::on(const Call& call, const Other& request) {
   if constexpr (IsSimpleChange<Other>) {
-    SimpleChange change = change_of(request, call.at.wall);
-    if (!change.problem.empty()) {
-      return call.reply(failure(Errc::invalid_argument, std::move(change.problem)));
-    }
-    if (change.format > 0 && !has_format(call, change.format)) return;
-    return propose(call, std::move(change.what), std::move(change.command),
-                   [](const std::string& why) { return failure(Errc::invalid_argument, why); });
+    return on(call, change_of(request, state_, call.at.wall));
   }
   constexpr bool is_for_agent = In<Other, wire::AgentRequests>;
   call.reply(is_for_agent ? failure(Errc::invalid_argument,
                                     "this is a request for an agent; here is a master")
                           : failure(Errc::protocol, "this is no request that a master answers"));
+}
+
+void Requests::on(const Call& call, SimpleChange change) {
+  if (!change.problem.empty()) {
+    return call.reply(failure(Errc::invalid_argument, std::move(change.problem)));
+  }
+  if (change.answer) return call.reply(*std::move(change.answer));
+  if (!has_format(call, change.format)) return;
+  propose(call, std::move(change.what), std::move(change.command), std::move(change.on_refused));
 }
 
 void Requests::on(const Call& call, const wire::GetJob& get) {
@@ -156,16 +133,6 @@ void Requests::on(const Call& call, const wire::StopJobRequest& stop) {
           [](const std::string&) { return wire::Done{}; });
 }
 
-void Requests::on(const Call& call, const wire::RetryJobRequest& retry) {
-  if (!state_.find(retry.job)) return call.reply(no_job(retry.job));
-  if (!has_format(call, registry::format_of_conditions)) return;
-  propose(call, "retry job " + retry.job.value(),
-          RetryJob{.job = retry.job, .stage = retry.stage, .at = call.at.wall},
-          [](const std::string& why) -> wire::AdminBody {
-            return failure(Errc::invalid_argument, why);
-          });
-}
-
 void Requests::on(const Call& call, const wire::KillTaskRequest& kill) {
   const registry::AccessControl access(state_);
   const Caller& caller = call.request.caller;
@@ -207,17 +174,6 @@ void Requests::on(const Call& call, const wire::KillTaskRequest& kill) {
   propose(call, "kill task " + key.framework.value() + "/" + key.task.value(), KillTask{key},
           // The task has ended in the meantime, or could not be launched.
           [](const std::string&) { return wire::Done{}; });
-}
-
-void Requests::on(const Call& call, const Change& change) {
-  const AgentRecord* agent = state_.find(change.agent);
-  if (!agent) return call.reply(failure(Errc::not_found, "no agent " + change.agent.value()));
-  if (is_done(agent, change)) return call.reply(wire::Done{});
-  propose(call, audit_text(change), command_of(change, call.at.wall),
-          [this_state = &state_, change](const std::string& why) -> wire::AdminBody {
-            if (is_done(this_state->find(change.agent), change)) return wire::Done{};
-            return failure(Errc::failed, why);
-          });
 }
 
 void Requests::on(const Call& call, const wire::RemoveFrameworkRequest& remove) {
@@ -282,16 +238,6 @@ void Requests::on(const Call& call, const wire::ResealSecretRequest& reseal) {
   propose(call, "encrypt secret " + reseal.name + " with key " + next.value.key,
           SetSecret{.secret = std::move(next), .is_resealed = true},
           // An operator has set or removed it in the meantime. A new value has the newest key.
-          [](const std::string&) { return wire::Done{}; });
-}
-
-void Requests::on(const Call& call, const wire::RemoveSecretRequest& remove) {
-  if (!has_format(call, format_of_secrets)) return;
-  if (!state_.secrets().contains(remove.name)) {
-    return call.reply(failure(Errc::not_found, "no secret " + remove.name));
-  }
-  propose(call, "remove secret " + remove.name, RemoveSecret{remove.name},
-          // It was removed in the meantime.
           [](const std::string&) { return wire::Done{}; });
 }
 

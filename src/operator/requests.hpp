@@ -27,6 +27,8 @@
 
 namespace cluster::operators {
 
+struct SimpleChange;
+
 struct Query {
   wire::AdminBody body;
   Reply reply;
@@ -102,21 +104,19 @@ class Requests {
   void on(const Call&, const wire::GetTask&);
   void on(const Call&, const wire::SubmitJobRequest&);
   void on(const Call&, const wire::StopJobRequest&);
-  void on(const Call&, const wire::RetryJobRequest&);
   void on(const Call&, const wire::KillTaskRequest&);
-  void on(const Call&, const wire::ChangeAgentRequest&);
   void on(const Call&, const wire::SetQuotaRequest&);       // quota_requests.cpp
   void on(const Call&, const wire::ChangeBookingRequest&);  // booking_requests.cpp
   void on(const Call&, const wire::RemoveFrameworkRequest&);
   void on(const Call&, const wire::SetSecretRequest&);
   void on(const Call&, const wire::ResealSecretRequest&);
-  void on(const Call&, const wire::RemoveSecretRequest&);
   // Permissions (access_requests.cpp).
   void on(const Call&, const wire::SetGrantRequest&);
   void on(const Call&, const wire::RemoveGrantRequest&);
   void on(const Call&, const wire::MakeTokenRequest&);
   void on(const Call&, const wire::RemoveTokenRequest&);
   void on(const Call&, const wire::CheckAccess&);
+  void on(const Call&, SimpleChange);
   template <class Other>
   void on(const Call&, const Other&);
 

@@ -114,12 +114,12 @@ struct AuditRows {
 
 // These messages, and the union members of `AdminMessage` that encode them.
 using AccessRequests =
-    NamedTypes<Named<"getAccess", GetAccess>, Named<"setGrant", SetGrantRequest>,
+    NamedTypes<ReadOnly<"getAccess", GetAccess>, Named<"setGrant", SetGrantRequest>,
                Named<"removeGrant", RemoveGrantRequest>, Named<"makeToken", MakeTokenRequest>,
-               Named<"removeToken", RemoveTokenRequest>, Named<"checkAccess", CheckAccess>,
+               Named<"removeToken", RemoveTokenRequest>, ReadOnly<"checkAccess", CheckAccess>,
                Named<"setSecret", SetSecretRequest>, Named<"resealSecret", ResealSecretRequest>,
-               Named<"removeSecret", RemoveSecretRequest>, Named<"getSecrets", GetSecrets>,
-               Named<"getAudit", GetAudit>>;
+               Named<"removeSecret", RemoveSecretRequest>, ReadOnly<"getSecrets", GetSecrets>,
+               ReadOnly<"getAudit", GetAudit>>;
 using AccessAnswers = NamedTypes<Named<"access", AccessRows>, Named<"newToken", TokenAnswer>,
                                  Named<"accessAnswer", AccessAnswer>, Named<"secrets", SecretRows>,
                                  Named<"audit", AuditRows>>;

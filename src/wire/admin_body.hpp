@@ -34,6 +34,12 @@ struct AdminRedirect {
 using CommonAnswers =
     NamedTypes<Named<"done", Done>, Named<"failure", Failure>, Named<"redirect", AdminRedirect>>;
 
+// Replaces `Named` for a request that changes nothing, so that it may be repeated and lost.
+template <FixedText name, class T>
+struct ReadOnly : Named<name, T> {
+  static constexpr bool is_read_only = true;
+};
+
 // The header of each subject adds its own messages.
 template <class T>
 inline constexpr bool is_admin_body = In<T, CommonAnswers>;
@@ -55,6 +61,8 @@ struct AdminMessage {
   CLUSTER_FIELDS(id, body, at, token)
   friend bool operator==(const AdminMessage&, const AdminMessage&) = default;
 };
+
+bool is_read_only(const AdminBody&);
 
 Bytes encode(const AdminMessage&);
 Result<AdminMessage> decode_admin_message(ByteView);

@@ -116,7 +116,7 @@ struct ExecOutput {
 
 // These messages, and the union members of `AdminMessage` that encode them.
 using ExecRequests = NamedTypes<Named<"startExec", StartExec>, Named<"writeExec", WriteExec>,
-                                Named<"readExec", ReadExec>, Named<"controlExec", ControlExec>>;
+                                ReadOnly<"readExec", ReadExec>, Named<"controlExec", ControlExec>>;
 using ExecAnswers = NamedTypes<Named<"execOutput", ExecOutput>>;
 template <In<ExecRequests, ExecAnswers> T>
 inline constexpr bool is_admin_body<T> = true;

@@ -84,8 +84,8 @@ struct LogChunk {
 };
 
 // These messages, and the union members of `AdminMessage` that encode them.
-using FileRequests = NamedTypes<Named<"listFiles", ListFiles>, Named<"readFile", ReadFile>,
-                                Named<"readTaskLog", ReadTaskLog>>;
+using FileRequests = NamedTypes<ReadOnly<"listFiles", ListFiles>, ReadOnly<"readFile", ReadFile>,
+                                ReadOnly<"readTaskLog", ReadTaskLog>>;
 using FileAnswers = NamedTypes<Named<"files", FileRows>, Named<"logChunk", LogChunk>>;
 template <In<FileRequests, FileAnswers> T>
 inline constexpr bool is_admin_body<T> = true;

@@ -179,12 +179,14 @@ struct KeyEvents {
 };
 
 // These messages, and the union members of `AdminMessage` that encode them.
-using MemberRequests = NamedTypes<
-    Named<"getStatus", GetStatus>, Named<"getMetrics", GetMetrics>, Named<"getNode", GetNode>,
-    Named<"getMembers", GetMembers>, Named<"changeMembers", ChangeMembersRequest>,
-    Named<"addMember", AddMemberRequest>, Named<"transferLeadership", TransferLeadershipRequest>,
-    Named<"beginBackup", BeginBackup>, Named<"readSnapshot", ReadSnapshot>,
-    Named<"readEntries", ReadEntries>, Named<"askKeys", AskKeys>, Named<"watchKeys", WatchKeys>>;
+using MemberRequests =
+    NamedTypes<ReadOnly<"getStatus", GetStatus>, ReadOnly<"getMetrics", GetMetrics>,
+               ReadOnly<"getNode", GetNode>, ReadOnly<"getMembers", GetMembers>,
+               Named<"changeMembers", ChangeMembersRequest>, Named<"addMember", AddMemberRequest>,
+               Named<"transferLeadership", TransferLeadershipRequest>,
+               ReadOnly<"beginBackup", BeginBackup>, ReadOnly<"readSnapshot", ReadSnapshot>,
+               ReadOnly<"readEntries", ReadEntries>, Named<"askKeys", AskKeys>,
+               ReadOnly<"watchKeys", WatchKeys>>;
 using MemberAnswers =
     NamedTypes<Named<"masterStatus", MasterStatus>, Named<"metrics", MetricsAnswer>,
                Named<"node", NodeAnswer>, Named<"members", MembersAnswer>,

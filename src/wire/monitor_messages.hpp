@@ -110,9 +110,9 @@ struct StopAgent {
 
 // These messages, and the union members of `AdminMessage` that encode them.
 using MonitorRequests =
-    NamedTypes<Named<"getUsage", GetUsage>, Named<"getVolumes", GetVolumes>,
+    NamedTypes<ReadOnly<"getUsage", GetUsage>, ReadOnly<"getVolumes", GetVolumes>,
                Named<"removeVolume", RemoveVolume>, Named<"stopAgent", StopAgent>,
-               Named<"getNames", GetNames>, Named<"changeVolume", ChangeVolume>>;
+               ReadOnly<"getNames", GetNames>, Named<"changeVolume", ChangeVolume>>;
 using MonitorAnswers =
     NamedTypes<Named<"usage", UsageRows>, Named<"volumes", VolumeRows>, Named<"names", NameRows>,
                Named<"volumeProgress", VolumeProgress>>;

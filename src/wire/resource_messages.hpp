@@ -152,12 +152,12 @@ struct RoleRows {
 
 // These messages, and the union members of `AdminMessage` that encode them.
 using ResourceRequests =
-    NamedTypes<Named<"getAgents", GetAgents>, Named<"getFrameworks", GetFrameworks>,
-               Named<"getRoles", GetRoles>, Named<"changeAgent", ChangeAgentRequest>,
+    NamedTypes<ReadOnly<"getAgents", GetAgents>, ReadOnly<"getFrameworks", GetFrameworks>,
+               ReadOnly<"getRoles", GetRoles>, Named<"changeAgent", ChangeAgentRequest>,
                Named<"setWeight", SetWeightRequest>, Named<"setQuota", SetQuotaRequest>,
                Named<"removeFramework", RemoveFrameworkRequest>,
                Named<"changeReservation", ChangeReservationRequest>,
-               Named<"getBookings", GetBookings>, Named<"changeBooking", ChangeBookingRequest>>;
+               ReadOnly<"getBookings", GetBookings>, Named<"changeBooking", ChangeBookingRequest>>;
 using ResourceAnswers = NamedTypes<Named<"agents", AgentRows>, Named<"frameworks", FrameworkRows>,
                                    Named<"roles", RoleRows>, Named<"bookings", BookingRows>>;
 template <In<ResourceRequests, ResourceAnswers> T>

@@ -48,8 +48,8 @@ struct ScheduleRows {
 };
 
 // These messages, and the union members of `AdminMessage` that encode them.
-using ScheduleRequests =
-    NamedTypes<Named<"getSchedules", GetSchedules>, Named<"changeSchedule", ChangeScheduleRequest>>;
+using ScheduleRequests = NamedTypes<ReadOnly<"getSchedules", GetSchedules>,
+                                    Named<"changeSchedule", ChangeScheduleRequest>>;
 using ScheduleAnswers = NamedTypes<Named<"schedules", ScheduleRows>>;
 template <In<ScheduleRequests, ScheduleAnswers> T>
 inline constexpr bool is_admin_body<T> = true;

@@ -215,9 +215,9 @@ Result<Message> parse_message(std::string_view json);
 
 // These messages, and the union members of `AdminMessage` that encode them.
 using ServiceRequests =
-    NamedTypes<Named<"getServices", GetServices>, Named<"deploy", DeployRequest>,
-               Named<"changeService", ChangeServiceRequest>, Named<"getInstances", GetInstances>,
-               Named<"explain", GetExplanation>, Named<"plan", PlanRequest>>;
+    NamedTypes<ReadOnly<"getServices", GetServices>, Named<"deploy", DeployRequest>,
+               Named<"changeService", ChangeServiceRequest>, ReadOnly<"getInstances", GetInstances>,
+               ReadOnly<"explain", GetExplanation>, ReadOnly<"plan", PlanRequest>>;
 using ServiceAnswers =
     NamedTypes<Named<"services", ServiceRows>, Named<"instances", InstanceRows>,
                Named<"explanation", Explanation>, Named<"planAnswer", PlanAnswer>>;

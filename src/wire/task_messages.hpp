@@ -140,10 +140,11 @@ struct ChangesAnswer {
 
 // These messages, and the union members of `AdminMessage` that encode them.
 using TaskRequests =
-    NamedTypes<Named<"getTasks", GetTasks>, Named<"getJobs", GetJobs>, Named<"getJob", GetJob>,
-               Named<"submitJob", SubmitJobRequest>, Named<"stopJob", StopJobRequest>,
-               Named<"killTask", KillTaskRequest>, Named<"getTask", GetTask>,
-               Named<"getChanges", GetChanges>, Named<"retryJob", RetryJobRequest>>;
+    NamedTypes<ReadOnly<"getTasks", GetTasks>, ReadOnly<"getJobs", GetJobs>,
+               ReadOnly<"getJob", GetJob>, Named<"submitJob", SubmitJobRequest>,
+               Named<"stopJob", StopJobRequest>, Named<"killTask", KillTaskRequest>,
+               ReadOnly<"getTask", GetTask>, ReadOnly<"getChanges", GetChanges>,
+               Named<"retryJob", RetryJobRequest>>;
 using TaskAnswers =
     NamedTypes<Named<"tasks", TaskRows>, Named<"job", JobAnswer>, Named<"jobs", JobRows>,
                Named<"task", TaskAnswer>, Named<"changes", ChangesAnswer>>;

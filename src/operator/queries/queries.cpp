@@ -1,6 +1,8 @@
 #include "operator/queries/queries.hpp"
 
 #include <algorithm>
+#include <array>
+#include <type_traits>
 #include <utility>
 
 #include "base/task/spec_rules.hpp"
@@ -29,7 +31,7 @@ bool contains(const std::vector<Name>& sorted, const Name& name) {
   return std::binary_search(sorted.begin(), sorted.end(), name);
 }
 
-wire::AgentRows agent_rows(const View& view) {
+wire::AgentRows agent_rows(const View& view, const CallerRights&) {
   const AgentsOfView agents(view);
   wire::AgentRows response;
   for (const AgentOfView& agent : agents.all()) response.rows.push_back(agents.row(agent));
@@ -111,18 +113,20 @@ wire::TaskRows task_rows(const View& view, const wire::GetTasks& request,
   return response;
 }
 
-wire::AdminBody explanation(const View& view, const std::string& name, const CallerRights& rights) {
+wire::AdminBody explanation(const View& view, const wire::GetExplanation& request,
+                            const CallerRights& rights) {
   const OfferHolders holders(view, rights);
   std::vector<wire::TaskRow> waiting;
   waiting.reserve(view.waiting.size());
   for (const wire::TaskRow& row : view.waiting) waiting.push_back(holders.explained(row));
-  auto explained = planner::explain({view.state, view.live, waiting, rights}, name);
+  auto explained = planner::explain({view.state, view.live, waiting, rights}, request.name);
   if (!explained) return wire::Failure{std::move(explained).error()};
   return *std::move(explained);
 }
 
 // The right to see agents includes why they take no other tasks.
-wire::BookingRows booking_rows(const View& view, const wire::GetBookings& request) {
+wire::BookingRows booking_rows(const View& view, const wire::GetBookings& request,
+                               const CallerRights&) {
   wire::BookingRows response{.rows = bookings_in(view.state.documents)};
   std::erase_if(response.rows, [&](const BookingRecord& booking) {
     return !rules::is_role_within(booking.role, request.role);
@@ -130,7 +134,8 @@ wire::BookingRows booking_rows(const View& view, const wire::GetBookings& reques
   return response;
 }
 
-wire::AuditRows audit_rows(const AuditTrail& trail, const wire::GetAudit& request) {
+wire::AuditRows audit_rows(const View& view, const wire::GetAudit& request, const CallerRights&) {
+  const AuditTrail& trail = view.state.audit;
   wire::AuditRows response;
   for (std::size_t i = trail.size() - std::min<std::size_t>(trail.size(), request.limit);
        i < trail.size(); ++i) {
@@ -171,53 +176,79 @@ wire::AccessRows access_rows(const View& view, const CallerRights& rights) {
   return response;
 }
 
-wire::AdminBody job_row(const View& view, const JobId& job) {
-  if (const JobRecord* record = view.state.jobs.get(job)) return wire::JobAnswer{*record};
-  return failure(Errc::not_found, "no job " + job.value());
+wire::AdminBody job_row(const View& view, const wire::GetJob& request, const CallerRights&) {
+  if (const JobRecord* record = view.state.jobs.get(request.job)) return wire::JobAnswer{*record};
+  return failure(Errc::not_found, "no job " + request.job.value());
+}
+
+wire::AdminBody task_row(const View& view, const wire::GetTask& request,
+                         const CallerRights& rights) {
+  return answer(request, view, rights);
+}
+
+wire::AdminBody plan_of(const View& view, const wire::PlanRequest& request,
+                        const CallerRights& rights) {
+  auto planned = planner::plan(view.state, view.live, request, rights);
+  if (!planned) return wire::Failure{std::move(planned).error()};
+  return *std::move(planned);
+}
+
+struct QueryKind {
+  QueryAccess access;
+  bool (*matches)(const wire::AdminBody&);
+  wire::AdminBody (*answer)(const wire::AdminBody&, const View&, const CallerRights&);
+};
+
+// `rows` takes the view, the request if it has fields, and the caller's rights.
+template <class Get, auto rows>
+constexpr QueryKind query_kind(std::string_view what, Right right = Right::view) {
+  return {{what, right},
+          [](const wire::AdminBody& body) { return body.is<Get>(); },
+          []([[maybe_unused]] const wire::AdminBody& body, const View& view,
+             const CallerRights& rights) {
+            if constexpr (std::is_empty_v<Get>) {
+              return wire::AdminBody(rows(view, rights));
+            } else {
+              return wire::AdminBody(rows(view, body.get<Get>(), rights));
+            }
+          }};
+}
+
+constexpr std::array query_kinds = {
+    query_kind<wire::GetAgents, agent_rows>("list agents"),
+    query_kind<wire::GetFrameworks, framework_rows>("list frameworks"),
+    query_kind<wire::GetTasks, task_rows>("list tasks"),
+    query_kind<wire::GetTask, task_row>("see task"),
+    query_kind<wire::GetJobs, job_rows>("list jobs"),
+    query_kind<wire::GetJob, job_row>("see job"),
+    query_kind<wire::GetRoles, role_rows>("list roles"),
+    query_kind<wire::GetBookings, booking_rows>("list reservations"),
+    query_kind<wire::GetServices, service_rows>("see services"),
+    query_kind<wire::GetExplanation, explanation>("see services"),
+    query_kind<wire::PlanRequest, plan_of>("plan changes"),
+    query_kind<wire::GetSchedules, schedule_rows>("list schedules"),
+    query_kind<wire::GetSecrets, secret_rows>("list secrets", Right::secrets),
+    query_kind<wire::GetAccess, access_rows>("list permissions"),
+    query_kind<wire::GetAudit, audit_rows>("read the audit trail")};
+
+const QueryKind* kind_of_query(const wire::AdminBody& body) {
+  for (const QueryKind& kind : query_kinds) {
+    if (kind.matches(body)) return &kind;
+  }
+  return nullptr;
 }
 
 }  // namespace
 
-bool is_query(const wire::AdminBody& body) {
-  return body
-      .is<wire::GetAgents, wire::GetFrameworks, wire::GetTasks, wire::GetJobs, wire::GetJob,
-          wire::GetRoles, wire::GetSecrets, wire::GetAudit, wire::GetAccess, wire::GetServices,
-          wire::GetSchedules, wire::GetBookings, wire::GetExplanation, wire::PlanRequest>();
+const QueryAccess* find_query(const wire::AdminBody& body) {
+  const QueryKind* kind = kind_of_query(body);
+  return kind != nullptr ? &kind->access : nullptr;
 }
 
 wire::AdminBody answer(const wire::AdminBody& query, const View& view, const CallerRights& rights) {
-  if (query.is<wire::GetAgents>()) return agent_rows(view);
-  if (query.is<wire::GetFrameworks>()) return framework_rows(view, rights);
-  if (query.is<wire::GetJobs>()) return job_rows(view, rights);
-  if (query.is<wire::GetRoles>()) return role_rows(view, rights);
-  if (query.is<wire::GetSecrets>()) return secret_rows(view, rights);
-  if (query.is<wire::GetAccess>()) return access_rows(view, rights);
-  if (const auto* tasks = query.get_if<wire::GetTasks>()) {
-    return task_rows(view, *tasks, rights);
-  }
-  if (const auto* job = query.get_if<wire::GetJob>()) return job_row(view, job->job);
-  if (const auto* task = query.get_if<wire::GetTask>()) return answer(*task, view, rights);
-  if (const auto* services = query.get_if<wire::GetServices>()) {
-    return service_rows(view, *services, rights);
-  }
-  if (const auto* bookings = query.get_if<wire::GetBookings>()) {
-    return booking_rows(view, *bookings);
-  }
-  if (const auto* schedules = query.get_if<wire::GetSchedules>()) {
-    return schedule_rows(view, *schedules, rights);
-  }
-  if (const auto* why = query.get_if<wire::GetExplanation>()) {
-    return explanation(view, why->name, rights);
-  }
-  if (const auto* request = query.get_if<wire::PlanRequest>()) {
-    auto planned = planner::plan(view.state, view.live, *request, rights);
-    if (!planned) return wire::Failure{std::move(planned).error()};
-    return *std::move(planned);
-  }
-  if (const auto* audit = query.get_if<wire::GetAudit>()) {
-    return audit_rows(view.state.audit, *audit);
-  }
-  return failure(Errc::invalid_argument, "this is no query");
+  const QueryKind* kind = kind_of_query(query);
+  if (kind == nullptr) return failure(Errc::invalid_argument, "this is no query");
+  return kind->answer(query, view, rights);
 }
 
 }  // namespace cluster::operators

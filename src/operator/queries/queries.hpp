@@ -4,6 +4,7 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "master/live_view.hpp"
@@ -28,8 +29,13 @@ struct View {
   std::vector<master::OutstandingOffer> offers;
 };
 
-// True for requests that `answer` answers.
-bool is_query(const wire::AdminBody&);
+// The caller of a query needs this right for some role or job, unless access.cpp says otherwise.
+struct QueryAccess {
+  std::string_view what;  // For the audit trail: "list agents".
+  Right right = Right::view;
+};
+// Returns null unless `answer` answers the request.
+const QueryAccess* find_query(const wire::AdminBody&);
 // Returns the response, which is a `Failure` if the requested object does not exist. Lists have
 // only the rows that the caller may see.
 wire::AdminBody answer(const wire::AdminBody& query, const View&,
