@@ -51,6 +51,7 @@ class Shared {
   operator const T&() const { return get(); }
   const T& operator*() const { return get(); }
   const T* operator->() const { return &get(); }
+  bool is_default() const { return value_ == nullptr; }  // It equals `T()`.
 
   friend bool operator==(const Shared& a, const Shared& b) {
     return a.value_ == b.value_ || a.get() == b.get();
@@ -77,7 +78,7 @@ class Name {
   explicit Name(std::string value) : value_(std::move(value)) {}
 
   const std::string& value() const { return value_.get(); }
-  bool empty() const { return value().empty(); }
+  bool empty() const { return value_.is_default(); }
   explicit operator bool() const { return !empty(); }
 
   friend bool operator==(const Name&, const Name&) = default;

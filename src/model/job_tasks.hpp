@@ -156,9 +156,9 @@ class JobTasks {
   static constexpr std::size_t chunk_size = 256;
 
   // Does not read the ids, which are rarely in the processor's cache. No two instances have had the
-  // same task, so only empty ids are equal, and those share their text.
+  // same task, so only empty ids are equal.
   static bool is_same(const JobTask& a, const JobTask& b) {
-    return &a.task.value() == &b.task.value() && a == b;
+    return a.task.empty() && b.task.empty() && a == b;
   }
 
   struct Chunk : Counted {
