@@ -5,6 +5,7 @@ Nothing here waits for a fixed time: `until` polls a condition and fails at its 
 """
 import contextlib
 import fcntl
+import functools
 import json
 import os
 import pty
@@ -88,6 +89,21 @@ def program(*arguments, timeout=60, check=False, **options):
     return done
 
 
+@functools.cache
+def file_of_ports():
+    path = os.path.join(tempfile.gettempdir(), f"cluster-test-ports-{os.getuid()}.lock")
+    return os.open(path, os.O_WRONLY | os.O_CREAT, 0o600)
+
+
+def claim_port(port):
+    """Keeps other processes of tests from the port until this one ends; see tests/unit/sockets.hpp."""
+    try:
+        fcntl.lockf(file_of_ports(), fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
+    except OSError:
+        return False
+    return True
+
+
 def free_ports(count):
     """Returns unused ports outside of the ranges from which the kernel and `cluster up` choose."""
     ports = []
@@ -99,7 +115,7 @@ def free_ports(count):
                 one.bind(("127.0.0.1", port))
             except OSError:
                 continue
-        if port not in ports:
+        if port not in ports and claim_port(port):
             ports.append(port)
     return ports
 
