@@ -1,1 +1,1 @@
-cluster_layer(sim LINK cluster_master cluster_jobs cluster_services cluster_schedules cluster_agentlib cluster_scheduler cluster_registry cluster_replog)
+cluster_layer(sim COLD LINK cluster_master cluster_jobs cluster_services cluster_schedules cluster_agentlib cluster_scheduler cluster_registry cluster_replog)

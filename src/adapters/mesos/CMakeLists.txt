@@ -25,7 +25,9 @@ target_compile_features(cluster_mesos_messages PUBLIC cxx_std_20)
 target_compile_definitions(cluster_mesos_messages PRIVATE NDEBUG)
 # Debug information would triple the time that this generated code takes to compile.
 target_compile_options(cluster_mesos_messages PRIVATE -g0 -w)
-cluster_cold(cluster_mesos_messages)
+if(CLUSTER_COLD_FLAGS)  # It has no precompiled header, which would need optimisation.
+  target_compile_options(cluster_mesos_messages PRIVATE -O0)
+endif()
 cluster_unity(cluster_mesos_messages)
 # Each generated source has two variables with these names. The header has one of the names, too.
 set_target_properties(cluster_mesos_messages PROPERTIES UNITY_BUILD_UNIQUE_ID CLUSTER_SOURCE
