@@ -111,7 +111,9 @@ void Service::handle(Request request, Reply reply) {
 }
 
 void Service::answer_after_catch_up(Request request, Reply reply) {
-  if (gate_.has_caught_up() || request.caller.is_trusted) {
+  // A token replaces the certificate, even that of a master.
+  const bool is_trusted = request.caller.is_trusted && request.caller.token.empty();
+  if (gate_.has_caught_up() || is_trusted) {
     return answer_here(std::move(request), std::move(reply), parts_.master.is_leading());
   }
   // Operators need these to find out why there is no leader.
