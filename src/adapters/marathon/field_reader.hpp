@@ -21,10 +21,11 @@ class FieldName {
  public:
   // NOLINTNEXTLINE(google-explicit-constructor): names are written as texts.
   consteval FieldName(const char* name) : name_(name) {
-    const FieldGroup* group = find_field(table, name_);
-    if (group == nullptr || group->support != Support::converted) {
-      the_table_does_not_call_this_field_converted();
+    // With -fsanitize=null, gcc 12 cannot compare the result of `find_field` with null here.
+    for (const FieldGroup& group : table.groups) {
+      if (group.support == Support::converted && has_word(group.names, name_)) return;
     }
+    the_table_does_not_call_this_field_converted();
   }
   constexpr std::string_view view() const { return name_; }
 
