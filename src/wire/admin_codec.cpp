@@ -175,13 +175,7 @@ Result<AdminMessage> decode_admin_message(ByteView bytes) {
 }
 
 bool is_read_only(const AdminBody& body) {
-  static constexpr auto marks = []<class... Entries>(const NamedTypes<Entries...>&) {
-    return std::array{requires {Entries::is_read_only;
-  }...
-};
-}
-(AdminBodies());
-return marks[body.index()];
+  return body.visit([]<class T>(const T&) { return IsReadOnly<T>; });
 }
 
 VariantKinds AdminBodyTypes::kinds() { return kinds_of(AdminBodies()); }
