@@ -50,9 +50,8 @@ void Core::on_open(Time, Effects& effects) {
   state_ = State::subscribing;
   wire::SubscribeExecutor request{
       .framework = framework_, .executor = self_, .tasks = {tasks_.begin(), tasks_.end()}};
-  for (const Update& update : open_) {
-    request.updates.push_back({.id = std::to_string(update.number), .status = update.status});
-  }
+  for (const Update& update : open_) request.updates.push_back(update.message());
+  last_in_subscription_ = last_update_;
   effects.emplace_back(Send{std::move(request)});
 }
 
@@ -85,6 +84,9 @@ void Core::on_message(Time now, const wire::ExecutorSocketMessage& message, Effe
     state_ = State::subscribed;
     wake_at_ = give_up_at_ = time_never;
     pause_ = times_.pause_min;
+    for (const Update& update : open_) {
+      if (update.number > last_in_subscription_) effects.emplace_back(Send{update.message()});
+    }
     data_size_ = 0;
     for (Bytes& data : std::exchange(data_, {})) {
       effects.emplace_back(Send{wire::ExecutorData{std::move(data)}});
@@ -155,10 +157,7 @@ void Core::update(TaskStatus status, Effects& effects) {
   }
   if (is_terminal(status.state)) tasks_.erase(status.task);
   open_.push_back({.number = ++last_update_, .status = std::move(status)});
-  if (state_ == State::subscribed) {
-    effects.emplace_back(Send{wire::ExecutorUpdate{.id = std::to_string(open_.back().number),
-                                                   .status = open_.back().status}});
-  }
+  if (state_ == State::subscribed) effects.emplace_back(Send{open_.back().message()});
   check_end(effects);
 }
 

@@ -6,6 +6,7 @@
 #include <deque>
 #include <optional>
 #include <set>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -101,10 +102,14 @@ class Core {
   struct Update {
     std::uint64_t number = 0;
     TaskStatus status;
+    wire::ExecutorUpdate message() const {
+      return {.id = std::to_string(number), .status = status};
+    }
   };
   std::deque<Update> open_;
   std::uint64_t last_update_ = 0;
-  std::deque<Bytes> data_;  // Waits for the subscription.
+  std::uint64_t last_in_subscription_ = 0;  // Later updates wait for the agent's response.
+  std::deque<Bytes> data_;                  // Waits for the subscription.
   std::size_t data_size_ = 0;
   bool is_ending_ = false;
   bool has_ended_ = false;     // TellEnded was told.

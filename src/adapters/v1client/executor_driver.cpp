@@ -52,6 +52,12 @@ MessageWriter begin_executor_call(const ExecutorSettings& settings, std::uint64_
   return call;
 }
 
+std::string update_call(const ExecutorSettings& settings, std::string_view status) {
+  return begin_executor_call(settings, call_update)
+      .bytes(5, MessageWriter().bytes(1, status).take())
+      .take();
+}
+
 // Ends the process and those that it started, unless it ends by itself before. The thread is not
 // joined, because a framework that hangs must not prevent it.
 void kill_process_after(std::chrono::milliseconds delay) {
@@ -96,7 +102,7 @@ std::string ExecutorDriver::subscribe_call() const {
 
 void ExecutorDriver::on_connected() {
   const std::lock_guard lock(mutex_);
-  life_.client().subscribe(subscribe_call());
+  if (life_.client().subscribe(subscribe_call())) unsent_.clear();
 }
 
 void ExecutorDriver::on_disconnected() {
@@ -155,6 +161,7 @@ void ExecutorDriver::on_subscribed(std::string_view body) {
   {
     const std::lock_guard lock(mutex_);
     is_subscribed_ = true;
+    for (std::string& call : std::exchange(unsent_, {})) life_.client().send(std::move(call));
     ++subscription_count_;
     is_new = !std::exchange(was_registered_, true);
   }
@@ -224,9 +231,9 @@ DriverStatus ExecutorDriver::send_update(std::string_view status) {
   updates_[uuid] = update;
   update_order_.push_back(uuid);
   if (is_subscribed_) {
-    life_.client().send(begin_executor_call(*settings_, call_update)
-                            .bytes(5, MessageWriter().bytes(1, update).take())
-                            .take());
+    life_.client().send(update_call(*settings_, update));
+  } else {
+    unsent_.push_back(update_call(*settings_, update));
   }
   return this->status();
 }

@@ -72,6 +72,8 @@ class ExecutorDriver final : private ClientObserver {
   std::map<std::string, std::string> tasks_;
   std::map<std::string, std::string> updates_;  // TaskStatuses not yet acknowledged, by UUID.
   std::vector<std::string> update_order_;       // Their UUIDs, oldest first.
+  // The calls for updates that are newer than the SUBSCRIBE call. They wait for its response.
+  std::vector<std::string> unsent_;
 
   DriverLife life_;
 };

@@ -70,6 +70,24 @@ TEST_CASE("an executor that lost its agent names its tasks and what was not stor
                                         update("3", "two", TaskState::running)}}}});
 }
 
+TEST_CASE("an update that is made while the executor subscribes is sent after the response",
+          "[executor][core]") {
+  Client client;
+  client.subscribes();
+  client.launches("one");
+  client.says("one", TaskState::running);
+  client.core.on_close(client.now, Error{Errc::unreachable, "gone"}, client.effects);
+  client.waits();
+  client.core.on_open(client.now, client.effects);
+  client.done();
+
+  client.says("one", TaskState::finished);
+  CHECK(client.done().empty());
+  client.hears(wire::ExecutorSubscribed{.agent = AgentId("a"), .hostname = "host", .spec = {}});
+
+  CHECK(client.done() == Effects{Send{update("2", "one", TaskState::finished)}});
+}
+
 TEST_CASE("an executor that is told to end does so when its tasks' ends are stored",
           "[executor][core]") {
   Client client;
