@@ -21,11 +21,10 @@ class FieldName {
  public:
   // NOLINTNEXTLINE(google-explicit-constructor): names are written as texts.
   consteval FieldName(const char* name) : name_(name) {
-    // With -fsanitize=null, gcc 12 cannot compare the result of `find_field` with null here.
-    for (const FieldGroup& group : table.groups) {
-      if (group.support == Support::converted && has_word(group.names, name_)) return;
+    const auto group = find_field(table, name_);
+    if (!group || group->support != Support::converted) {
+      the_table_does_not_call_this_field_converted();
     }
-    the_table_does_not_call_this_field_converted();
   }
   constexpr std::string_view view() const { return name_; }
 

@@ -9,6 +9,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 namespace cluster::marathon {
@@ -35,12 +36,12 @@ constexpr bool has_word(std::string_view words, std::string_view word) {
   return false;
 }
 
-// Returns null if the table does not have the field.
-constexpr const FieldGroup* find_field(const FieldTable& table, std::string_view name) {
+// Not a pointer: with -fsanitize=null, gcc 12 cannot compare one with null at compile time.
+constexpr std::optional<FieldGroup> find_field(const FieldTable& table, std::string_view name) {
   for (const FieldGroup& group : table.groups) {
-    if (has_word(group.names, name)) return &group;
+    if (has_word(group.names, name)) return group;
   }
-  return nullptr;
+  return std::nullopt;
 }
 
 }  // namespace cluster::marathon

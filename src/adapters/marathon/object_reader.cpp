@@ -193,12 +193,12 @@ void ObjectReader::report_unread(const FieldTable& table) {
   if (!object_.is_object()) return;
   for (auto field = object_.begin(); field != object_.end(); ++field) {
     if (is_taken(*field) || is_empty(*field)) continue;
-    const FieldGroup* group = find_field(table, field.key());
+    const auto group = find_field(table, field.key());
     const auto because = [&](const char* what) {
       return group->why.empty() ? std::string(what) : std::string(what).append(": ") += group->why;
     };
     if (field.key().starts_with("x-")) continue;  // By custom, no program reads these.
-    if (group == nullptr) {
+    if (!group) {
       refuse(field.key(), "is not known");
     } else if (group->support == Support::without_effect) {
       note(field.key(), because("has no effect"));
