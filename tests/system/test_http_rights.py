@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import http.client
 import json
+import time
 import unittest
 from dataclasses import dataclass
 
@@ -173,8 +174,10 @@ class HttpRightsTest(unittest.TestCase):
         cluster.kill("master-1")
         for path in paths:
             with cluster.start("master-1") as master:
+                deadline = time.monotonic() + 120
                 try:
                     while not is_refused(path):  # Without a pause, to be the first who asks.
+                        self.assertLess(time.monotonic(), deadline, "the master does not answer")
                         self.assertIsNone(master.poll(), "the master has exited")
                 finally:
                     master.kill()
