@@ -54,7 +54,14 @@ DigestWatch::DigestWatch(runtime::Host& host, Log& log, DigestWatchOptions optio
       others_(host, {}),
       known_end_(log.range().end) {
   alarm_ = host_.make_alarm([this] { ask(); });
-  if (options_.interval > Duration{}) alarm_->set(host_.now() + next_pause());
+  if (options_.interval <= Duration{}) return;
+  alarm_->set(host_.now() + next_pause());
+  if (!options_.is_urgent) return;
+  log_.watch_leadership(lifeline_.guard([this](const Leadership& leadership) {
+    if (!leadership.is_self || !options_.is_urgent()) return;
+    pause_ = {};
+    alarm_->set(host_.now());
+  }));
 }
 
 Duration DigestWatch::next_pause() {

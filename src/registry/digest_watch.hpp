@@ -40,8 +40,8 @@ struct DigestWatchOptions {
   // Returns true if the state has changed since a position. An unchanged state is not compared,
   // because the comparison's own entries would make an idle log grow.
   std::function<bool(Position since)> has_news;
-  // Returns true if something waits for the next comparison, which then happens sooner. Empty:
-  // nothing does.
+  // Returns true if something waits for the next comparison, which then happens sooner: a new
+  // leader begins it at once. Empty: nothing does.
   std::function<bool()> is_urgent = {};
   // Returns the first row that differs between two snapshots, or "".
   std::function<Result<std::string>(SnapshotReader& here, SnapshotReader& there)> difference;

@@ -1,4 +1,4 @@
-cluster_test(unit_node SOURCES *.cpp LINK cluster::node)
+cluster_test(unit_node SOURCES *.cpp LINK cluster::node cluster::testing)
 if(TARGET cluster_supervisor)
   target_compile_definitions(unit_node PRIVATE
     CLUSTER_TEST_SUPERVISOR="$<TARGET_FILE:cluster_supervisor>")
