@@ -11,6 +11,7 @@
 #include "master/parts/offers.hpp"
 #include "master/parts/reserves.hpp"
 #include "master/parts/secrets.hpp"
+#include "registry/state/format.hpp"
 
 namespace cluster::master {
 
@@ -110,10 +111,12 @@ void Tasks::on_ended(Timestamp at, const ClusterEvent& event, Effects& effects) 
       effects.send(session, wire::AgentMessage(wire::KillAgentTask{key.framework, key.task}));
     }
   }
-  if (const TaskRecord* record = parts_.state.find(key);
-      record && is_terminal(record->status.state)) {
-    parts_.frameworks.queue_update(key, record->status, effects);
-  }
+  const auto reported = ends_with_data_.extract(key);
+  const TaskRecord* record = parts_.state.find(key);
+  if (!record || !is_terminal(record->status.state)) return;
+  TaskStatus status = record->status;
+  if (reported && reported.mapped().state == status.state) status.data = reported.mapped().data;
+  parts_.frameworks.queue_update(key, std::move(status), effects);
 }
 
 // Handles an agent's report about a task, as an update or during registration.
@@ -160,6 +163,9 @@ void Tasks::on_update(Timestamp at, const AgentId& agent, const FrameworkId& fra
     if (is_drained && status.state == TaskState::killed && status.reason.empty()) {
       status.reason = "agent_draining";
     }
+    if (!status.data.empty() && parts_.state.format() < registry::format_of_status_data) {
+      ends_with_data_[key] = status;
+    }
     EndTask end{.key = key, .status = std::move(status)};
     add_step(task, end.status);
     end.steps = std::move(task.steps);
@@ -178,8 +184,9 @@ void Tasks::on_update(Timestamp at, const AgentId& agent, const FrameworkId& fra
 
 void Tasks::add_step(LivingTask& task, const TaskStatus& status) const {
   if (!task.steps.empty() && task.steps.back().state == status.state) return;
-  if (task.steps.size() >= parts_.options.limits.task_steps_max)
+  if (task.steps.size() >= parts_.options.limits.task_steps_max) {
     task.steps.erase(task.steps.begin());
+  }
   task.steps.push_back({.state = status.state, .at = status.at});
 }
 

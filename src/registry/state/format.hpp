@@ -37,13 +37,19 @@ std::uint32_t format_newest();
 constexpr std::uint32_t format_up_to(std::uint32_t reads) {
   return reads < 8 ? format_first : reads;
 }
-// Batches with any of what the format 9 adds can be submitted since then.
-inline constexpr std::uint32_t format_of_conditions = 9;
-// Masters read compressed log entries since then.
+
+// The format with which each feature begins.
+inline constexpr std::uint32_t format_of_access = 8;      // Grants and tokens.
+inline constexpr std::uint32_t format_of_attributes = 8;  // Of agents.
+inline constexpr std::uint32_t format_of_documents = 8;   // Services, schedules and bookings.
+inline constexpr std::uint32_t format_of_info = 8;        // Of frameworks.
+inline constexpr std::uint32_t format_of_refusals = 8;    // In the audit trail.
+inline constexpr std::uint32_t format_of_secrets = 8;
+inline constexpr std::uint32_t format_of_status_data = 8;  // In the last status of a task.
 inline constexpr std::uint32_t format_of_compressed_entries = 9;
-// Reservations and volumes can be changed since then.
-inline constexpr std::uint32_t format_of_reservations = 9;
-inline constexpr std::uint32_t format_of_importance = 9;  // `ImportanceLimit` is stored.
+inline constexpr std::uint32_t format_of_conditions = 9;    // And all else that 9 adds to batches.
+inline constexpr std::uint32_t format_of_importance = 9;    // `ImportanceLimit` is stored.
+inline constexpr std::uint32_t format_of_reservations = 9;  // Changes of them and of volumes.
 
 // Fails with `unsupported` if this program cannot read the format. `by` is the version that raised
 // the format.

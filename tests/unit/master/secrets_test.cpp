@@ -143,6 +143,21 @@ TEST_CASE("what agents and frameworks say of themselves is stored once the state
   CHECK(world.offers(framework).at(0).attributes == request.attributes);
 }
 
+TEST_CASE("a framework gets the data of a last status before the state's format can hold it",
+          "[master][format]") {
+  World world;
+  world.lead();
+  auto [agent, framework] = world.running();
+  TaskStatus status = World::status("t", TaskState::finished, 2);
+  status.data = Bytes("result");
+  world.agent_says(agent, wire::AgentUpdate{FrameworkId("f"), status});
+  world.apply_all();
+  REQUIRE(world.state.format() == 4);
+  const auto updates = world.heard<wire::Update>(framework);
+  REQUIRE(updates.size() == 1);
+  CHECK(updates[0].status.data == Bytes("result"));
+}
+
 TEST_CASE("too much data in a task's last status is dropped, and the message says so",
           "[master][limits]") {
   World world;
