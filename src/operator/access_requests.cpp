@@ -8,11 +8,11 @@
 #include "operator/requests.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/access_objects.hpp"
+#include "registry/state/format.hpp"
 
 namespace cluster::operators {
 namespace {
 
-constexpr std::uint32_t format_of_access = 8;
 constexpr Duration token_lifetime_min = std::chrono::seconds(1);
 constexpr Duration token_lifetime_max = std::chrono::hours(24 * 3650);
 
@@ -31,7 +31,7 @@ std::string comma_list(const std::vector<std::string>& names) {
 }  // namespace
 
 void Requests::on(const Call& call, const wire::SetGrantRequest& set) {
-  if (!has_format(call, format_of_access)) return;
+  if (!has_format(call, registry::format_of_access)) return;
   GrantRecord grant = set.grant;
   grant.principal = stored_principal(grant.principal);
   grant.id = grant_id(grant);
@@ -59,7 +59,7 @@ void Requests::on(const Call& call, const wire::SetGrantRequest& set) {
 }
 
 void Requests::on(const Call& call, const wire::RemoveGrantRequest& remove) {
-  if (!has_format(call, format_of_access)) return;
+  if (!has_format(call, registry::format_of_access)) return;
   if (!state_.grants().contains(remove.grant)) {
     return call.reply(failure(Errc::not_found, "there is no grant to " + remove.grant));
   }
@@ -71,7 +71,7 @@ void Requests::on(const Call& call, const wire::RemoveGrantRequest& remove) {
 }
 
 void Requests::on(const Call& call, const wire::MakeTokenRequest& make) {
-  if (!has_format(call, format_of_access)) return;
+  if (!has_format(call, registry::format_of_access)) return;
   if (call.request.is_plain) return call.reply(failure(Errc::unsupported, needs_tls));
   if (!random_) return call.reply(failure(Errc::unsupported, "this master makes no tokens"));
   if (make.lifetime < token_lifetime_min || make.lifetime > token_lifetime_max) {
@@ -104,7 +104,7 @@ void Requests::on(const Call& call, const wire::MakeTokenRequest& make) {
 }
 
 void Requests::on(const Call& call, const wire::RemoveTokenRequest& remove) {
-  if (!has_format(call, format_of_access)) return;
+  if (!has_format(call, registry::format_of_access)) return;
   const TokenRecord* token = state_.tokens().get(remove.token);
   if (!token) return call.reply(failure(Errc::not_found, "there is no token " + remove.token));
   propose(call, "remove token " + token->id + " of " + token->principal, RemoveToken{token->id},

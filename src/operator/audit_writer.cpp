@@ -5,11 +5,11 @@
 
 #include "operator/access.hpp"
 #include "registry/state/command_codec.hpp"
+#include "registry/state/format.hpp"
 
 namespace cluster::operators {
 namespace {
 
-constexpr std::uint32_t format_of_refusals = 8;
 constexpr std::uint32_t refusals_at_once = 20;
 constexpr Duration time_of_refusal = std::chrono::seconds(10);
 
@@ -36,7 +36,7 @@ void AuditWriter::done(const Request& request, const std::string& failure) {
 // If the entry is lost, the row is missing; nobody waits for it.
 void AuditWriter::write(const Request& request, std::string refused) {
   // Masters of earlier versions do not know the command.
-  if (state_.format() < format_of_refusals) return;
+  if (state_.format() < registry::format_of_refusals) return;
   const RecordRefusal command{.row = {.at = host_.wall_now(),
                                       .who = request.who,
                                       .what = needs_of(request, state_).what,

@@ -8,11 +8,10 @@
 #include "operator/access.hpp"
 #include "operator/lists/amounts.hpp"
 #include "operator/requests.hpp"
+#include "registry/state/format.hpp"
 
 namespace cluster::operators {
 namespace {
-
-constexpr std::uint32_t format_of_documents = 8;
 
 Error wrong_booking(std::string what) { return {Errc::invalid_argument, std::move(what)}; }
 
@@ -77,7 +76,7 @@ std::string audit_text(const wire::ChangeBookingRequest& change) {
 }
 
 void Requests::on(const Call& call, const wire::ChangeBookingRequest& change) {
-  if (!has_format(call, format_of_documents) || !has_room(call)) return;
+  if (!has_format(call, registry::format_of_documents) || !has_room(call)) return;
   if (change.is_removal) {
     const std::string& name = change.booking.name;
     return change_document(call, document_of_booking(name), audit_text(change),

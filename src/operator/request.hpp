@@ -36,5 +36,8 @@ using Reply = std::function<void(wire::AdminBody)>;
 inline wire::AdminBody failure(Errc code, std::string why) {
   return wire::Failure{Error{code, std::move(why)}};
 }
+inline wire::AdminBody no_job(const JobId& job) {
+  return failure(Errc::not_found, "no job " + job.value());
+}
 
 }  // namespace cluster::operators

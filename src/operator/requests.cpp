@@ -18,12 +18,6 @@
 namespace cluster::operators {
 namespace {
 
-constexpr std::uint32_t format_of_secrets = 8;
-
-wire::AdminBody no_job(const JobId& job) {
-  return failure(Errc::not_found, "no job " + job.value());
-}
-
 wire::AdminBody other_job(const JobId& job) {
   return failure(Errc::already_exists, "job " + job.value() + " exists with another spec");
 }
@@ -197,7 +191,7 @@ void Requests::on(const Call& call, const wire::RemoveFrameworkRequest& remove) 
 }
 
 bool Requests::has_secrets(const Call& call) const {
-  if (!has_format(call, format_of_secrets)) return false;
+  if (!has_format(call, registry::format_of_secrets)) return false;
   if (secrets_) return true;
   call.reply(failure(Errc::failed,
                      "the leading master has no key for secrets; start all masters with "

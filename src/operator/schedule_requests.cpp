@@ -5,13 +5,12 @@
 #include "operator/access.hpp"
 #include "operator/requests.hpp"
 #include "registry/state/access_objects.hpp"
+#include "registry/state/format.hpp"
 #include "schedules/changes.hpp"
 #include "schedules/followers.hpp"
 
 namespace cluster::operators {
 namespace {
-
-constexpr std::uint32_t format_of_schedules = 8;
 
 Result<ScheduleRecord> schedule_in(const DocumentRecord& document) {
   auto record = parse_schedule_record(document.value.view());
@@ -63,7 +62,7 @@ void Requests::create_schedule(const Call& call, const wire::DeployRequest& depl
 }
 
 void Requests::on(const Call& call, const wire::ChangeScheduleRequest& change) {
-  if (!has_format(call, format_of_schedules) || !has_room(call)) return;
+  if (!has_format(call, registry::format_of_documents) || !has_room(call)) return;
   change_document(call, document_of_schedule(change.name), audit_text(change),
                   [&state = state_, change, caller = call.request.caller,
                    at = call.at.wall](const DocumentRecord* document) -> Result<ChangedDocument> {

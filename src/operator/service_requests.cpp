@@ -6,13 +6,12 @@
 #include "master/saturating.hpp"
 #include "operator/access.hpp"
 #include "operator/requests.hpp"
+#include "registry/state/format.hpp"
 #include "services/changes.hpp"
 #include "services/move_requests.hpp"
 
 namespace cluster::operators {
 namespace {
-
-constexpr std::uint32_t format_of_services = 8;
 
 using services::ChangedService;
 
@@ -56,7 +55,7 @@ void Requests::change_document(const Call& call, std::string document, std::stri
 }
 
 void Requests::on(const Call& call, const wire::DeployRequest& deploy) {
-  if (!has_format(call, format_of_services) || !has_room(call)) return;
+  if (!has_format(call, registry::format_of_documents) || !has_room(call)) return;
   if (!is_allowed(call, deploy.job)) return;
   if (!deploy.schedule.times.empty()) return create_schedule(call, deploy);
   const services::ChangeOrigin origin{.by = call.request.who, .at = call.at.wall};
@@ -68,7 +67,7 @@ void Requests::on(const Call& call, const wire::DeployRequest& deploy) {
 }
 
 void Requests::on(const Call& call, const wire::ChangeServiceRequest& change) {
-  if (!has_format(call, format_of_services) || !has_room(call)) return;
+  if (!has_format(call, registry::format_of_documents) || !has_room(call)) return;
   if (services::changes_volumes(change.action)) {
     return change_document(
         call, document_of_volumes(change.name), audit_text(change),

@@ -89,8 +89,7 @@ inline SimpleChange change_of(const wire::RetryJobRequest& retry, const ClusterS
                       .object = registry::object_of(state, retry.job),
                       .command = RetryJob{.job = retry.job, .stage = retry.stage, .at = at},
                       .format = registry::format_of_conditions};
-  if (!state.find(retry.job))
-    change.answer = failure(Errc::not_found, "no job " + retry.job.value());
+  if (!state.find(retry.job)) change.answer = no_job(retry.job);
   return change;
 }
 
@@ -100,10 +99,12 @@ inline SimpleChange change_of(const wire::RemoveSecretRequest& remove, const Clu
                       .right = Right::secrets,
                       .object = registry::object_of_secret(remove.name),
                       .command = RemoveSecret{remove.name},
+                      .format = registry::format_of_secrets,
                       // It was removed in the meantime.
                       .on_refused = [](const std::string&) { return wire::Done{}; }};
-  if (!state.secrets().contains(remove.name))
+  if (state.format() >= change.format && !state.secrets().contains(remove.name)) {
     change.answer = failure(Errc::not_found, "no secret " + remove.name);
+  }
   return change;
 }
 

@@ -6,11 +6,11 @@
 #include "gateway/admission.hpp"
 #include "master/driver.hpp"
 #include "registry/driver.hpp"
+#include "registry/state/format.hpp"
 
 namespace cluster::marathon {
 namespace {
 
-constexpr std::uint32_t format_of_documents = 8;
 constexpr int tries_max = 10;
 
 struct PendingChange {
@@ -23,7 +23,7 @@ struct PendingChange {
 void attempt(const std::shared_ptr<PendingChange>& pending, master::Timestamp at,
              master::Effects& effects) {
   const DocumentChange& change = pending->change;
-  if (pending->state.format() < format_of_documents) {
+  if (pending->state.format() < registry::format_of_documents) {
     return pending->done(
         Error{Errc::unsupported, "the cluster has just begun or is being updated; try again soon"});
   }

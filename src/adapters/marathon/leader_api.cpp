@@ -7,14 +7,13 @@
 #include "gateway/on_server.hpp"
 #include "master/driver.hpp"
 #include "registry/driver.hpp"
+#include "registry/state/format.hpp"
 
 namespace cluster::marathon {
 namespace {
 
 using gateway::HttpReply;
 using gateway::HttpRequest;
-
-constexpr std::uint32_t format_with_documents = 8;
 
 class WaitingHttpApi final : public gateway::HttpApi {
  public:
@@ -98,7 +97,7 @@ bool is_reading(const gateway::HttpRequest& request) {
 bool has_ready_leader(const gateway::MasterParts& parts, const gateway::LeaderNews& news,
                       const gateway::HttpRequest& request) {
   if (!parts.master.is_leading()) return news.leader.has_value();
-  return is_reading(request) || parts.registry.state().format() >= format_with_documents;
+  return is_reading(request) || parts.registry.state().format() >= registry::format_of_documents;
 }
 
 }  // namespace cluster::marathon

@@ -9,6 +9,7 @@
 #include "model/service_volumes.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/access_objects.hpp"
+#include "registry/state/format.hpp"
 #include "registry/state/task_volumes.hpp"
 #include "wire/spec_codec.hpp"
 
@@ -20,7 +21,6 @@ constexpr std::size_t rows_per_minute_max = 10;
 constexpr std::size_t recent_max = 1000;
 constexpr Duration command_pause = std::chrono::minutes(1);
 constexpr const char* command_mark = "\n";  // Begins the keys of commands. No name begins so.
-constexpr std::uint32_t format_of_refusals = 8;
 constexpr std::string_view agent_principal = "agent:";  // See `cluster::caller_of`.
 
 // Compares hashes, so that the time says nothing about the token.
@@ -159,7 +159,7 @@ void Refusals::record(Timestamp at, const Caller& caller, std::string what, std:
     ++parts_.counters.permission_refused;
     parts_.logger.info("refused", "who", who, "what", what, "why", why);
   }
-  if (parts_.state.format() < format_of_refusals) return;
+  if (parts_.state.format() < registry::format_of_refusals) return;
   if (recent_.size() >= recent_max) {
     std::erase_if(recent_, [&](const auto& one) {
       const bool is_command = one.first.starts_with(command_mark);

@@ -26,8 +26,6 @@
 namespace cluster::master {
 namespace {
 
-constexpr std::uint32_t format_of_attributes = 8;
-
 AgentRecord record_of(const wire::RegisterAgentRequest& request, WallTime since,
                       std::uint32_t format) {
   AgentRecord record{.id = request.agent,
@@ -37,7 +35,7 @@ AgentRecord record_of(const wire::RegisterAgentRequest& request, WallTime since,
                      .isolation = request.isolation,
                      .state = AgentRecord::State::registered,
                      .since = since};
-  if (format >= format_of_attributes) record.attributes = request.attributes;
+  if (format >= registry::format_of_attributes) record.attributes = request.attributes;
   // Masters that read only earlier formats would offer the resources to everybody.
   if (format >= registry::format_of_reservations) record.reservations = request.reserved;
   return record;

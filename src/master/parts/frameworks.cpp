@@ -18,6 +18,7 @@
 #include "master/parts/tasks.hpp"
 #include "master/parts/validation.hpp"
 #include "master/saturating.hpp"
+#include "registry/state/format.hpp"
 
 namespace cluster::master {
 namespace {
@@ -25,8 +26,6 @@ namespace {
 // Prefix of the ids that `new_id` creates. An id of this form that is not recorded was never given
 // out, or has been forgotten since.
 constexpr std::string_view given_prefix = "framework-";
-
-constexpr std::uint32_t format_of_info = 8;
 
 FrameworkRecord record_of(const wire::Subscribe& call, const FrameworkId& id, WallTime since,
                           std::uint32_t format) {
@@ -36,7 +35,7 @@ FrameworkRecord record_of(const wire::Subscribe& call, const FrameworkId& id, Wa
                          .failover_timeout = call.failover_timeout,
                          .state = FrameworkRecord::State::active,
                          .since = since,
-                         .info = format >= format_of_info ? call.info : Bytes()};
+                         .info = format >= registry::format_of_info ? call.info : Bytes()};
 }
 
 }  // namespace

@@ -178,7 +178,7 @@ wire::AccessRows access_rows(const View& view, const CallerRights& rights) {
 
 wire::AdminBody job_row(const View& view, const wire::GetJob& request, const CallerRights&) {
   if (const JobRecord* record = view.state.jobs.get(request.job)) return wire::JobAnswer{*record};
-  return failure(Errc::not_found, "no job " + request.job.value());
+  return no_job(request.job);
 }
 
 wire::AdminBody task_row(const View& view, const wire::GetTask& request,

@@ -103,6 +103,15 @@ TEST_CASE("a job is submitted once it is committed, and again without harm", "[o
   CHECK(world.outcome()->code == Errc::invalid_argument);
 }
 
+TEST_CASE("a secret cannot be removed until all masters know secrets", "[operator][secrets]") {
+  ToolWorld world;
+  world.ask(wire::RemoveSecretRequest{"key"});
+  CHECK(world.outcome()->code == Errc::unsupported);
+  world.apply(RaiseFormat{.format = 8});
+  world.ask(wire::RemoveSecretRequest{"key"});
+  CHECK(world.outcome()->code == Errc::not_found);
+}
+
 TEST_CASE("a job with settings is refused until all masters can store it", "[operator][jobs]") {
   ToolWorld world;
   JobSpec job = job_spec("j");

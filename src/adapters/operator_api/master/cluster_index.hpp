@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "operator/queries/queries.hpp"
+#include "registry/state/format.hpp"
 #include "wire/admin_body.hpp"
 #include "wire/resource_messages.hpp"
 
@@ -45,8 +46,8 @@ struct AgentEntry {
 // True for agents that the lists have. The state of a new cluster can't hold the addresses of
 // agents in its first moment, and nobody must be told other ones.
 inline bool is_listed(const AgentRecord& agent, const operators::View& view) {
-  constexpr std::uint32_t format_of_attributes = 8;
-  return agent.state == AgentRecord::State::registered && view.state.format >= format_of_attributes;
+  return agent.state == AgentRecord::State::registered &&
+         view.state.format >= registry::format_of_attributes;
 }
 
 // The view must outlive it.
