@@ -1,19 +1,18 @@
-// Says which right each request of an operator's tool needs: one table for all protocols. Pure.
+// Says which right a request of an operator's tool needs, for all protocols. Pure.
 //
-// A new request does not compile before it has an entry in access.cpp.
+// The right of a request stands beside its action (requests/request_kinds.hpp), in the table of
+// queries, or in access.cpp. A request without any is allowed only to administrators.
 #pragma once
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cluster/result.hpp"
 #include "operator/request.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/access_objects.hpp"
-#include "wire/resource_messages.hpp"
-#include "wire/schedule_messages.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::operators {
 
@@ -25,18 +24,19 @@ struct RequestNeeds {
   std::optional<Right> some{};
 };
 
+inline RequestNeeds needs(std::string what, Right right, AccessObject object = {}) {
+  return {.what = std::move(what), .needs = {{right, std::move(object)}}};
+}
+inline RequestNeeds needs_some(std::string what, Right right) {
+  return {.what = std::move(what), .some = right};
+}
+
 // `request.caller` must have been identified.
 RequestNeeds needs_of(const Request& request, const ClusterState&);
 
 // Checks whether the sender of the request may do this. `caller` says who it is (`identify`); it
 // replaces what the request said. Fails with `permission`; the error names the missing right.
 Result<void> admit(Request&, Result<Caller> caller, const ClusterState&);
-
-// Describes a change for the audit trail.
-std::string audit_text(const wire::SetQuotaRequest&);
-std::string audit_text(const wire::ChangeBookingRequest&);
-std::string audit_text(const wire::ChangeServiceRequest&);
-std::string audit_text(const wire::ChangeScheduleRequest&);
 
 // People may make tokens for themselves that last this long, without the right `permissions`.
 inline constexpr Duration own_token_lifetime_max = std::chrono::hours(24 * 30);

@@ -9,7 +9,7 @@
 #include "operator/access.hpp"
 #include "operator/queries/state_metrics.hpp"
 #include "operator/queries/visible_counts.hpp"
-#include "operator/requests.hpp"
+#include "operator/requests/requests.hpp"
 #include "registry/service/key_service.hpp"
 #include "registry/state/access_control.hpp"
 
@@ -105,7 +105,7 @@ void Service::handle(Request request, Reply reply) {
         if (request.body.is<wire::GetInstances>()) {
           return instances_.on(std::move(request), std::move(reply));
         }
-        requests_->on(at, *core, std::move(request), std::move(reply), effects);
+        requests_->on(at, *core, request, reply, effects);
         answer_queries();
       }));
 }

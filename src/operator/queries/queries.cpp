@@ -201,7 +201,7 @@ struct QueryKind {
 
 // `rows` takes the view, the request if it has fields, and the caller's rights.
 template <class Get, auto rows>
-constexpr QueryKind query_kind(std::string_view what, Right right = Right::view) {
+constexpr QueryKind query_kind(std::string_view what = {}, Right right = Right::view) {
   return {{what, right},
           [](const wire::AdminBody& body) { return body.is<Get>(); },
           []([[maybe_unused]] const wire::AdminBody& body, const View& view,
@@ -218,18 +218,18 @@ constexpr std::array query_kinds = {
     query_kind<wire::GetAgents, agent_rows>("list agents"),
     query_kind<wire::GetFrameworks, framework_rows>("list frameworks"),
     query_kind<wire::GetTasks, task_rows>("list tasks"),
-    query_kind<wire::GetTask, task_row>("see task"),
+    query_kind<wire::GetTask, task_row>(),
     query_kind<wire::GetJobs, job_rows>("list jobs"),
-    query_kind<wire::GetJob, job_row>("see job"),
+    query_kind<wire::GetJob, job_row>(),
     query_kind<wire::GetRoles, role_rows>("list roles"),
     query_kind<wire::GetBookings, booking_rows>("list reservations"),
-    query_kind<wire::GetServices, service_rows>("see services"),
+    query_kind<wire::GetServices, service_rows>(),
     query_kind<wire::GetExplanation, explanation>("see services"),
-    query_kind<wire::PlanRequest, plan_of>("plan changes"),
+    query_kind<wire::PlanRequest, plan_of>(),
     query_kind<wire::GetSchedules, schedule_rows>("list schedules"),
     query_kind<wire::GetSecrets, secret_rows>("list secrets", Right::secrets),
-    query_kind<wire::GetAccess, access_rows>("list permissions"),
-    query_kind<wire::GetAudit, audit_rows>("read the audit trail")};
+    query_kind<wire::GetAccess, access_rows>(),
+    query_kind<wire::GetAudit, audit_rows>()};
 
 const QueryKind* kind_of_query(const wire::AdminBody& body) {
   for (const QueryKind& kind : query_kinds) {

@@ -29,9 +29,10 @@ struct View {
   std::vector<master::OutstandingOffer> offers;
 };
 
-// The caller of a query needs this right for some role or job, unless access.cpp says otherwise.
+// The caller of a query needs this right for some role or job.
 struct QueryAccess {
-  std::string_view what;  // For the audit trail: "list agents".
+  // For the audit trail: "list agents". Empty: a `RequestKind` or access.cpp names the right.
+  std::string_view what;
   Right right = Right::view;
 };
 // Returns null unless `answer` answers the request.

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "operator/queries/queries.hpp"
-#include "operator/requests.hpp"
+#include "operator/requests/requests.hpp"
 #include "tests/unit/master/world.hpp"
 
 namespace cluster::operators::test {

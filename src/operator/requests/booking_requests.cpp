@@ -5,10 +5,10 @@
 
 #include "base/task/spec_rules.hpp"
 #include "jobs/bookings/booking_choice.hpp"
-#include "operator/access.hpp"
 #include "operator/lists/amounts.hpp"
-#include "operator/requests.hpp"
+#include "operator/requests/request_kinds.hpp"
 #include "registry/state/format.hpp"
+#include "wire/resource_messages.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -65,8 +65,6 @@ Result<ChangedDocument> make_booking(const ClusterState& state, const DocumentRe
   return ChangedDocument{.value = Bytes(to_json(booking))};
 }
 
-}  // namespace
-
 std::string audit_text(const wire::ChangeBookingRequest& change) {
   const BookingRecord& booking = change.booking;
   if (change.is_removal) return "remove reservation " + booking.name;
@@ -75,17 +73,30 @@ std::string audit_text(const wire::ChangeBookingRequest& change) {
          " for role " + booking.role;
 }
 
-void Requests::on(const Call& call, const wire::ChangeBookingRequest& change) {
-  if (!has_format(call, registry::format_of_documents) || !has_room(call)) return;
+RequestNeeds needs_for(const Context& context, const wire::ChangeBookingRequest& change) {
+  std::string role = change.booking.role;
+  if (change.is_removal) {
+    const DocumentRecord* known =
+        context.state.documents().get(document_of_booking(change.booking.name));
+    const auto booking = known == nullptr ? Result<BookingRecord>(BookingRecord())
+                                          : parse_booking_record(known->value.view());
+    role = booking ? booking->role : "";
+  }
+  return needs(audit_text(change), Right::agents, {.role = std::move(role)});
+}
+
+void change_booking(const Call& call, const wire::ChangeBookingRequest& change) {
+  if (!call.has_format(registry::format_of_documents) || !call.has_room()) return;
   if (change.is_removal) {
     const std::string& name = change.booking.name;
-    return change_document(call, document_of_booking(name), audit_text(change),
-                           [name](const DocumentRecord* known) -> Result<ChangedDocument> {
-                             if (known != nullptr) return ChangedDocument();
-                             return Error{Errc::not_found, "no reservation " + name +
-                                                               "; `cluster reservations` lists "
-                                                               "them"};
-                           });
+    return call.change_document(document_of_booking(name), audit_text(change),
+                                [name](const DocumentRecord* known) -> Result<ChangedDocument> {
+                                  if (known != nullptr) return ChangedDocument();
+                                  return Error{Errc::not_found,
+                                               "no reservation " + name +
+                                                   "; `cluster reservations` lists "
+                                                   "them"};
+                                });
   }
   BookingRecord booking{.name = change.booking.name,
                         .role = change.booking.role,
@@ -96,14 +107,22 @@ void Requests::on(const Call& call, const wire::ChangeBookingRequest& change) {
                         .attributes = change.booking.attributes,
                         .made_at = call.at.wall,
                         .made_by = call.request.who};
-  if (booking.name.empty()) booking.name = free_name(state_, booking.role);
-  std::string problem = problem_of_booking(booking, call.at.wall);
-  if (!problem.empty()) return call.reply(failure(Errc::invalid_argument, std::move(problem)));
+  if (booking.name.empty()) booking.name = free_name(call.state, booking.role);
+  if (!call.is_valid(problem_of_booking(booking, call.at.wall))) return;
   const std::string document = document_of_booking(booking.name);
-  change_document(
-      call, document, audit_text(change),
-      [&state = state_, booking = std::move(booking), now = call.at.wall](
+  call.change_document(
+      document, audit_text(change),
+      [&state = call.state, booking = std::move(booking), now = call.at.wall](
           const DocumentRecord* known) { return make_booking(state, known, booking, now); });
+}
+
+}  // namespace
+
+RequestKinds booking_requests() {
+  static constexpr std::array kinds = {
+      request_kind<wire::ChangeBookingRequest, needs_for, change_booking>(),
+  };
+  return kinds;
 }
 
 }  // namespace cluster::operators

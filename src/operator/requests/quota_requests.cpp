@@ -1,15 +1,15 @@
-// Changes of quotas. What roles are guaranteed must exist, and roles cannot guarantee more to those
-// within them than they have themselves.
+// Changes of quotas and weights. What roles are guaranteed must exist, and roles cannot guarantee
+// more to those within them than they have themselves.
 #include <utility>
 
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "model/importance.hpp"
-#include "operator/access.hpp"
 #include "operator/lists/amounts.hpp"
 #include "operator/queries/role_queries.hpp"
-#include "operator/requests.hpp"
+#include "operator/requests/request_kinds.hpp"
 #include "registry/state/format.hpp"
+#include "wire/resource_messages.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -90,8 +90,6 @@ std::string class_text(const ImportanceLimit& most) {
   return has_class ? std::string(word_of(most.task_class)) : "any";
 }
 
-}  // namespace
-
 std::string audit_text(const wire::SetQuotaRequest& set) {
   std::string text;
   const auto add = [&](const char* what, const Amounts& amounts, bool is_kept) {
@@ -115,16 +113,14 @@ std::string audit_text(const wire::SetQuotaRequest& set) {
   return text + " for role " + set.role;
 }
 
-bool Requests::is_allowed(const Call& call, const JobSpec& job) const {
-  std::string problem = problem_of_importance(job, state_.roles());
-  if (problem.empty()) return true;
-  call.reply(failure(Errc::permission, std::move(problem)));
-  return false;
+// Whoever has the right for a role may divide what it has among the roles within it.
+RequestNeeds needs_for(const Context&, const wire::SetQuotaRequest& set) {
+  return needs(audit_text(set), Right::agents, {.role = std::string(rules::role_around(set.role))});
 }
 
-void Requests::on(const Call& call, const wire::SetQuotaRequest& set) {
+void set_quota(const Call& call, const wire::SetQuotaRequest& set) {
   SetQuota quota{.role = set.role, .guarantee = set.guarantee, .limit = set.limit};
-  const RoleRecord* known = state_.roles().get(set.role);
+  const RoleRecord* known = call.state.roles().get(set.role);
   if (set.keeps_guarantee) quota.guarantee = known == nullptr ? Amounts() : known->guarantee;
   if (set.keeps_limit) quota.limit = known == nullptr ? Amounts() : known->limit;
   if (known != nullptr) quota.importance = known->importance;
@@ -134,12 +130,33 @@ void Requests::on(const Call& call, const wire::SetQuotaRequest& set) {
     quota.importance.priority = set.importance.has_priority ? set.importance.priority : 0;
   }
   const bool is_new = quota.importance != ImportanceLimit();
-  if (is_new && !has_format(call, registry::format_of_importance)) return;
+  if (is_new && !call.has_format(registry::format_of_importance)) return;
   std::erase_if(quota.guarantee, [](const auto& part) { return part.second == Scalar(); });
-  std::string problem = problem_of_quota_request(state_, quota, set.is_forced);
-  if (!problem.empty()) return call.reply(failure(Errc::invalid_argument, std::move(problem)));
-  propose(call, audit_text(set), std::move(quota),
-          [](const std::string& why) { return failure(Errc::invalid_argument, why); });
+  if (!call.is_valid(problem_of_quota_request(call.state, quota, set.is_forced))) return;
+  call.propose(audit_text(set), std::move(quota));
+}
+
+std::string audit_text(const wire::SetWeightRequest& set) {
+  return "weight " + set.weight.to_string() + " for role " + set.role;
+}
+
+RequestNeeds needs_for(const Context&, const wire::SetWeightRequest& set) {
+  return needs(audit_text(set), Right::agents);
+}
+
+void set_weight(const Call& call, const wire::SetWeightRequest& set) {
+  if (!call.is_valid(rules::problem_of_role(set.role))) return;
+  call.propose(audit_text(set), SetWeight{set.role, set.weight});
+}
+
+}  // namespace
+
+RequestKinds quota_requests() {
+  static constexpr std::array kinds = {
+      request_kind<wire::SetQuotaRequest, needs_for, set_quota>(),
+      request_kind<wire::SetWeightRequest, needs_for, set_weight>(),
+  };
+  return kinds;
 }
 
 }  // namespace cluster::operators

@@ -1,4 +1,4 @@
-#include "operator/document_change.hpp"
+#include "operator/requests/document_change.hpp"
 
 #include <utility>
 

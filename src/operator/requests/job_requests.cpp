@@ -1,0 +1,129 @@
+// Requests that submit, stop and retry jobs, or wait for them.
+#include <algorithm>
+#include <utility>
+
+#include "model/job_settings.hpp"
+#include "operator/requests/request_kinds.hpp"
+#include "operator/requests/service_requests.hpp"
+#include "registry/state/access_objects.hpp"
+#include "registry/state/format.hpp"
+#include "wire/spec_codec.hpp"
+#include "wire/task_messages.hpp"
+
+namespace cluster::operators {
+namespace {
+
+wire::AdminBody other_job(const JobId& job) {
+  return failure(Errc::already_exists, "job " + job.value() + " exists with another spec");
+}
+
+RequestNeeds needs_for(const Context& context, const wire::GetJob& get) {
+  return needs("see job " + get.job.value(), Right::view,
+               registry::object_of(context.state, get.job));
+}
+
+void get_job(const Call& call, const wire::GetJob& get) {
+  const JobRecord* job = call.state.find(get.job);
+  if (!job) return call.reply(no_job(get.job));
+  if (job->revision > get.after) return call.query();
+  call.query_when(get.wait, [&state = call.state, get](const ClusterEvent& event) {
+    if (event.job != get.job) return false;
+    const JobRecord* now = state.find(get.job);
+    return now == nullptr || now->revision > get.after;
+  });
+}
+
+RequestNeeds needs_for(const Context& context, const wire::SubmitJobRequest& submit) {
+  const std::string& id = submit.job.id.value();
+  RequestNeeds all = needs_to_run("submit job " + id, submit.job, id);
+  // The job shows how those have ended.
+  for (const std::string& text : submit.job.settings.after_jobs) {
+    const auto other = parse_job_dependency(text);
+    if (other) all.needs.push_back({Right::view, registry::object_of(context.state, other->job)});
+  }
+  return all;
+}
+
+void submit_job(const Call& call, const wire::SubmitJobRequest& submit) {
+  const JobSpec& spec = submit.job;
+  if (!call.is_valid(problem_of(spec))) return;
+  if (const JobRecord* known = call.state.find(spec.id)) {
+    return call.reply(known->spec == spec ? wire::Done{} : other_job(spec.id));
+  }
+  if (!call.has_format(format_for(spec)) || !call.is_allowed(spec)) return;
+  if (!spec.service.empty()) {
+    return call.fail(Errc::invalid_argument,
+                     "a version of a service is made with `cluster deploy`");
+  }
+  if (spec.stages.front().settings.ordered) {
+    return call.fail(Errc::invalid_argument,
+                     "an ordered service has versions; use `cluster deploy`");
+  }
+  call.propose("submit job " + spec.id.value(), SubmitJob{.job = spec, .at = call.at.wall},
+               [&state = call.state, spec](const std::string& why) -> wire::AdminBody {
+                 // A tool that lost its connection may have sent the same request twice.
+                 const JobRecord* known = state.find(spec.id);
+                 if (!known) return failure(Errc::invalid_argument, why);
+                 return known->spec == spec ? wire::Done{} : other_job(spec.id);
+               });
+}
+
+RequestNeeds needs_for(const Context& context, const wire::StopJobRequest& stop) {
+  return needs("stop job " + stop.job.value(), Right::run,
+               registry::object_of(context.state, stop.job));
+}
+
+void stop_job(const Call& call, const wire::StopJobRequest& stop) {
+  const JobRecord* job = call.state.find(stop.job);
+  if (!job && call.state.documents().contains(document_of_service(stop.job.value()))) {
+    return change_service(call, wire::ChangeServiceRequest{.name = stop.job.value(),
+                                                           .action = wire::ServiceAction::remove});
+  }
+  if (!job) return call.reply(no_job(stop.job));
+  if (!job->spec.service.empty() &&
+      call.state.documents().contains(document_of_service(job->spec.service))) {
+    return call.fail(Errc::invalid_argument, "job " + stop.job.value() +
+                                                 " is a version of service " + job->spec.service +
+                                                 "; stop or roll back the service");
+  }
+  if (job->state != JobState::active) return call.reply(wire::Done{});
+  call.propose("stop job " + stop.job.value(),
+               StopJob{.job = stop.job, .reason = "stopped by an operator", .at = call.at.wall},
+               // The job has ended in the meantime.
+               refusal_is_done);
+}
+
+RequestNeeds needs_for(const Context& context, const wire::RetryJobRequest& retry) {
+  return needs("retry job " + retry.job.value(), Right::run,
+               registry::object_of(context.state, retry.job));
+}
+
+void retry_job(const Call& call, const wire::RetryJobRequest& retry) {
+  if (!call.state.find(retry.job)) return call.reply(no_job(retry.job));
+  if (!call.has_format(registry::format_of_conditions)) return;
+  call.propose("retry job " + retry.job.value(),
+               RetryJob{.job = retry.job, .stage = retry.stage, .at = call.at.wall});
+}
+
+}  // namespace
+
+RequestNeeds needs_to_run(std::string what, const JobSpec& job, const std::string& name) {
+  const AccessObject object{.role = role_of(job), .job = name, .is_job = true};
+  RequestNeeds all = needs(std::move(what), Right::run, object);
+  for (const StageSpec& stage : job.stages) {
+    std::ranges::copy(registry::needs_of(stage.settings, object), std::back_inserter(all.needs));
+  }
+  return all;
+}
+
+RequestKinds job_requests() {
+  static constexpr std::array kinds = {
+      request_kind<wire::GetJob, needs_for, get_job>(),
+      request_kind<wire::SubmitJobRequest, needs_for, submit_job>(),
+      request_kind<wire::StopJobRequest, needs_for, stop_job>(),
+      request_kind<wire::RetryJobRequest, needs_for, retry_job>(),
+  };
+  return kinds;
+}
+
+}  // namespace cluster::operators

@@ -1,0 +1,56 @@
+// Changes of the state, and queries that wait, need the leader's memory or have special rights.
+// The file of each subject has their rights, their actions, and a table of both.
+#pragma once
+
+#include <array>
+#include <span>
+
+#include "operator/access.hpp"
+#include "operator/requests/call.hpp"
+
+namespace cluster::operators {
+
+// What the rights for a request may depend on.
+struct Context {
+  const Request& request;
+  const ClusterState& state;
+};
+
+struct RequestKind {
+  bool (*matches)(const wire::AdminBody&);
+  RequestNeeds (*needs)(const Context&);
+  void (*perform)(const Call&);  // Called once the request is admitted.
+};
+
+template <class Body, RequestNeeds (*needs)(const Context&, const Body&),
+          void (*perform)(const Call&, const Body&)>
+constexpr RequestKind request_kind() {
+  return {[](const wire::AdminBody& body) { return body.is<Body>(); },
+          [](const Context& context) { return needs(context, context.request.body.get<Body>()); },
+          [](const Call& call) { perform(call, call.request.body.get<Body>()); }};
+}
+
+using RequestKinds = std::span<const RequestKind>;
+RequestKinds access_requests();
+RequestKinds agent_requests();
+RequestKinds booking_requests();
+RequestKinds job_requests();
+RequestKinds quota_requests();
+RequestKinds schedule_requests();
+RequestKinds secret_requests();
+RequestKinds service_requests();
+RequestKinds task_requests();
+
+// Returns null if no table has the request.
+inline const RequestKind* find_request_kind(const wire::AdminBody& body) {
+  for (const auto table :
+       {job_requests, task_requests, service_requests, schedule_requests, agent_requests,
+        quota_requests, booking_requests, secret_requests, access_requests}) {
+    for (const RequestKind& kind : table()) {
+      if (kind.matches(body)) return &kind;
+    }
+  }
+  return nullptr;
+}
+
+}  // namespace cluster::operators

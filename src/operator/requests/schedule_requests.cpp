@@ -1,0 +1,102 @@
+// Changes of schedules: operators change a schedule's record, and the engine (src/schedules)
+// follows.
+#include <utility>
+
+#include "operator/requests/request_kinds.hpp"
+#include "operator/requests/service_requests.hpp"
+#include "registry/state/access_objects.hpp"
+#include "registry/state/format.hpp"
+#include "schedules/changes.hpp"
+#include "schedules/followers.hpp"
+#include "wire/schedule_messages.hpp"
+
+namespace cluster::operators {
+namespace {
+
+Result<ScheduleRecord> schedule_in(const DocumentRecord& document) {
+  auto record = parse_schedule_record(document.value.view());
+  if (!record || record->newer.empty()) return record;
+  return Error{Errc::failed,
+               "a newer version manages schedule " + record->name + "; start all masters with it"};
+}
+
+ChangedDocument document_with(schedules::ChangedSchedule changed) {
+  return {.value = Bytes(to_json(changed.record)), .jobs = std::move(changed.jobs)};
+}
+
+// Removes the document, unless other schedules would wait for ever.
+Result<ChangedDocument> remove_schedule(const ClusterState& state, const std::string& name,
+                                        const Caller& caller) {
+  const std::vector<std::string> followers = schedules::followers_of(state, name);
+  if (followers.empty()) return ChangedDocument();
+  const registry::AccessControl access(state);
+  std::string seen;
+  for (const std::string& other : followers) {
+    if (!access.allows(caller, Right::view, registry::object_of_schedule(state, other))) continue;
+    seen += (seen.empty() ? "" : ", ") + other;
+  }
+  return Error{Errc::invalid_argument, "other schedules run after " + name +
+                                           (seen.empty() ? "" : ": " + seen) +
+                                           "; remove or change those first"};
+}
+
+std::string audit_text(const wire::ChangeScheduleRequest& change) {
+  return std::string(word_of(change.action)) + " schedule " + change.name;
+}
+
+RequestNeeds needs_for(const Context& context, const wire::ChangeScheduleRequest& change) {
+  return needs(audit_text(change), Right::run,
+               registry::object_of_schedule(context.state, change.name));
+}
+
+void change_schedule(const Call& call, const wire::ChangeScheduleRequest& change) {
+  if (!call.has_format(registry::format_of_documents) || !call.has_room()) return;
+  call.change_document(
+      document_of_schedule(change.name), audit_text(change),
+      [&state = call.state, change, caller = call.request.caller,
+       at = call.at.wall](const DocumentRecord* document) -> Result<ChangedDocument> {
+        if (document == nullptr) {
+          return Error{Errc::not_found, "no schedule " + change.name};
+        }
+        if (change.action == wire::ScheduleAction::remove) {
+          return remove_schedule(state, change.name, caller);
+        }
+        auto known = schedule_in(*document);
+        if (!known) return std::move(known).error();
+        auto changed = schedules::change(state, *std::move(known), change.action, at);
+        if (!changed) return std::move(changed).error();
+        return document_with(*std::move(changed));
+      });
+}
+
+}  // namespace
+
+void create_schedule(const Call& call, const wire::DeployRequest& deploy) {
+  if (!call.has_format(format_for(deploy.job))) return;
+  call.change_document(document_of_schedule(deploy.job.name), "schedule " + deploy.job.name,
+                       [&state = call.state, deploy, by = call.request.who, at = call.at.wall](
+                           const DocumentRecord* document) -> Result<ChangedDocument> {
+                         std::optional<ScheduleRecord> known;
+                         if (document != nullptr) {
+                           auto stored = schedule_in(*document);
+                           if (!stored) return std::move(stored).error();
+                           known = *std::move(stored);
+                         }
+                         auto changed =
+                             schedules::create(known ? &*known : nullptr, deploy, by, at);
+                         if (!changed) return std::move(changed).error();
+                         if (auto followed = schedules::follow(state, changed->record); !followed) {
+                           return std::move(followed).error();
+                         }
+                         return document_with(*std::move(changed));
+                       });
+}
+
+RequestKinds schedule_requests() {
+  static constexpr std::array kinds = {
+      request_kind<wire::ChangeScheduleRequest, needs_for, change_schedule>(),
+  };
+  return kinds;
+}
+
+}  // namespace cluster::operators

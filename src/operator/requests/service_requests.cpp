@@ -1,0 +1,178 @@
+// Changes of services: operators change a service's record, and the engine (src/services) follows.
+#include "operator/requests/service_requests.hpp"
+
+#include <utility>
+
+#include "operator/requests/request_kinds.hpp"
+#include "registry/state/access_objects.hpp"
+#include "registry/state/format.hpp"
+#include "schedules/times.hpp"
+#include "services/changes.hpp"
+#include "services/move_requests.hpp"
+
+namespace cluster::operators {
+namespace {
+
+using services::ChangedService;
+
+// Makes the new record; null: there is no such service.
+using MakeService = std::function<Result<ChangedService>(const ServiceRecord* known)>;
+
+DocumentChange::Make make_document(const ClusterState& state, std::string name, MakeService make) {
+  return [&state, name = std::move(name),
+          make = std::move(make)](const DocumentRecord* document) -> Result<ChangedDocument> {
+    const auto known = services::find_service(state, name);
+    if (!known && known.error().code != Errc::not_found) return known.error();
+    auto made = make(known ? &known->record : nullptr);
+    if (!made) return std::move(made).error();
+    if (made->is_same) return ChangedDocument{.value = document->value};
+    return ChangedDocument{.value = Bytes(to_json(made->record)), .jobs = std::move(made->jobs)};
+  };
+}
+
+// A service without volumes has no document of them.
+Result<ChangedDocument> change_volumes(const ClusterState& state,
+                                       const wire::ChangeServiceRequest& change) {
+  const auto volumes = services::change_volumes(state, change);
+  if (!volumes) return volumes.error();
+  if (volumes->homes.empty()) return ChangedDocument{};
+  return ChangedDocument{.value = Bytes(to_json(*volumes))};
+}
+
+std::string audit_text(const wire::ChangeServiceRequest& change) {
+  using Action = wire::ServiceAction;
+  const std::string& name = change.name;
+  const std::string number = std::to_string(change.number);
+  switch (change.action) {
+    case Action::scale: return "scale " + name + " to " + number;
+    case Action::rollback:
+      return "roll back " + name + (change.number == 0 ? "" : " to version " + number);
+    case Action::pause: return "pause the deployment of " + name;
+    case Action::resume: return "resume the deployment of " + name;
+    case Action::promote: return "promote the deployment of " + name;
+    case Action::cancel: return "cancel the deployment of " + name;
+    case Action::restart: return "restart " + name;
+    case Action::forget_volume: return "forget volume " + change.volume.volume + " of " + name;
+    case Action::move_volumes:
+      return "move instance " + std::to_string(change.volume.instance) + " of " + name +
+             (change.volume.agent.empty() ? "" : " to agent " + change.volume.agent);
+    case Action::cancel_move:
+      return "cancel the move of instance " + std::to_string(change.volume.instance) + " of " +
+             name;
+    case Action::remove: break;
+  }
+  return "remove service " + name;
+}
+
+// A new version may name another role, but only those who may change the service can deploy it.
+RequestNeeds needs_to_deploy(const Context& context, std::string what,
+                             const wire::DeployRequest& deploy) {
+  const ClusterState& state = context.state;
+  const std::string& name = deploy.job.name;
+  RequestNeeds all = needs_to_run(std::move(what), deploy.job, name);
+  const bool is_service = deploy.schedule.times.empty();
+  const std::string document = is_service ? document_of_service(name) : document_of_schedule(name);
+  // The runs of a schedule show when those of the schedules that it follows have succeeded.
+  if (const auto times = schedules::Times::parse(deploy.schedule)) {
+    for (const std::string& other : times->followed()) {
+      all.needs.push_back({Right::view, registry::object_of_schedule(state, other)});
+    }
+  }
+  if (!state.documents().contains(document)) return all;
+  all.needs.push_back({Right::run, is_service ? registry::object_of_service(state, name)
+                                              : registry::object_of_schedule(state, name)});
+  return all;
+}
+
+RequestNeeds needs_for(const Context& context, const wire::DeployRequest& deploy) {
+  return needs_to_deploy(context, "deploy " + deploy.job.name, deploy);
+}
+
+void deploy_job(const Call& call, const wire::DeployRequest& deploy) {
+  if (!call.has_format(registry::format_of_documents) || !call.has_room()) return;
+  if (!call.is_allowed(deploy.job)) return;
+  if (!deploy.schedule.times.empty()) return create_schedule(call, deploy);
+  const services::ChangeOrigin origin{.by = call.request.who, .at = call.at.wall};
+  call.change_document(
+      document_of_service(deploy.job.name), "deploy " + deploy.job.name,
+      make_document(call.state, deploy.job.name,
+                    [&state = call.state, deploy, origin](const ServiceRecord* known) {
+                      return services::deploy(state, known, deploy, origin);
+                    }));
+}
+
+RequestNeeds needs_for(const Context& context, const wire::PlanRequest& plan) {
+  if (!plan.deploy) return needs("plan changes", Right::view);
+  return needs_to_deploy(context, "plan " + plan.deploy->job.name, *plan.deploy);
+}
+
+void make_plan(const Call& call, const wire::PlanRequest&) { call.query(); }
+
+RequestNeeds needs_for(const Context& context, const wire::ChangeServiceRequest& change) {
+  RequestNeeds all = needs(audit_text(change), Right::run,
+                           registry::object_of_service(context.state, change.name));
+  if (change.action != wire::ServiceAction::rollback) return all;
+  // An earlier version may have another role.
+  const DocumentRecord* document = context.state.documents().get(document_of_service(change.name));
+  const auto service = document == nullptr ? Result<ServiceRecord>(ServiceRecord())
+                                           : parse_service_record(document->value.view());
+  if (!service) return all;
+  for (const ServiceVersion& version : service->versions) {
+    const JobRecord* job = context.state.find(JobId(version.job));
+    if (job != nullptr) all.needs.push_back({Right::run, registry::object_of(job->spec)});
+  }
+  return all;
+}
+
+RequestNeeds needs_for(const Context&, const wire::GetServices&) {
+  return needs_some("see services", Right::view);
+}
+
+void get_services(const Call& call, const wire::GetServices& get) {
+  std::string name = document_of_service(get.name);
+  const DocumentRecord* document = get.name.empty() ? nullptr : call.state.documents().get(name);
+  if (!document || document->revision > get.after) return call.query();
+  call.query_when(get.wait, [name = std::move(name)](const ClusterEvent& event) {
+    return event.document == name;
+  });
+}
+
+}  // namespace
+
+void change_service(const Call& call, const wire::ChangeServiceRequest& change) {
+  if (!call.has_format(registry::format_of_documents) || !call.has_room()) return;
+  if (services::changes_volumes(change.action)) {
+    return call.change_document(document_of_volumes(change.name), audit_text(change),
+                                [&state = call.state, change](const DocumentRecord*) {
+                                  return change_volumes(state, change);
+                                });
+  }
+  const bool is_service = call.state.documents().contains(document_of_service(change.name));
+  const JobRecord* job = call.state.find(JobId(change.name));
+  if (!is_service && job != nullptr && change.action == wire::ServiceAction::scale) {
+    return call.propose(audit_text(change), services::scale_job(*job, change.number, call.at.wall));
+  }
+  if (!is_service) return call.fail(Errc::not_found, "no service " + change.name);
+  const services::ChangeOrigin origin{.by = call.request.who, .at = call.at.wall};
+  call.change_document(document_of_service(change.name), audit_text(change),
+                       make_document(call.state, change.name,
+                                     [&state = call.state, change, origin](
+                                         const ServiceRecord* known) -> Result<ChangedService> {
+                                       if (known == nullptr) {
+                                         return Error{Errc::not_found, "no service " + change.name};
+                                       }
+                                       return services::change(state, *known, change, origin);
+                                     }));
+}
+
+RequestKinds service_requests() {
+  static constexpr std::array kinds = {
+      request_kind<wire::DeployRequest, needs_for, deploy_job>(),
+      request_kind<wire::PlanRequest, needs_for, make_plan>(),
+      request_kind<wire::ChangeServiceRequest, needs_for, change_service>(),
+      request_kind<wire::GetServices, needs_for, get_services>(),
+  };
+  return kinds;
+}
+
+}  // namespace cluster::operators
