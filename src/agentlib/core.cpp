@@ -22,7 +22,7 @@ void AgentCore::on_link_open(const Timestamp& at, LinkId link, Effects& effects)
 
 void AgentCore::register_on(LinkId link, Effects& effects) {
   registered_with_ = all_problems();
-  has_new_features_ = false;
+  has_new_description_ = false;
   // These statuses too are sent only once they are durable.
   effects.then.push_back(Send{.link = link,
                               .message = wire::RegisterAgentRequest{
@@ -44,15 +44,19 @@ void AgentCore::register_on(LinkId link, Effects& effects) {
 void AgentCore::on_total(Resources total, Effects& effects) {
   if (total == options_.total) return;
   options_.total = std::move(total);
-  // A registered agent may register again to describe itself anew. Its tasks go on.
-  if (is_registered()) register_on(link_.link(), effects);
+  describe_again(effects);
 }
 
 void AgentCore::on_features(std::vector<AgentFeature> features, Effects& effects) {
   if (features == options_.features) return;
   options_.features = features;
   tasks_.set_features(std::move(features));
-  has_new_features_ = true;
+  describe_again(effects);
+}
+
+// A registered agent may register again to describe itself anew. Its tasks go on.
+void AgentCore::describe_again(Effects& effects) {
+  has_new_description_ = true;
   if (is_registered()) register_on(link_.link(), effects);
 }
 
@@ -164,7 +168,7 @@ void AgentCore::receive(const Timestamp& at, const wire::AgentRegistered& regist
                identity_.agent);
   tell_masters(at.now, tasks_.unacknowledged(false), effects);
   if (all_problems() != registered_with_) tell_problems(effects);
-  if (has_new_features_) register_on(link_.link(), effects);
+  if (has_new_description_) register_on(link_.link(), effects);
 }
 
 // Usually the checkpoint has room for it on a full disk too. Otherwise the write would fail and

@@ -114,6 +114,7 @@ class AgentCore {
   void receive(const Timestamp&, const Other&, Effects&);
 
   void register_on(LinkId, Effects&);
+  void describe_again(Effects&);
   void tell(Time now, const Tasks::Told&, Effects&);
   void tell_masters(Time now, Tasks::Told, Effects&);
   void advance_stop(const Timestamp&, Effects&);
@@ -137,7 +138,8 @@ class AgentCore {
   Time full_until_ = time_never;        // When to try the checkpoint again.
   // The problems that the master knows from the registration.
   std::vector<AgentProblem> registered_with_;
-  bool has_new_features_ = false;  // They have changed since the last request to register.
+  // Resources or features have changed since the last request to register.
+  bool has_new_description_ = false;
   bool hears_problems_ = false;
   bool hears_executors_ = false;
   bool hears_access_ = false;

@@ -401,6 +401,27 @@ TEST_CASE("a registration tells all that is known, and open updates follow it ag
   CHECK(accepted.then == std::vector<Action>{told(world.link, row.status)});
 }
 
+TEST_CASE("resources and features that change during a registration are told after it",
+          "[agentlib][core]") {
+  CoreWorld world;
+  world.wake(0);
+  auto wanted = std::get<Send>(world.open(1).then.at(0)).message.get<wire::RegisterAgentRequest>();
+  Effects effects;
+  SECTION("resources") {
+    wanted.total = Resources::parse("cpus:3").value();
+    world.core.on_total(wanted.total, effects);
+  }
+  SECTION("features") {
+    wanted.features = {{.name = "user"}};
+    world.core.on_features(wanted.features, effects);
+  }
+  CHECK(effects.empty());
+
+  effects = world.hear(2, wire::AgentRegistered{.cluster = home, .ping_interval = 1s});
+
+  CHECK(effects.then == std::vector<Action>{Send{world.link, wanted}});
+}
+
 TEST_CASE("the first registration makes the directory the cluster's, durably", "[agentlib][core]") {
   CoreWorld world({}, ClusterUid());
 
