@@ -32,7 +32,7 @@ DriverStatus SchedulerDriver::stop(bool has_failover) {
 
 void SchedulerDriver::on_connected() {
   const std::lock_guard lock(mutex_);
-  life_.client().subscribe(subscribe_call(framework_));
+  if (life_.client().subscribe(subscribe_call(framework_))) in_subscription_ = framework_;
 }
 
 void SchedulerDriver::on_disconnected() {
@@ -89,6 +89,9 @@ void SchedulerDriver::on_subscribed(std::string_view subscribed) {
     const std::lock_guard lock(mutex_);
     framework_.id = id;
     is_subscribed_ = true;
+    for (std::string& call : changing_calls(in_subscription_, framework_)) {
+      life_.client().send(std::move(call));
+    }
     is_new = !std::exchange(was_registered_, true);
   }
   life_.call([this, is_new, id, master] {

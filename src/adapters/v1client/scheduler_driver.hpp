@@ -90,6 +90,7 @@ class SchedulerDriver final : private ClientObserver {
 
   std::mutex mutex_;
   Framework framework_;
+  Framework in_subscription_;  // As the last SUBSCRIBE call describes it.
   bool is_subscribed_ = false;
   bool was_registered_ = false;
 

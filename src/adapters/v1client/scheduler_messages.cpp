@@ -3,6 +3,8 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "adapters/v1client/protobuf.hpp"
 
 namespace cluster::v1client {
@@ -152,6 +154,23 @@ std::string roles_call(const Framework& framework, CallType type,
     call.bytes(type == CallType::revive ? 15 : 16, MessageWriter().all_bytes(1, roles).take());
   }
   return call.take();
+}
+
+std::vector<std::string> changing_calls(const Framework& known, const Framework& now) {
+  if (known.info != now.info || known.offer_constraints != now.offer_constraints) {
+    return {update_framework_call(now)};  // It has the suppressed roles too.
+  }
+  std::vector<std::string> calls;
+  const auto add = [&](CallType type, const Framework& with, const Framework& lacking) {
+    std::vector<std::string> roles = with.suppressed_roles;
+    std::erase_if(roles, [&](const std::string& role) {
+      return std::ranges::count(lacking.suppressed_roles, role) > 0;
+    });
+    if (!roles.empty()) calls.push_back(roles_call(now, type, roles));
+  };
+  add(CallType::revive, known, now);
+  add(CallType::suppress, now, known);
+  return calls;
 }
 
 std::string acknowledge_call(const Framework& framework, std::string_view status) {

@@ -77,6 +77,8 @@ std::string reconcile_call(const Framework&, const std::vector<std::string>& sta
 std::string message_call(const Framework&, std::string_view agent_id, std::string_view executor_id,
                          std::string_view data);
 std::string request_call(const Framework&, const std::vector<std::string>& requests);
+// Returns the calls that make a master that knows `known` know `now`.
+std::vector<std::string> changing_calls(const Framework& known, const Framework& now);
 
 std::string launch_operation(const std::vector<std::string>& tasks);
 // Returns the TaskInfos that operations would launch.

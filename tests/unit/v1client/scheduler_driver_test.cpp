@@ -11,6 +11,7 @@
 
 #include "adapters/v1client/protobuf.hpp"
 #include "tests/catch.hpp"
+#include "tests/unit/v1client/scripted_server.hpp"
 
 using namespace cluster;
 using namespace cluster::v1client;
@@ -163,6 +164,31 @@ TEST_CASE("a scheduler returns to a restarted master, and learns what was lost",
   CHECK(driver.abort() == DriverStatus::aborted);
   CHECK(driver.stop(false) == DriverStatus::aborted);
   CHECK(driver.stop(false) == DriverStatus::stopped);
+}
+
+TEST_CASE("what a scheduler changes while it subscribes is sent after the response",
+          "[v1client][driver]") {
+  const CallType type = GENERATE(CallType::revive, CallType::suppress, CallType::update_framework);
+  test::ScriptedServer master;
+  TestScheduler scheduler;
+  SchedulerDriverOptions options = options_for(to_string(master.endpoint()));
+  if (type == CallType::revive) options.suppressed_roles = {"*"};
+  SchedulerDriver driver(options, scheduler);
+  driver.start();
+  const auto subscription = master.next_call();
+
+  if (type == CallType::revive) driver.revive({});
+  if (type == CallType::suppress) driver.suppress({});
+  if (type == CallType::update_framework) {
+    driver.update_framework(MessageWriter().bytes(1, "").bytes(2, "other").take(), {}, {});
+  }
+  const auto events = subscription.accept_subscription();
+
+  const auto call = master.next_call();
+  call.reply->respond({.status = 202});
+  CHECK(call_type(call.body) == type);
+  driver.stop(true);
+  events->close();
 }
 
 TEST_CASE("a driver without a valid master is aborted and says why", "[v1client][driver]") {
