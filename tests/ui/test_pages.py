@@ -198,9 +198,9 @@ class Pages(unittest.TestCase):
         task = next(row for row in self.server.data.tasks if row["state"] == "running")
         self.open("tasks", task["framework"], task["id"])
         self.page.see("Following the output.")
-        lines = (
+        lines = (  # The output may begin inside a line, which then counts as -1.
             "return document.querySelector('[role=log]').innerText.split('\\n')"
-            ".filter(Boolean).map(line => Number(line.split(/[ :]/)[1]))"
+            ".filter(Boolean).map(line => Number(line.match(/^line (\\d+):/)?.[1] ?? -1))"
         )
 
         def begins_with_the_first() -> bool:
