@@ -170,6 +170,11 @@ struct Machines {
       get(logs[to]->append(Bytes(ByteView(line))));
     }
   }
+  // Takes a snapshot of all that was appended. Without the barrier, it may have less.
+  Position snapshot(std::size_t i) {
+    get(logs[i]->read_barrier());
+    return get(logs[i]->take_snapshot());
+  }
   // Returns the text after a read barrier, so the read is linearizable.
   std::string text(std::size_t i) {
     get(logs[i]->read_barrier());
@@ -197,7 +202,7 @@ TEST_CASE("a snapshot that is asked for shortens the log, and the restart begins
   Machines members(1);
   members.start_all();
   members.append(0, 20);
-  Position end = get(members[0].take_snapshot());
+  Position end = members.snapshot(0);
   members.append(0, 5);
 
   CHECK(members.text(0) == members.expected);
@@ -268,8 +273,8 @@ TEST_CASE("a member that is too far behind gets a snapshot in pieces", "[replog]
   members.append(0, 1);
   members.stop(2);
   members.append(0, 40, 100'000);
-  get(members[0].take_snapshot());
-  get(members[1].take_snapshot());
+  members.snapshot(0);
+  members.snapshot(1);
   members.append(0, 3);
   members.start(2);
 
@@ -288,8 +293,8 @@ TEST_CASE("a member whose snapshot is cut off on its way goes on where it was",
   members.append(0, 1);
   members.stop(2);
   members.append(0, 40, 100'000);
-  get(members[0].take_snapshot());
-  get(members[1].take_snapshot());
+  members.snapshot(0);
+  members.snapshot(1);
   members.start(2);
   // Restarts the senders during the transfer. Their sessions break, but the files remain.
   for (std::size_t i : {0, 1}) {
@@ -309,15 +314,15 @@ TEST_CASE("a member that fetches a snapshot needs no other, whatever is forgotte
   members.append(0, 1);
   members.stop(2);
   members.append(0, 40, 100'000);
-  get(members[0].take_snapshot());
-  get(members[1].take_snapshot());
+  members.snapshot(0);
+  members.snapshot(1);
   members.append(0, 3);
   members.start(2);
   REQUIRE(comes_true([&] { return !members.snapshots_of(2).empty(); }));
   for (int i = 0; i < 2; ++i) {
     members.append(0, 3);
-    get(members[0].take_snapshot());
-    get(members[1].take_snapshot());
+    members.snapshot(0);
+    members.snapshot(1);
   }
 
   CHECK(members.text(2) == members.expected);
@@ -328,8 +333,7 @@ TEST_CASE("a member votes while the state of its snapshot is read", "[replog][sn
   Machines members(2, true);
   members.start_all();
   members.append(0, 20);
-  members.text(1);
-  get(members[1].take_snapshot());
+  members.snapshot(1);
   members.stop(1);
   std::promise<void> read;
   members.may_read = read.get_future();
@@ -358,7 +362,7 @@ TEST_CASE("a job that fails leaves no snapshot, and the log as it was", "[replog
   CHECK(members.snapshots_of(0).empty());
   members.machines[0]->break_snapshots(false);
   members.append(0, 1);
-  CHECK(get(members[0].take_snapshot()) > Position(5));
+  CHECK(members.snapshot(0) > Position(5));
 }
 
 TEST_CASE("a damaged snapshot is not used: an older one, or the member does not start",
@@ -368,10 +372,10 @@ TEST_CASE("a damaged snapshot is not used: an older one, or the member does not 
   members.policy.keep_bytes = 1 << 20;
   members.start_all();
   members.append(0, 5);
-  get(members[0].take_snapshot());
+  members.snapshot(0);
   auto older = members.snapshots_of(0);
   members.append(0, 5);
-  get(members[0].take_snapshot());
+  members.snapshot(0);
   members.stop(0);
   auto damage = [](const std::filesystem::path& path) {
     std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
@@ -391,9 +395,9 @@ TEST_CASE("a log that begins after its newest sound snapshot is not opened", "[r
   Machines members(1);
   members.start_all();
   members.append(0, 5);
-  get(members[0].take_snapshot());
+  members.snapshot(0);
   members.append(0, 1);
-  get(members[0].take_snapshot());
+  members.snapshot(0);
   members.stop(0);
   for (const auto& path : members.snapshots_of(0)) std::filesystem::remove(path);
 
@@ -434,7 +438,7 @@ TEST_CASE("a new cluster of one survivor goes on from its snapshot", "[replog][s
   members.start_all();
   members.append(0, 20);
   for (std::size_t i = 0; i < 3; ++i) members.text(i);
-  get(members[0].take_snapshot());
+  members.snapshot(0);
   members.append(0, 5);
   members.text(0);
   for (std::size_t i = 0; i < 3; ++i) members.stop(i);
