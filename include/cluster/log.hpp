@@ -196,7 +196,8 @@ class Log {
   Op<Position> truncate(Position to, const CallOptions& options = default_call);
 
   // Takes a snapshot now, regardless of the policy; requires a state machine. Yields the position
-  // that the snapshot reaches.
+  // that the snapshot reaches. It has what is applied by then; to include an entry that was just
+  // appended, wait for `read_barrier` first.
   Op<Position> take_snapshot(const CallOptions& options = default_call);
   // Waits until the state machine has applied everything that was chosen, anywhere, when the call
   // was made. Reads of it are linearizable afterwards.
