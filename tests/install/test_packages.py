@@ -39,7 +39,7 @@ class Packages(unittest.TestCase):
         if missing:
             raise unittest.SkipTest(f"packages are made with {', '.join(missing)}, which is not here")
         run("cpack", "--config", os.path.join(BUILD, "CPackConfig.cmake"), "-B", scratch("packages"),
-            "-D", "CPACK_DEBIAN_COMPRESSION_TYPE=gzip")  # xz would be slow.
+            "-D", "CPACK_DEBIAN_COMPRESSION_TYPE=none")  # Compressing is slow.
         cls.files = {os.path.basename(path).split("_")[0]: path for path in glob.glob(scratch("packages", "*.deb"))}
 
     def field(self, package, name):
