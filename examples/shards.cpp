@@ -42,7 +42,8 @@ int main(int argc, char** argv) {
 
   for (std::string key; std::getline(std::cin, key);) {
     const cluster::PieceOwner owner = shards.owner(key);
-    say(key + " is in shard " + std::to_string(owner.piece) + " at " + owner.address);
+    const std::string where = owner.address.empty() ? " without an owner" : " at " + owner.address;
+    say(key + " is in shard " + std::to_string(owner.piece) + where);
   }
   if (auto left = work.leave().get(); !left) std::cerr << left.error().message() << "\n";
 }

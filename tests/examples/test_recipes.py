@@ -48,7 +48,8 @@ class Recipes(CopiesTest):
         self.see_by(copies, "all are served")
         owner = "copy-2:80"
         end = time.monotonic() + DEADLINE
-        while owner == "copy-2:80" and time.monotonic() < end:  # Until the copy knows the new owner.
+        # Until the copy knows the new owner. In between, the shard is "without an owner".
+        while owner in ("copy-2:80", "owner") and time.monotonic() < end:
             copies[1].type("a key")
             _, line = self.see(
                 lambda number, line: number == 1 and line.startswith("a key is in shard "))
