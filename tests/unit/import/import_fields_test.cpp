@@ -68,7 +68,10 @@ TEST_CASE("each field belongs to one group of its table", "[import]") {
         std::istringstream words{std::string(group.names)};
         for (std::string word; words >> word;) {
           INFO(table->object << ": " << word);
-          CHECK(marathon::find_field(*table, word).value().names == group.names);
+          const marathon::FieldGroup found = marathon::find_field(*table, word).value();
+          CHECK(found.names == group.names);
+          CHECK(found.support == group.support);
+          CHECK(found.why == group.why);
         }
       }
     }
