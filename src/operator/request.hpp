@@ -27,7 +27,7 @@ struct Request {
 
 struct RequestLimits {
   std::size_t pending_max = 10'000;                  // Requests that wait, all together.
-  Duration job_wait_max = std::chrono::seconds(60);  // Maximum waiting time of a GetJob.
+  Duration job_wait_max = std::chrono::seconds(60);  // No query waits longer for news.
 };
 
 // Called once with the response, on any thread. A failed request gets a `wire::Failure`.

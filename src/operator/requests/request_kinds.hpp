@@ -10,7 +10,7 @@
 
 namespace cluster::operators {
 
-// What the rights for a request may depend on.
+// The rights that a request needs may depend on its sender and on the state.
 struct Context {
   const Request& request;
   const ClusterState& state;

@@ -1,4 +1,4 @@
-// What the requests about jobs, services and schedules use of each other.
+// The requests about jobs, services and schedules share these functions.
 #pragma once
 
 #include <string>

@@ -38,18 +38,18 @@ constexpr std::uint32_t format_up_to(std::uint32_t reads) {
   return reads < 8 ? format_first : reads;
 }
 
-// The format with which each feature begins.
-inline constexpr std::uint32_t format_of_access = 8;      // Grants and tokens.
-inline constexpr std::uint32_t format_of_attributes = 8;  // Of agents.
-inline constexpr std::uint32_t format_of_documents = 8;   // Services, schedules and bookings.
-inline constexpr std::uint32_t format_of_info = 8;        // Of frameworks.
-inline constexpr std::uint32_t format_of_refusals = 8;    // In the audit trail.
+// Each feature begins with one of these formats.
+inline constexpr std::uint32_t format_of_access = 8;      // Grants and tokens are stored.
+inline constexpr std::uint32_t format_of_attributes = 8;  // Agents have attributes.
+inline constexpr std::uint32_t format_of_documents = 8;   // Controllers keep documents.
+inline constexpr std::uint32_t format_of_info = 8;        // Frameworks have `info`.
+inline constexpr std::uint32_t format_of_refusals = 8;    // The audit trail has refusals.
 inline constexpr std::uint32_t format_of_secrets = 8;
-inline constexpr std::uint32_t format_of_status_data = 8;  // In the last status of a task.
+inline constexpr std::uint32_t format_of_status_data = 8;  // A task's end keeps its data.
 inline constexpr std::uint32_t format_of_compressed_entries = 9;
-inline constexpr std::uint32_t format_of_conditions = 9;    // And all else that 9 adds to batches.
+inline constexpr std::uint32_t format_of_conditions = 9;    // Batches have all that 9 adds.
 inline constexpr std::uint32_t format_of_importance = 9;    // `ImportanceLimit` is stored.
-inline constexpr std::uint32_t format_of_reservations = 9;  // Changes of them and of volumes.
+inline constexpr std::uint32_t format_of_reservations = 9;  // These and volumes can be changed.
 
 // Fails with `unsupported` if this program cannot read the format. `by` is the version that raised
 // the format.
