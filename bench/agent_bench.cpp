@@ -33,6 +33,7 @@
 #include "agentlib/process/supervisor_server.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "bench/agent/whole_agent.hpp"
+#include "bench/run_directory.hpp"
 #include "cluster/agent.hpp"
 
 namespace {
@@ -200,9 +201,7 @@ int main(int argc, char** argv) {
     supervisor = fs::path(argv[0]).parent_path() / "../apps/cluster/cluster-supervisor";
   auto found = find_supervisor(supervisor);
   if (!found) refuse(found.error().context);
-  std::string directory = parent + "/agent-bench-XXXXXX";
-  if (::mkdtemp(directory.data()) == nullptr) refuse("cannot make a directory in " + parent);
-  fs::permissions(directory, fs::perms(0755));
+  const std::string directory = ::bench::make_run_directory(parent, "agent_bench");
   if (rounds > 0) {
     Bench bench(directory, *found);
     const std::vector<LinuxNamespace> spaces{LinuxNamespace::pid, LinuxNamespace::mount,
@@ -232,7 +231,8 @@ int main(int argc, char** argv) {
           median(times.running_us) / base, median(times.ended_us) / base);
     }
   }
-  if (tasks > 0) bench::measure_whole_agent(directory + "/agent", *found, tasks, rounds == 0);
+  if (tasks > 0)
+    cluster::bench::measure_whole_agent(directory + "/agent", *found, tasks, rounds == 0);
   remove_tree(directory);
   return 0;
 }

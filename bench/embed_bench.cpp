@@ -17,6 +17,7 @@
 #include "bench/embed/node.hpp"
 #include "bench/embed/work.hpp"
 #include "bench/log/processes.hpp"
+#include "bench/run_directory.hpp"
 
 namespace {
 
@@ -68,8 +69,7 @@ Settings parse(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   Settings settings = parse(argc, argv);
-  std::string folder = settings.directory + "/embed_bench_XXXXXX";
-  if (::mkdtemp(folder.data()) == nullptr) refuse("cannot make a directory in --dir");
+  const std::string folder = bench::make_run_directory(settings.directory, "embed_bench");
   bench::clean_up_on_signals(folder);
   auto run = [&](const std::string& name, auto load) {
     if (settings.only.find(name) == std::string::npos) return;

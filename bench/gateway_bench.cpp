@@ -33,6 +33,7 @@
 #include "bench/gateway/subscribers.hpp"
 #include "bench/log/measure.hpp"
 #include "bench/log/processes.hpp"
+#include "bench/run_directory.hpp"
 #include "cluster/agent.hpp"
 #include "cluster/gateway.hpp"
 #include "cluster/node.hpp"
@@ -61,7 +62,7 @@ struct Settings {
   std::uint32_t agents = 5000;
   std::uint32_t tasks = 50'000;
   std::string supervisor;
-  std::string directory = "/tmp/cluster-gateway-bench";
+  std::string directory = "/tmp";
 };
 
 struct Master {
@@ -384,14 +385,13 @@ Settings settings_of(int argc, char** argv) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  const Settings settings = settings_of(argc, argv);
+  Settings settings = settings_of(argc, argv);
+  settings.directory = make_run_directory(settings.directory, "gateway_bench");
   rlimit files{};
   ::getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &files);
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
-  std::filesystem::remove_all(settings.directory);
-  std::filesystem::create_directories(settings.directory);
   clean_up_on_signals(settings.directory);
 
   const std::vector<std::uint16_t> ports = free_ports(2);

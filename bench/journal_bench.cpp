@@ -18,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "bench/run_directory.hpp"
 #include "replog/journal/stores.hpp"
 
 namespace {
@@ -65,9 +66,9 @@ struct RawFile {
 }  // namespace
 
 int main(int argc, char** argv) {
-  std::string folder = argc > 1 ? argv[1] : "/tmp/journal_bench." + std::to_string(::getpid());
+  const std::string folder =
+      bench::make_run_directory(argc > 1 ? argv[1] : "/tmp", "journal_bench");
   int commits = argc > 2 ? std::atoi(argv[2]) : 4000;
-  std::filesystem::create_directories(folder);
   RawFile direct(folder + "/direct", O_DIRECT);
   RawFile buffered(folder + "/buffered", 0);
   replog::Identity identity{ClusterUid(1), NodeId(1), 1};

@@ -38,6 +38,7 @@
 #include "admin/client.hpp"
 #include "bench/log/measure.hpp"
 #include "bench/log/processes.hpp"
+#include "bench/run_directory.hpp"
 #include "bench/state/masters.hpp"
 #include "bench/state/open_tasks.hpp"
 #include "wire/member_messages.hpp"
@@ -55,7 +56,7 @@ struct Settings {
   int kills = 9;
   int callers = 64;
   int nice = 0;
-  std::string directory = "/tmp/cluster-master-bench";
+  std::string directory = "/tmp";
 };
 
 double since(Clock::time_point then) {
@@ -342,8 +343,8 @@ Settings settings_of(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   if (auto done = run_role(argc, argv)) return *done;
-  const Settings settings = settings_of(argc, argv);
-  std::filesystem::remove_all(settings.directory);
+  Settings settings = settings_of(argc, argv);
+  settings.directory = make_run_directory(settings.directory, "master_bench");
   const Figures small = Cluster(settings, 1000).run();
   const Figures large = Cluster(settings, settings.tasks).run();
   std::filesystem::remove_all(settings.directory);

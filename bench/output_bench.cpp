@@ -22,6 +22,7 @@
 #include "agentlib/process/log_reader.hpp"
 #include "agentlib/process/output_parts.hpp"
 #include "agentlib/process/task_process.hpp"
+#include "bench/run_directory.hpp"
 
 namespace {
 
@@ -120,8 +121,7 @@ int main(int argc, char** argv) {
   if (megabytes < 1) refuse("--megabytes needs a positive number");
   const auto found = find_supervisor(supervisor);
   if (!found) refuse(found.error().context);
-  std::string directory = parent + "/output-bench-XXXXXX";
-  if (::mkdtemp(directory.data()) == nullptr) refuse("cannot make a directory in " + parent);
+  const std::string directory = bench::make_run_directory(parent, "output_bench");
   const std::uint64_t bytes = megabytes * 1'000'000;
   std::vector<double> cat;
   std::vector<double> task;

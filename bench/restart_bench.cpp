@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "bench/log/processes.hpp"
+#include "bench/run_directory.hpp"
 #include "cluster/log.hpp"
 #include "cluster/runtime.hpp"
 
@@ -174,7 +175,8 @@ Shape shape_of(const char* text) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  std::string folder = argc > 1 ? argv[1] : "/tmp/restart_bench." + std::to_string(::getpid());
+  const std::string folder =
+      bench::make_run_directory(argc > 1 ? argv[1] : "/tmp", "restart_bench");
   std::vector<Shape> shapes;
   for (int i = 2; i < argc; ++i) shapes.push_back(shape_of(argv[i]));
   if (shapes.empty()) shapes = {{16'000, 100, 1}, {60, 1'000'000, 1}, {999'000, 1, 1000}};

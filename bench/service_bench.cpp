@@ -29,6 +29,7 @@
 
 #include "base/task/spec_rules.hpp"
 #include "bench/log/measure.hpp"
+#include "bench/run_directory.hpp"
 #include "bench/service/cluster.hpp"
 #include "bench/state/open_tasks.hpp"
 #include "wire/service_messages.hpp"
@@ -47,7 +48,7 @@ struct Settings {
   std::uint32_t array = 1'000'000;
   std::uint32_t graph = 10'000;  // Stages.
   std::uint32_t tasks = 1'000'000;
-  std::string directory = "/tmp/cluster-service-bench";
+  std::string directory = "/tmp";
 };
 
 JobSpec job_with(const std::string& name, const std::string& command, std::uint32_t instances) {
@@ -225,7 +226,8 @@ Settings settings_of(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   if (auto done = run_role(argc, argv)) return *done;
-  const Settings settings = settings_of(argc, argv);
+  Settings settings = settings_of(argc, argv);
+  settings.directory = make_run_directory(settings.directory, "service_bench");
   rlimit files{};
   ::getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;
@@ -238,7 +240,7 @@ int main(int argc, char** argv) {
     if (settings.array > 0) measure_array(settings, cluster);
     if (settings.graph > 0) measure_graph(settings, cluster);
   }
-  std::filesystem::remove_all(settings.directory);
+  std::filesystem::remove_all(settings.directory + "/small");
   if (settings.tasks > 0) measure_failover(settings);
   std::filesystem::remove_all(settings.directory);
   return 0;

@@ -18,10 +18,12 @@
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
+#include <filesystem>
 #include <string>
 #include <vector>
 
 #include "base/bytes/crc32c.hpp"
+#include "bench/run_directory.hpp"
 #include "bench/state/open_tasks.hpp"
 #include "cluster/state_machine.hpp"
 #include "registry/state/cluster_state.hpp"
@@ -138,7 +140,8 @@ double kills_per_second(OpenTasks& one, std::uint32_t first, std::uint32_t count
 
 int main(int argc, char** argv) {
   const StateSettings settings = settings_of(argc, argv);
-  const std::string path = settings.directory + "/state_bench.snapshot";
+  const std::string folder = make_run_directory(settings.directory, "state_bench");
+  const std::string path = folder + "/snapshot";
 
   OpenTasks one(settings.tasks);
   const double before = bytes_in_use();
@@ -193,7 +196,7 @@ int main(int argc, char** argv) {
              figure("of_snapshot_cpu_seconds", restored) +
              ",\"entries\":" + std::to_string(settings.entries) + ",\"limit\":{" +
              figure("seconds_to_read_the_file", seconds_to_read(path)) + "}");
-  std::remove(path.c_str());
+  std::filesystem::remove_all(folder);
 
   OpenTasks arrays(1);
   run_array(arrays, JobId("first"), 30'000);  // The history of tasks is full after it.

@@ -1,0 +1,63 @@
+"""A benchmark leaves the files in the directory that it is given.
+
+Usage: test_benches.py FOLDER_OF_THE_PROGRAMS
+"""
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "system"))
+from harness import until  # pylint: disable=wrong-import-position
+
+PROGRAMS = pathlib.Path(sys.argv[1])
+SHORT_RUNS = ("journal_bench DIR 1",
+              "restart_bench DIR 10x10",
+              "state_bench --tasks 10 --entries 1 --dir DIR",
+              "service_bench --launches 0 --instances 0 --array 0 --graph 0 --tasks 0 --dir DIR",
+              "gateway_bench --idle 0 --launches 0 --subscribers 0 --tasks 0 --dir DIR")
+
+
+def command(line, folder):
+    name, *arguments = line.split()
+    return [PROGRAMS / name, *(folder if word == "DIR" else word for word in arguments)]
+
+
+class GivenDirectory(unittest.TestCase):
+    def folder_with_file(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="cluster-bench-",
+                                                                           ignore_cleanup_errors=True)))
+        (folder / "mine").touch()
+        return folder
+
+    def test_a_run_leaves_the_directory_as_it_was(self):
+        for line in SHORT_RUNS:
+            if line.startswith("gateway_bench") and not (PROGRAMS / "gateway_bench").exists():
+                continue  # This build has no adapters.
+            with self.subTest(line):
+                folder = self.folder_with_file()
+                done = subprocess.run(command(line, folder), capture_output=True, text=True, check=False)
+                self.assertEqual(0, done.returncode, done.stderr)
+                self.assertEqual([folder / "mine"], list(folder.glob("*")))
+
+    def test_the_benchmark_of_masters_begins_in_a_directory_of_its_own(self):
+        folder = self.folder_with_file()  # A whole run would take half a minute.
+        with subprocess.Popen(command("master_bench --tasks 1 --dir DIR", folder), start_new_session=True) as run:
+            try:
+                until(lambda: list(folder.glob("*/*")), 60, "the benchmark has made its directories")
+            finally:
+                os.killpg(run.pid, signal.SIGKILL)
+        self.assertTrue((folder / "mine").exists())
+
+    def test_a_file_is_refused_as_the_directory(self):
+        file = self.folder_with_file() / "mine"
+        done = subprocess.run(command(SHORT_RUNS[0], file), capture_output=True, text=True, check=False)
+        self.assertEqual(2, done.returncode)
+        self.assertIn(f"cannot make a directory in '{file}'", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1])
