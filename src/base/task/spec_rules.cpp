@@ -1,6 +1,7 @@
 #include "base/task/spec_rules.hpp"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <utility>
 
@@ -9,10 +10,17 @@
 namespace cluster::rules {
 namespace {
 
-bool is_id_character(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
-         c == '_' || c == '-';
-}
+// A table is faster than comparisons, and a master checks millions of ids when it reads a snapshot.
+constexpr std::array<bool, 256> id_characters = [] {
+  std::array<bool, 256> table{};
+  for (std::size_t c = 0; c < table.size(); ++c) {
+    table[c] = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+               c == '.' || c == '_' || c == '-';
+  }
+  return table;
+}();
+
+bool is_id_character(char c) { return id_characters[static_cast<unsigned char>(c)]; }
 
 bool is_resource_name_character(char c) {
   return c > ' ' && c < 0x7f && std::string_view(";:,[]{}()").find(c) == std::string_view::npos;

@@ -17,7 +17,9 @@ void append_json_string(std::string_view text, std::string& out) {
     out += printed(nlohmann::json(text));
     return;
   }
-  out.append(1, '"').append(text).append(1, '"');
+  out += '"';
+  out += text;
+  out += '"';
 }
 
 }  // namespace cluster

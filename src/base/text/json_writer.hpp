@@ -28,7 +28,10 @@ class JsonWriter {
   // The name must need no escaping.
   void key(std::string_view name) {
     comma();
-    out_.append(1, '"').append(name).append("\":");
+    out_ += '"';
+    out_ += name;
+    out_ += '"';
+    out_ += ':';
     needs_comma_ = false;
   }
 
