@@ -51,6 +51,7 @@ foreach(source IN LISTS fuzz_sources)
   else()
     add_executable(${name} ${source} $<TARGET_OBJECTS:fuzz_replay>)
     cluster_precompiled(${name} cluster_precompiled_program)
+    cluster_cold(${name})
     add_test(NAME "fuzz: ${name} takes ${runs} seeded inputs without harm"
              COMMAND ${name} --seed 1 --runs ${runs})
     set_tests_properties("fuzz: ${name} takes ${runs} seeded inputs without harm" PROPERTIES TIMEOUT 120 PROCESSORS 2)

@@ -25,6 +25,7 @@ cd "$1"
 shift
 mkdir upper work root
 mount -t overlay overlay -o lowerdir=/,upperdir=upper,workdir=work root
+rm -f root/var/lib/man-db/auto-update  # Otherwise dpkg indexes all manual pages again, which is slow.
 for folder in proc sys dev; do mount --rbind "/$folder" "root/$folder"; done
 for folder in /tmp "$@"; do
   mkdir -p "root$folder"  # One that is below another was hidden with it.

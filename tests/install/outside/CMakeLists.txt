@@ -45,3 +45,7 @@ endforeach()
 add_library(headers OBJECT ${header_sources})
 target_include_directories(headers PRIVATE ${include_dirs})
 target_compile_features(headers PRIVATE cxx_std_20)
+# Parsing the standard library for each header would take most of the test's time. `tools/check alone` verifies that
+# a header includes the standard headers that it uses.
+target_precompile_headers(headers PRIVATE <chrono> <functional> <map> <memory> <optional> <stop_token> <string>
+  <variant> <vector>)
