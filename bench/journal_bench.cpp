@@ -121,7 +121,7 @@ int main(int argc, char** argv) {
   }
   for (int round = 0; round < rounds; ++round) {
     for (Figure& figure : figures) {
-      for (int i = 0; i < commits / rounds; ++i) {
+      for (int i = 0; i < std::max(commits / rounds, 1); ++i) {
         auto begin = Clock::now();
         figure.once();
         figure.micros.push_back(
