@@ -96,7 +96,8 @@ class Load:
 
 
 class DiscoveryTest(ClusterTest):
-    up = ("--masters", "1", "--agents", "2")
+    # One test kills the master. Meanwhile the cluster of another test could take the usual port.
+    up = ("--masters", "1", "--agents", "2", "--http-port", str(free_ports(1)[0]))
 
     def start(self, command: list[str], **environment: str) -> subprocess.Popen[str]:
         process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True,
