@@ -201,7 +201,7 @@ int main(int argc, char** argv) {
     supervisor = fs::path(argv[0]).parent_path() / "../apps/cluster/cluster-supervisor";
   auto found = find_supervisor(supervisor);
   if (!found) refuse(found.error().context);
-  const std::string directory = ::bench::make_run_directory(parent, "agent_bench");
+  const std::string directory = bench::make_run_directory(parent, "agent_bench");
   if (rounds > 0) {
     Bench bench(directory, *found);
     const std::vector<LinuxNamespace> spaces{LinuxNamespace::pid, LinuxNamespace::mount,
@@ -231,8 +231,7 @@ int main(int argc, char** argv) {
           median(times.running_us) / base, median(times.ended_us) / base);
     }
   }
-  if (tasks > 0)
-    cluster::bench::measure_whole_agent(directory + "/agent", *found, tasks, rounds == 0);
+  if (tasks > 0) bench::measure_whole_agent(directory + "/agent", *found, tasks, rounds == 0);
   remove_tree(directory);
   return 0;
 }

@@ -22,7 +22,9 @@
 #include "cluster/agent.hpp"
 #include "cluster/runtime.hpp"
 
-namespace cluster::bench {
+using namespace cluster;
+
+namespace bench {
 namespace {
 
 using Clock = std::chrono::steady_clock;
@@ -235,4 +237,4 @@ void measure_whole_agent(const std::string& directory, const std::string& superv
   measure_recovery(directory + "-recovery", supervisor, tasks);
 }
 
-}  // namespace cluster::bench
+}  // namespace bench

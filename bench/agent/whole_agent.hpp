@@ -3,10 +3,10 @@
 
 #include <string>
 
-namespace cluster::bench {
+namespace bench {
 
 // With `only_rate`, it measures only how many tasks end in a second.
 void measure_whole_agent(const std::string& directory, const std::string& supervisor, int tasks,
                          bool only_rate);
 
-}  // namespace cluster::bench
+}  // namespace bench

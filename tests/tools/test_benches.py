@@ -28,8 +28,10 @@ def command(line, folder):
 
 class GivenDirectory(unittest.TestCase):
     def folder_with_file(self):
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="cluster-bench-",
-                                                                           ignore_cleanup_errors=True)))
+        # It is in the build, because /tmp may be in memory, where the journal's benchmark cannot use O_DIRECT.
+        temporary = tempfile.TemporaryDirectory(dir=PROGRAMS, ignore_cleanup_errors=True)
+        self.addCleanup(temporary.cleanup)
+        folder = pathlib.Path(temporary.name)
         (folder / "mine").touch()
         return folder
 
