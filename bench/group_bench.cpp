@@ -26,6 +26,7 @@
 #include "bench/log/limits.hpp"
 #include "bench/log/processes.hpp"
 #include "bench/log/replicas.hpp"
+#include "bench/run_directory.hpp"
 #include "cluster/log_host.hpp"
 
 namespace {
@@ -342,7 +343,7 @@ std::vector<std::string> words_of(const std::string& text) {
 
 Options read_options(int argc, char** argv) {
   Options options;
-  std::string directory = "/tmp";
+  options.log.directory = "/tmp";
   for (int i = 1; i < argc; ++i) {
     std::string flag = argv[i];
     if (flag == "--verbose") {
@@ -365,13 +366,12 @@ Options read_options(int argc, char** argv) {
     } else if (flag == "--seconds") {
       options.log.seconds = std::stod(value);
     } else if (flag == "--dir") {
-      directory = value;
+      options.log.directory = value;
     } else {
       refuse("unknown: " + flag);
     }
   }
   if (options.idle_logs < 1 || options.idle_logs > 1 << 16) refuse("--idle-logs is 1 to 65536");
-  options.log.directory = directory + "/group_bench." + std::to_string(::getpid());
   return options;
 }
 
@@ -379,7 +379,7 @@ Options read_options(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   Options options = read_options(argc, argv);
-  std::filesystem::create_directories(options.log.directory);
+  options.log.directory = bench::make_run_directory(options.log.directory, "group_bench");
   bench::clean_up_on_signals(options.log.directory);
   for (const std::string& mode : options.modes) {
     if (mode == "idle") {

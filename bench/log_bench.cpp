@@ -12,8 +12,6 @@
 // every connection of the log. etcd is also measured if it is installed; its callers are always
 // remote. On a busy machine, `chrt -f 1 log_bench ...` keeps other programs from interfering. Do
 // not use it with etcd, which then occupied both processors for minutes.
-#include <unistd.h>
-
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -28,6 +26,7 @@
 #include "bench/log/replicas.hpp"
 #include "bench/log/security.hpp"
 #include "bench/log/slow_sync.hpp"
+#include "bench/run_directory.hpp"
 
 namespace {
 
@@ -65,7 +64,7 @@ bool take_value(const std::string& flag, const std::string& value, Settings& set
   } else if (flag == "--size") {
     settings.size = std::stoul(value);
   } else if (flag == "--dir") {
-    settings.directory = value + "/log_bench." + std::to_string(::getpid());
+    settings.directory = value;
   } else if (flag == "--mode") {
     settings.modes = words_of(value);
   } else if (flag == "--callers") {
@@ -89,7 +88,7 @@ bool take_value(const std::string& flag, const std::string& value, Settings& set
 
 Settings read_settings(int argc, char** argv) {
   Settings settings;
-  settings.directory = "/tmp/log_bench." + std::to_string(::getpid());
+  settings.directory = "/tmp";
   for (int i = 1; i < argc; ++i) {
     std::string flag = argv[i];
     if (take_switch(flag, settings)) continue;
@@ -170,7 +169,7 @@ int main(int argc, char** argv) {
   Settings settings = read_settings(argc, argv);
   drop_what_is_missing(settings);
   if (settings.tls) bench::make_authority(settings);
-  std::filesystem::create_directories(settings.directory);
+  settings.directory = bench::make_run_directory(settings.directory, "log_bench");
   bench::clean_up_on_signals(settings.directory);
   bench::slow_syncs_down(settings.slow_sync_ms);
   if (settings.failover > 0) bench::run_failover(settings);

@@ -26,6 +26,7 @@
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/subprocess.hpp"
 #include "agentlib/files/whole_file.hpp"
+#include "bench/run_directory.hpp"
 #include "proxy/local_services.hpp"
 
 using namespace cluster;
@@ -102,9 +103,7 @@ wire::InstanceRow instance(const std::string& service, const std::string& addres
 }
 
 std::string make_directory() {
-  std::string path = std::filesystem::temp_directory_path() / "network-bench-XXXXXX";
-  if (::mkdtemp(path.data()) == nullptr) fail("cannot make a directory");
-  return path;
+  return bench::make_run_directory(std::filesystem::temp_directory_path(), "network_bench");
 }
 
 void measure_connections(int connections) {

@@ -11,7 +11,6 @@
 // little. `limit` is the rate at which the allocator makes and frees a record of that size in the
 // same run.
 #include <malloc.h>
-#include <unistd.h>
 
 #include <cstdio>
 #include <cstdlib>
@@ -24,6 +23,7 @@
 
 #include "base/random.hpp"
 #include "bench/registry/through_log.hpp"
+#include "bench/run_directory.hpp"
 #include "registry/keys/keys_state.hpp"
 #include "registry/keys/watch_hub.hpp"
 
@@ -303,7 +303,7 @@ int main(int argc, char** argv) {
   if (is_through_log || settings.only.empty()) {
     bench::run_through_log(
         {.seconds = settings.seconds,
-         .directory = settings.directory + "/registry_bench." + std::to_string(::getpid()),
+         .directory = bench::make_run_directory(settings.directory, "registry_bench"),
          .only = settings.only == "log" ? "" : settings.only});
   }
   return 0;

@@ -270,7 +270,6 @@ void print(const char* name, std::size_t callers, const Loaded& load, const std:
 }  // namespace
 
 void run_through_log(const RegistrySettings& settings) {
-  std::filesystem::create_directories(settings.directory);
   auto wants = [&](const char* name) { return settings.only.empty() || settings.only == name; };
   std::string limit;
   if (wants("log_puts")) {
