@@ -37,9 +37,9 @@ class GivenDirectory(unittest.TestCase):
 
     def test_a_run_leaves_the_directory_as_it_was(self):
         for line in SHORT_RUNS:
-            if line.startswith("gateway_bench") and not (PROGRAMS / "gateway_bench").exists():
-                continue  # This build has no adapters.
             with self.subTest(line):
+                if line.startswith("gateway_bench") and not (PROGRAMS / "gateway_bench").exists():
+                    self.skipTest("this build has no adapters")
                 folder = self.folder_with_file()
                 done = subprocess.run(command(line, folder), capture_output=True, text=True, check=False)
                 self.assertEqual(0, done.returncode, done.stderr)
@@ -62,4 +62,4 @@ class GivenDirectory(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)
