@@ -1,7 +1,5 @@
 #include "operator/queries/tasks_of_view.hpp"
 
-#include <algorithm>
-
 #include "operator/queries/standing.hpp"
 #include "registry/state/access_objects.hpp"
 
@@ -40,12 +38,7 @@ const AgentRecord* TasksOfView::agent_of(const KnownTask& task) const {
   if (task.record == nullptr) return nullptr;
   const AgentId& id = task.record->agent;
   const auto [known, is_new] = agent_by_text_.try_emplace(&id.value(), nullptr);
-  if (!is_new) return known->second;
-  if (agents_.empty()) {
-    for (const auto& [key, agent] : view_.state.agents) agents_.push_back(&agent);
-  }
-  const auto found = std::ranges::lower_bound(agents_, id, {}, &AgentRecord::id);
-  if (found != agents_.end() && (*found)->id == id) known->second = *found;
+  if (is_new) known->second = view_.state.agents.get(id);
   return known->second;
 }
 

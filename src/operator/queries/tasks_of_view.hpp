@@ -83,7 +83,6 @@ class TasksOfView {
   std::unordered_map<FrameworkId, const FrameworkRecord*> frameworks_;
   // The others are filled when they are needed. Most tasks of one agent, job or framework share the
   // text of its id, whose address is the key.
-  mutable std::vector<const AgentRecord*> agents_;  // Sorted by id.
   mutable std::unordered_map<const std::string*, const AgentRecord*> agent_by_text_;
   mutable std::unordered_map<const std::string*, const JobRecord*> job_by_text_;
   mutable std::unordered_map<const std::string*, bool> visible_;
