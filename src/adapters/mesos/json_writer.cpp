@@ -31,6 +31,13 @@ void append_double(double value, std::string& out) {
   if (text.find_first_of(".e") == std::string_view::npos) out += ".0";
 }
 
+// The names in a schema need no escapes.
+void append_name(const std::string& name, std::string& out) {
+  out += '"';
+  out += name;
+  out += '"';
+}
+
 // Appends the value of a field, or its element `at` if it is a list.
 void append_value(const Message& message, const FieldDescriptor& field, int at, std::string& out) {
   const auto& reflection = *message.GetReflection();
@@ -40,8 +47,7 @@ void append_value(const Message& message, const FieldDescriptor& field, int at, 
            : reflection.Get##Kind(message, &field))
   switch (field.cpp_type()) {
     case FieldDescriptor::CPPTYPE_MESSAGE: return append_json(CLUSTER_GET(Message), out);
-    case FieldDescriptor::CPPTYPE_ENUM:
-      return void(out.append(1, '"').append(CLUSTER_GET(Enum)->name()).append(1, '"'));
+    case FieldDescriptor::CPPTYPE_ENUM: return append_name(CLUSTER_GET(Enum)->name(), out);
     case FieldDescriptor::CPPTYPE_BOOL: return void(out += CLUSTER_GET(Bool) ? "true" : "false");
     case FieldDescriptor::CPPTYPE_DOUBLE: return append_double(CLUSTER_GET(Double), out);
     case FieldDescriptor::CPPTYPE_INT32: return append_integer(CLUSTER_GET(Int32), out);
@@ -94,7 +100,8 @@ void append_json(const Message& message, std::string& out) {
     if (!is_shown) continue;
     if (!is_first) out += ',';
     is_first = false;
-    out.append(1, '"').append(field.name()).append("\":");
+    append_name(field.name(), out);
+    out += ':';
     if (field.is_repeated()) {
       append_list(message, field, out);
     } else {
