@@ -1,5 +1,7 @@
 """`up` and `down`: two clusters at the same time, repeated `up`, kept directories, and complete
 removal."""
+import contextlib
+import http.client
 import json
 import os
 import shutil
@@ -9,7 +11,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import PROGRAM, Cluster, alive, kill_all, processes_of, program, until
+from harness import PROGRAM, Cluster, alive, free_ports, kill_all, processes_of, program, until
 
 
 class LocalClusterTest(unittest.TestCase):
@@ -283,6 +285,46 @@ class KeptDirectoryTest(unittest.TestCase):
                 self.assertEqual(self.value(cluster, "k"), "v")
                 self.down(cluster)
 
+    def http_port(self, cluster, name):
+        arguments = Cluster.daemons(At(cluster))[name]["arguments"]
+        return int(arguments[arguments.index("--http") + 1].rpartition(":")[2])
+
+    def assert_serves_http(self, port):
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=30)) as connection:
+            connection.request("GET", "/health")
+            self.assertEqual(connection.getresponse().status, 200)
+
+    def test_ports_for_http_that_others_use_are_replaced(self):
+        cluster = self.make(agents="1")
+        self.down(cluster)
+        # Other tests want the usual ports too, so the cluster is told that it had these.
+        with socket.create_server(("127.0.0.1", 0)) as one, socket.create_server(("127.0.0.1", 0)) as two:
+            with open(cluster + "/cluster.json", encoding="utf-8") as file:
+                root = json.load(file)
+            for daemon, other in zip(root["masters"] + root["agents"], (one, two)):
+                daemon["arguments"][daemon["arguments"].index("--http") + 1] = f"127.0.0.1:{other.getsockname()[1]}"
+            with open(cluster + "/cluster.json", "w", encoding="utf-8") as file:
+                json.dump(root, file)
+            _, done = self.up("c")
+            for name, other in (("master-1", one), ("agent-1", two)):
+                port = self.http_port(cluster, name)
+                self.assertIn(f"port {other.getsockname()[1]} is in use: {name} serves HTTP at port {port}", done.stdout)
+                self.assert_serves_http(port)
+        self.assertIn(f"web UI: http://127.0.0.1:{self.http_port(cluster, 'master-1')}/ui/", done.stdout)
+        self.assertEqual(program("run", "--dir", cluster, "--", "echo", "hello").stdout, "hello\n")
+
+    def test_the_master_gets_the_wanted_port_for_http_when_it_starts_and_the_port_is_free(self):
+        wanted = free_ports(1)[0]
+        option = ("--http-port", str(wanted))
+        with socket.create_server(("127.0.0.1", wanted)):
+            cluster, done = self.up("c", "--masters", "1", "--agents", "0", "--keep", *option)
+        self.assertIn(f"port {wanted} is in use", done.stdout)
+        self.assert_serves_http(self.http_port(cluster, "master-1"))
+        self.assertIn("--http-port is ignored", self.up("c", *option)[1].stderr)
+        self.down(cluster)
+        self.up("c", *option)
+        self.assert_serves_http(wanted)
+
     def test_a_description_by_an_earlier_version_with_a_port_that_no_master_uses(self):
         cluster = self.make(agents="1", k="v")
         self.down(cluster)
@@ -301,6 +343,15 @@ class KeptDirectoryTest(unittest.TestCase):
         self.up("c")
         self.assertEqual(self.endpoints(cluster), before)
         self.assertEqual(self.value(cluster, "k"), "v")
+
+    def test_a_description_without_masters_is_refused(self):
+        cluster = self.make()
+        self.down(cluster)
+        with open(cluster + "/cluster.json", encoding="utf-8") as file:
+            root = json.load(file)
+        with open(cluster + "/cluster.json", "w", encoding="utf-8") as file:
+            json.dump({**root, "masters": []}, file)
+        self.assertIn("cluster.json is not what `cluster up` writes", self.up("c", check=False)[1].stderr)
 
     def test_a_dead_masters_port_is_taken_while_the_others_run(self):
         cluster = self.make(masters="3", k="v")

@@ -112,6 +112,19 @@ std::string list_of(const std::vector<LocalDaemon>& masters, bool has_ids) {
 
 }  // namespace
 
+std::optional<Endpoint> LocalDaemon::http() const {
+  const auto option = std::ranges::find(settings, "--http");
+  if (settings.end() - option < 2) return std::nullopt;
+  auto address = parse_endpoint(option[1]);
+  return address ? std::optional(*std::move(address)) : std::nullopt;
+}
+
+void LocalDaemon::move_http(std::uint16_t port) {
+  if (const auto now = http()) {
+    std::ranges::find(settings, "--http")[1] = to_string(Endpoint{.host = now->host, .port = port});
+  }
+}
+
 const LocalDaemon* LocalCluster::running() const {
   for (const auto* daemons : {&masters, &agents}) {
     for (const LocalDaemon& daemon : *daemons) {
@@ -177,7 +190,7 @@ Security LocalCluster::security() const {
 }
 
 Security LocalCluster::owner_security() const {
-  return insecure || masters.empty() ? security() : tls_in(certificate_of(masters.front()));
+  return insecure ? security() : tls_in(certificate_of(masters.front()));
 }
 
 std::string default_directory() {
@@ -227,6 +240,7 @@ Result<std::optional<LocalCluster>> load_local_cluster(const std::string& direct
       list->push_back(*std::move(daemon));
     }
   }
+  if (cluster.masters.empty()) return wrong;
   return std::optional(std::move(cluster));
 }
 

@@ -26,6 +26,8 @@ struct LocalDaemon {
   Process process;                    // None: it does not run. Set by `find_processes`.
 
   bool runs() const { return process.pid != 0; }
+  std::optional<Endpoint> http() const;  // The address of `--http` among the settings.
+  void move_http(std::uint16_t port);    // Does nothing if it has no such address.
 };
 
 struct LocalCluster {

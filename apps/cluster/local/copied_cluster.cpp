@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <filesystem>
 
 #include "base/random.hpp"
@@ -37,26 +36,16 @@ Result<void> remove_agents_and_logs(const LocalCluster& cluster) {
 }
 
 Result<void> choose_ports(LocalCluster& cluster) {
-  std::vector<std::uint16_t> taken;  // The original cluster keeps its ports, even while it is down.
-  for (auto* daemons : {&cluster.masters, &cluster.agents}) {
-    for (const LocalDaemon& daemon : *daemons) taken.push_back(daemon.endpoint.port);
-  }
+  // The original cluster keeps its ports, even while it is down.
+  std::vector<std::uint16_t> taken = ports_of(cluster);
   for (auto* daemons : {&cluster.masters, &cluster.agents}) {
     for (LocalDaemon& daemon : *daemons) {
-      auto port = free_port(taken);
+      auto port = take_free_port(taken);
       if (!port) return std::move(port).error();
+      auto http = take_free_port(taken);
+      if (!http) return std::move(http).error();
       daemon.endpoint.port = *port;
-      taken.push_back(*port);
-    }
-  }
-  for (auto* daemons : {&cluster.masters, &cluster.agents}) {
-    for (LocalDaemon& daemon : *daemons) {
-      const auto option = std::ranges::find(daemon.settings, "--http");
-      if (option == daemon.settings.end()) continue;
-      auto port = free_port(taken);
-      if (!port) return std::move(port).error();
-      *(option + 1) = to_string(Endpoint{.host = "127.0.0.1", .port = *port});
-      taken.push_back(*port);
+      daemon.move_http(*http);
     }
   }
   return {};

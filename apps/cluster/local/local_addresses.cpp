@@ -1,15 +1,18 @@
 #include "local_addresses.hpp"
 
 #include <arpa/inet.h>
+#include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
+#include <set>
 
 #include "base/random.hpp"
 #include "client.hpp"
+#include "cluster_starter.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "replog/recovery/moved_members.hpp"
 
@@ -58,33 +61,41 @@ bool is_port_free(std::uint16_t port) {
   return bound;
 }
 
-Result<std::uint16_t> free_port(const std::vector<std::uint16_t>& taken) {
+Result<std::uint16_t> take_free_port(std::vector<std::uint16_t>& taken, std::uint16_t usual) {
   Random random(system_random());
+  std::uint16_t port = usual;
   for (int attempt = 0; attempt < 2000; ++attempt) {
-    auto port = static_cast<std::uint16_t>(random.between(port_min, port_end));
-    if (std::find(taken.begin(), taken.end(), port) != taken.end()) continue;
-    if (is_port_free(port)) return port;
+    if (port != 0 && std::ranges::find(taken, port) == taken.end() && is_port_free(port)) {
+      return taken.emplace_back(port);
+    }
+    port = static_cast<std::uint16_t>(random.between(port_min, port_end));
   }
   return Error{Errc::address_in_use, "no free port was found on 127.0.0.1"};
 }
 
-Result<std::vector<Peer>> settle_addresses(LocalCluster& cluster) {
-  std::vector<std::uint16_t> taken;
-  for (auto* daemons : {&cluster.masters, &cluster.agents}) {
-    for (LocalDaemon& daemon : *daemons) {
-      const bool is_stopped_master = daemons == &cluster.masters && !daemon.runs();
-      if (is_stopped_master) daemon.endpoint = endpoint_of(cluster, daemon);
-      taken.push_back(daemon.endpoint.port);
+std::vector<std::uint16_t> ports_of(const LocalCluster& cluster) {
+  std::vector<std::uint16_t> ports;
+  for (const auto* daemons : {&cluster.masters, &cluster.agents}) {
+    for (const LocalDaemon& daemon : *daemons) {
+      ports.push_back(daemon.endpoint.port);
+      if (const auto http = daemon.http()) ports.push_back(http->port);
     }
   }
+  return ports;
+}
+
+Result<std::vector<Peer>> settle_addresses(LocalCluster& cluster) {
+  for (LocalDaemon& master : cluster.masters) {
+    if (!master.runs()) master.endpoint = endpoint_of(cluster, master);
+  }
+  std::vector<std::uint16_t> taken = ports_of(cluster);
   std::vector<Peer> moved;
   for (auto* daemons : {&cluster.masters, &cluster.agents}) {
     for (LocalDaemon& daemon : *daemons) {
       if (daemon.runs() || is_port_free(daemon.endpoint.port)) continue;
-      auto port = free_port(taken);
+      auto port = take_free_port(taken);
       if (!port) return std::move(port).error();
       daemon.endpoint.port = *port;
-      taken.push_back(*port);
       if (daemons == &cluster.masters) moved.push_back({NodeId(daemon.number), daemon.endpoint});
     }
   }
@@ -96,6 +107,24 @@ Result<std::vector<Peer>> settle_addresses(LocalCluster& cluster) {
     if (!told) return std::move(told).error();
   }
   return moved;
+}
+
+Result<void> settle_http(LocalCluster& cluster) {
+  std::vector<std::uint16_t> taken = ports_of(cluster);
+  std::set<std::uint16_t> settled;  // `--http-port` may name the port of a later daemon.
+  for (auto* daemons : {&cluster.masters, &cluster.agents}) {
+    for (LocalDaemon& daemon : *daemons) {
+      const auto http = daemon.http();
+      if (daemon.runs() || !http) continue;
+      if (settled.insert(http->port).second && is_port_free(http->port)) continue;
+      auto port = take_free_port(taken);
+      if (!port) return std::move(port).error();
+      daemon.move_http(*port);
+      say(fmt::format("port {} is in use: {} serves HTTP at port {} from now on", http->port,
+                      daemon.name, *port));
+    }
+  }
+  return {};
 }
 
 }  // namespace cluster::app

@@ -17,9 +17,10 @@ inline constexpr std::uint16_t task_port_min = 23'000;
 inline constexpr std::uint16_t task_port_end = 32'700;
 
 bool is_port_free(std::uint16_t port);  // On 127.0.0.1, now.
-// Returns a port on 127.0.0.1 that is free now and not among `taken`. It is outside of the range
-// from which the kernel assigns ports.
-Result<std::uint16_t> free_port(const std::vector<std::uint16_t>& taken);
+// Returns a port on 127.0.0.1 that is free now and not among `taken`, and adds it to them. It is
+// `usual` if possible, and otherwise outside of the range from which the kernel assigns ports.
+Result<std::uint16_t> take_free_port(std::vector<std::uint16_t>& taken, std::uint16_t usual = 0);
+std::vector<std::uint16_t> ports_of(const LocalCluster&);  // Also those for HTTP.
 
 // Sets the endpoints of the daemons that do not run. A master listens at the address in its own
 // directory. If another program uses that address, the master gets another port, and the
@@ -29,5 +30,10 @@ Result<std::uint16_t> free_port(const std::vector<std::uint16_t>& taken);
 // Returns the masters whose address has changed. The caller must tell the next leader, which
 // informs the other members.
 Result<std::vector<Peer>> settle_addresses(LocalCluster&);
+
+// Gives another port for HTTP to each daemon that does not run and whose port is in use, and says
+// so. Otherwise the address that `up` prints would lead to the other program, often another
+// cluster.
+Result<void> settle_http(LocalCluster&);
 
 }  // namespace cluster::app

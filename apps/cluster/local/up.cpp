@@ -44,6 +44,10 @@ namespace fs = std::filesystem;
 
 constexpr Duration stop_max = std::chrono::seconds(5);
 
+// Clients of Mesos look for the first master and the first agent at these ports.
+constexpr std::uint16_t usual_http_of_master = 5050;
+constexpr std::uint16_t usual_http_of_agent = 5051;
+
 // The agents of a cluster offer so many ports together. Clusters on one machine begin at different
 // ports, so that their tasks don't get the same ones.
 constexpr std::uint64_t task_ports = 1000;
@@ -82,12 +86,6 @@ std::string resources_of(const UpOptions& options, std::uint32_t number,
   return part.to_string();
 }
 
-// Clients of Mesos look for the first master and the first agent at their usual ports.
-Result<std::uint16_t> http_port(const std::vector<std::uint16_t>& taken, std::uint16_t usual) {
-  const bool is_taken = std::ranges::find(taken, usual) != taken.end();
-  return is_taken || !is_port_free(usual) ? free_port(taken) : usual;
-}
-
 // True for the files that an `up` leaves if it is interrupted before it has described the cluster.
 bool is_left_over(const std::string& name) {
   return name == ".lock" || name.starts_with("cluster.json.");
@@ -109,10 +107,10 @@ Result<LocalCluster> new_cluster(const UpOptions& options, const std::string& di
   while (uid == 0) uid = system_random();
   cluster.cluster = ClusterUid(uid);
   std::vector<std::uint16_t> taken;
+  if (options.http_port != 0) taken.push_back(options.http_port);
   auto make = [&](const char* kind, std::uint32_t number) -> Result<LocalDaemon> {
-    auto port = free_port(taken);
+    auto port = take_free_port(taken);
     if (!port) return std::move(port).error();
-    taken.push_back(*port);
     return LocalDaemon{.name = fmt::format("{}-{}", kind, number),
                        .number = number,
                        .endpoint = {.host = "127.0.0.1", .port = *port},
@@ -123,9 +121,9 @@ Result<LocalCluster> new_cluster(const UpOptions& options, const std::string& di
     auto master = make("master", number);
     if (!master) return std::move(master).error();
     const bool is_chosen = number == 1 && options.http_port != 0;
-    auto http = is_chosen ? Result<std::uint16_t>(options.http_port) : http_port(taken, 5050);
+    auto http = is_chosen ? Result<std::uint16_t>(options.http_port)
+                          : take_free_port(taken, usual_http_of_master);
     if (!http) return std::move(http).error();
-    taken.push_back(*http);
     master->settings.insert(
         master->settings.end(),
         {"--agent-timeout", to_text(options.agent_timeout), "--http",
@@ -136,9 +134,8 @@ Result<LocalCluster> new_cluster(const UpOptions& options, const std::string& di
   for (std::uint32_t number = 1; number <= options.agents; ++number) {
     auto agent = make("agent", number);
     if (!agent) return std::move(agent).error();
-    auto http = http_port(taken, 5051);
+    auto http = take_free_port(taken, usual_http_of_agent);
     if (!http) return std::move(http).error();
-    taken.push_back(*http);
     agent->settings.insert(
         agent->settings.end(),
         {"--resources", resources_of(options, number, directory, first_port), "--no-cpu-quota",
@@ -220,6 +217,17 @@ void say_what_is_ignored(const LocalCluster& cluster, const UpOptions& options) 
                   cluster.keep ? " and remove the directory" : ""));
 }
 
+// A master gets the port of `--http-port` whenever it starts.
+void apply_http_port(LocalDaemon& master, std::uint16_t port) {
+  const auto now = master.http();
+  if (port == 0 || !now || now->port == port) return;
+  if (!master.runs()) return master.move_http(port);
+  complain(fmt::format(
+      "--http-port is ignored, because {} is running with port {}; first stop the cluster with "
+      "`cluster down --keep`",
+      master.name, now->port));
+}
+
 std::size_t say_what_starts(const LocalCluster& cluster, bool is_new) {
   std::vector<std::string> missing;
   for (const auto* daemons : {&cluster.masters, &cluster.agents}) {
@@ -246,8 +254,7 @@ void say_how_to_use(const LocalCluster& cluster) {
       (cluster.insecure ? " --insecure" : " --certs " + shell_word(cluster.client_certificate())));
   std::string all;
   for (const LocalDaemon& master : cluster.masters) {
-    const std::string http = value_of(master.settings, "--http");
-    if (!http.empty()) all += (all.empty() ? "" : ",") + http;
+    if (const auto http = master.http()) all += (all.empty() ? "" : ",") + to_string(*http);
   }
   if (!all.empty()) {
     const std::string http = all.substr(0, all.find(','));
@@ -276,6 +283,7 @@ int cmd_up(const UpOptions& options) {
     auto settled = settle_copy(cluster);
     if (!settled) return fail(settled.error());
     news.is_copied = *settled;
+    apply_http_port(cluster.masters.front(), options.http_port);
   }
   const std::size_t alive = say_what_starts(cluster, is_new);
   if (alive == cluster.masters.size() + cluster.agents.size()) return 0;
@@ -286,6 +294,7 @@ int cmd_up(const UpOptions& options) {
     if (!moved) return fail(moved.error());
     news.moved = *std::move(moved);
   }
+  if (auto settled = settle_http(cluster); !settled) return fail(settled.error());
   // This is saved before anything else is created, so that after an interruption `up` and `down`
   // still know the cluster.
   if (auto saved = save_local_cluster(cluster); !saved) return fail(saved.error());
