@@ -345,6 +345,7 @@ int main(int argc, char** argv) {
   if (auto done = run_role(argc, argv)) return *done;
   Settings settings = settings_of(argc, argv);
   settings.directory = make_run_directory(settings.directory, "master_bench");
+  clean_up_on_signals(settings.directory);
   const Figures small = Cluster(settings, 1000).run();
   const Figures large = Cluster(settings, settings.tasks).run();
   std::filesystem::remove_all(settings.directory);

@@ -228,6 +228,7 @@ int main(int argc, char** argv) {
   if (auto done = run_role(argc, argv)) return *done;
   Settings settings = settings_of(argc, argv);
   settings.directory = make_run_directory(settings.directory, "service_bench");
+  clean_up_on_signals(settings.directory);
   rlimit files{};
   ::getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;

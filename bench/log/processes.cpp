@@ -11,7 +11,6 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
-#include <filesystem>
 #include <set>
 #include <utility>
 
@@ -33,7 +32,7 @@ Child::Child(const std::function<void(const std::function<void()>&)>& body) {
   std::fflush(nullptr);
   id_ = ::fork();
   if (id_ < 0) {
-    std::perror("log_bench: fork");
+    std::perror("fork");
     std::exit(1);
   }
   if (id_ == 0) {
@@ -115,8 +114,10 @@ namespace {
 std::string to_remove;
 void end_by_signal(int signal) {
   for (pid_t child : children) ::kill(child, SIGKILL);
-  std::error_code ignored;
-  std::filesystem::remove_all(to_remove, ignored);
+  for (pid_t child : children) ::waitpid(child, nullptr, 0);  // They may still be making files.
+  // A signal handler must not allocate memory. `exec` also ends the threads that write files.
+  ::execl("/bin/sh", "sh", "-c", R"(rm -rf -- "$0"; exit "$1")", to_remove.c_str(),
+          signal == SIGINT ? "130" : "143", nullptr);
   ::_exit(128 + signal);
 }
 }  // namespace

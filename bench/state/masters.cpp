@@ -1,8 +1,5 @@
 #include "bench/state/masters.hpp"
 
-#include <signal.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -110,35 +107,19 @@ std::optional<int> run_role(int argc, char** argv) {
   return made ? 0 : complain(made.error());
 }
 
-Process::Process(std::vector<std::string> words) {
-  std::string self = "/proc/self/exe";
-  std::vector<char*> arguments{self.data()};
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-  const pid_t parent = ::getpid();
-  id_ = ::fork();
-  if (id_ != 0) return;
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (::getppid() == parent) ::execv(self.c_str(), arguments.data());
-  ::_exit(127);
-}
-
-bool Process::wait() {
-  int status = 0;
-  ::waitpid(id_, &status, 0);
-  id_ = 0;
-  return WIFEXITED(status) && WEXITSTATUS(status) == 0;
-}
-
-void Process::kill() {
-  if (id_ <= 0) return;
-  ::kill(id_, SIGKILL);
-  wait();
-}
+Process::Process(std::vector<std::string> words)
+    : Child([&](const std::function<void()>&) {
+        std::string self = "/proc/self/exe";
+        std::vector<char*> arguments{self.data()};
+        for (std::string& word : words) arguments.push_back(word.data());
+        arguments.push_back(nullptr);
+        ::execv(self.c_str(), arguments.data());
+        ::_exit(127);
+      }) {}
 
 bool prepare_master(const std::string& directory, const Endpoint& endpoint, std::uint32_t tasks) {
   Process maker({"make", directory, to_string(endpoint), std::to_string(tasks)});
-  return maker.wait();
+  return maker.wait(3600);
 }
 
 std::vector<std::string> master_words(const std::string& directory, const Endpoint& endpoint,

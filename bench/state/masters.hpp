@@ -5,13 +5,12 @@
 // `main`.
 #pragma once
 
-#include <sys/types.h>
-
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "bench/log/processes.hpp"
 #include "cluster/types.hpp"
 
 namespace bench {
@@ -20,20 +19,10 @@ namespace bench {
 // started this program.
 std::optional<int> run_role(int argc, char** argv);
 
-// A child process, which ends with this one. The destructor ends it.
-class Process {
+// A child that runs this program with other arguments.
+class Process : public Child {
  public:
   explicit Process(std::vector<std::string> words);
-  ~Process() { kill(); }
-  Process(const Process&) = delete;
-  Process& operator=(const Process&) = delete;
-
-  pid_t id() const { return id_; }
-  bool wait();  // Waits until the process ends by itself. Returns false if it failed.
-  void kill();  // Sends SIGKILL and waits.
-
- private:
-  pid_t id_ = 0;
 };
 
 // Prepares the directory of the only master of a new cluster with this number of open tasks.

@@ -2,9 +2,7 @@
 
 Usage: test_benches.py FOLDER_OF_THE_PROGRAMS
 """
-import os
 import pathlib
-import signal
 import subprocess
 import sys
 import tempfile
@@ -45,14 +43,16 @@ class GivenDirectory(unittest.TestCase):
                 self.assertEqual(0, done.returncode, done.stderr)
                 self.assertEqual([folder / "mine"], list(folder.glob("*")))
 
-    def test_the_benchmark_of_masters_begins_in_a_directory_of_its_own(self):
-        folder = self.folder_with_file()  # A whole run would take half a minute.
-        with subprocess.Popen(command("master_bench --tasks 1 --dir DIR", folder), start_new_session=True) as run:
-            try:
-                until(lambda: list(folder.glob("*/*")), 60, "the benchmark has made its directories")
-            finally:
-                os.killpg(run.pid, signal.SIGKILL)
-        self.assertTrue((folder / "mine").exists())
+    def test_an_interrupted_run_leaves_the_directory_as_it_was(self):
+        for line in ("master_bench --tasks 1 --dir DIR", "service_bench --dir DIR"):
+            with self.subTest(line):
+                folder = self.folder_with_file()
+                with subprocess.Popen(command(line, folder)) as run:
+                    try:
+                        until(lambda at=folder: list(at.glob("*/*")), 60, "the benchmark has made its directories")
+                    finally:
+                        run.terminate()
+                self.assertEqual([folder / "mine"], list(folder.glob("*")))
 
     def test_a_file_is_refused_as_the_directory(self):
         file = self.folder_with_file() / "mine"
