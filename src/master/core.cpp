@@ -168,7 +168,7 @@ void Core::on_event(Timestamp at, const ClusterEvent& event, Effects& effects) {
     case Kind::task_kill_requested: return parts_.tasks.send_kill(event.task, effects);
     case Kind::task_ended: return parts_.tasks.on_ended(at, event, effects);
     case Kind::format_raised:
-      parts_.agents.on_format_raised(effects);
+      parts_.agents.on_format_raised(at, effects);
       return parts_.frameworks.on_format_raised(effects);
     case Kind::access_changed:
       parts_.agents.check_rights(at, effects);

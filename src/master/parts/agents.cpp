@@ -146,10 +146,14 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   if (!agent.losing && is_recorded(parts_.state, request)) {
     return complete_registration(at, request.agent, effects);
   }
-  effects.propose(RegisterAgent{record_of(request, at.wall, parts_.state.format())},
-                  if_refused([this, id, agent_id = request.agent](
+  propose_registration(at, agent, effects);
+}
+
+void Agents::propose_registration(Timestamp at, const Agent& link, Effects& effects) {
+  effects.propose(RegisterAgent{record_of(*link.registering, at.wall, parts_.state.format())},
+                  if_refused([this, session = link.session, id = link.registering->agent](
                                  Timestamp later, const std::string& why, Effects& then) {
-                    on_registration_refused(later, id, agent_id, why, then);
+                    on_registration_refused(later, session, id, why, then);
                   }));
 }
 
@@ -257,8 +261,10 @@ void Agents::on_changed(Timestamp at, const AgentId& id, Effects& effects) {
   set_offered(at, id);
 }
 
-void Agents::on_format_raised(Effects& effects) const {
+void Agents::on_format_raised(Timestamp at, Effects& effects) {
   for (const auto& [id, link] : agents_) {
+    // Its command was made for the earlier format, and would not complete the registration.
+    if (link.registering) propose_registration(at, link, effects);
     const AgentRecord* record = parts_.state.find(id);
     if (!link.reconciled || !record) continue;
     const bool reserves =

@@ -36,7 +36,7 @@ class Agents {
   void on_lost(Timestamp, const AgentId&, const std::string& why, Effects&);
   void on_changed(Timestamp, const AgentId&, Effects&);
   // Stores what the state could not hold before.
-  void on_format_raised(Effects&) const;
+  void on_format_raised(Timestamp, Effects&);
   // Ends the sessions of agents that may not be agents by now, and tells the others whether there
   // are permissions.
   void check_rights(Timestamp, Effects&);
@@ -97,6 +97,7 @@ class Agents {
     std::optional<bool> told_enforced;
   };
 
+  void propose_registration(Timestamp, const Agent&, Effects&);
   void complete_registration(Timestamp, const AgentId&, Effects&);
   void on_registration_refused(Timestamp, SessionId, const AgentId&, const std::string& why,
                                Effects&);

@@ -121,9 +121,9 @@ void Frameworks::on(Timestamp at, SessionId id, const wire::Subscribe& call, Eff
   if (!link.registering && record && *record == record_of(call, framework, record->since, format)) {
     return complete_subscription(at, framework, effects);
   }
-  link.registering = true;
+  link.registering = record_of(call, framework, at.wall, format);
   effects.propose(
-      RegisterFramework{record_of(call, framework, at.wall, format)},
+      RegisterFramework{*link.registering},
       if_refused([this, framework](Timestamp later, const std::string& why, Effects& then) {
         on_registration_refused(later, framework, why, then);
       }));
@@ -145,8 +145,9 @@ void Frameworks::on_disconnected(Timestamp at, const FrameworkId& id, Effects& e
 
 void Frameworks::on_format_raised(Effects& effects) const {
   for (const auto& [id, link] : frameworks_) {
-    const FrameworkRecord* known = parts_.state.find(id);
-    if (!link.subscribed || !known || known->info == link.info) continue;
+    const FrameworkRecord* known = link.subscribed ? parts_.state.find(id) : nullptr;
+    if (link.registering) known = &*link.registering;
+    if (!known || known->info == link.info) continue;
     FrameworkRecord record = *known;
     record.info = link.info;
     effects.propose(RegisterFramework{std::move(record)});
@@ -157,7 +158,7 @@ void Frameworks::on_registered(Timestamp at, const FrameworkId& id, Effects& eff
   const FrameworkRecord* record = parts_.state.find(id);
   if (!record || record->state != FrameworkRecord::State::active) return;
   Framework& link = frameworks_[id];
-  link.registering = false;
+  link.registering.reset();
   parts_.allocator.add_framework(id, record->role);
   parts_.allocator.set_framework_active(id, link.subscribed);
   if (link.session && !link.subscribed) {
@@ -424,7 +425,7 @@ void Frameworks::forgive_silence(Time until) {
 void Frameworks::on_registration_refused(Timestamp at, const FrameworkId& id,
                                          const std::string& why, Effects& effects) {
   auto entry = frameworks_.find(id);
-  if (entry == frameworks_.end() || !std::exchange(entry->second.registering, false)) return;
+  if (entry == frameworks_.end() || !std::exchange(entry->second.registering, {})) return;
   const SessionId session = entry->second.session;
   if (!parts_.state.find(id)) frameworks_.erase(entry);
   if (session) end_session(at, session, Errc::invalid_argument, why, effects);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
 #include "master/live_view.hpp"
@@ -72,7 +73,6 @@ class Frameworks {
     SessionId session;
     std::uint64_t newest_session = 0;  // See `Sessions::drop_if_older`.
     bool subscribed = false;           // Subscribed was sent on `session`.
-    bool registering = false;          // A RegisterFramework command is in progress.
     bool removing = false;             // A RemoveFramework command is in progress.
     bool is_caught_up = false;         // `streams` includes the ends of earlier terms.
     bool disconnecting = false;        // A DisconnectFramework command is in progress.
@@ -88,6 +88,7 @@ class Frameworks {
     Caller caller;  // As the token describes it.
     WallTime token_ends = WallTime::max();
     std::map<TaskId, UpdateStream> streams;
+    std::optional<FrameworkRecord> registering;  // Set while its command is in progress.
   };
 
   FrameworkId new_id();

@@ -16,6 +16,23 @@ TEST_CASE("an agent hears that it is registered once that is committed", "[maste
   CHECK(registered[0].cluster == world.options.cluster);
 }
 
+TEST_CASE("a registration completes if the format is raised before its command is applied",
+          "[master][agents]") {
+  World world;
+  if (GENERATE(false, true)) world.apply(RaiseFormat{.format = 8});
+  auto request = world.description("a", "cpus:4");
+  request.attributes = {{"rack", "a7"}};
+  request.reserved = {{{Holder{.role = "eng", .is_static = true}}, resources("cpus:2")}};
+  const SessionId agent = world.open(Lane::agent);
+  world.agent_says(agent, request);
+  world.apply(RaiseFormat{.format = 9});
+  world.apply_all();
+  CHECK(world.heard<wire::AgentRegistered>(agent).size() == 1);
+  CHECK(world.state.find(AgentId("a"))->attributes == request.attributes);
+  CHECK(world.state.find(AgentId("a"))->reservations == request.reserved);
+  CHECK(broken_invariant(world.core->parts()) == "");
+}
+
 TEST_CASE("an agent that comes back unchanged is registered without a command",
           "[master][agents]") {
   World world;
