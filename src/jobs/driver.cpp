@@ -43,6 +43,15 @@ OwnMaster own_master(master::MasterDriver& driver) {
       .close = [&driver](runtime::SessionId id) { driver.close(id); }};
 }
 
+// Launches that follow each other in the log are mostly committed together, and then reach their
+// agent with one system call. The order of each agent's launches stays.
+std::vector<const JobLaunch*> by_agent(const std::vector<JobLaunch>& launches) {
+  std::vector<const JobLaunch*> sorted;
+  for (const JobLaunch& launch : launches) sorted.push_back(&launch);
+  std::ranges::stable_sort(sorted, {}, &JobLaunch::agent);
+  return sorted;
+}
+
 // Proposes launches when it is committed where their volumes are. Until then they hold their
 // resources like any other launch. If the document is refused, the launches are refused too.
 void launch_first(master::Timestamp at, master::Core& core, FirstLaunches first,
@@ -204,8 +213,8 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
   JobEffects wanted;
   core_.place(at.now, market, wanted);
   for (const AgentId& agent : wanted.withdrawn) core.withdraw_offers(at, agent, effects);
-  for (const JobLaunch& launch : wanted.launches) {
-    core.launch_claimed(at, jobs_framework(), launch.agent, launch.task, launch.account, effects);
+  for (const JobLaunch* one : by_agent(wanted.launches)) {
+    core.launch_claimed(at, jobs_framework(), one->agent, one->task, one->account, effects);
   }
   for (FirstLaunches& first : wanted.first_launches) {
     launch_first(at, core, std::move(first), effects);

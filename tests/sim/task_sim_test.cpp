@@ -1,5 +1,6 @@
 // Whole clusters under seeded faults: some hundred seeds, and a test that the checker detects
 // errors.
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -7,6 +8,7 @@
 #include "sim/network.hpp"
 #include "sim/paths.hpp"
 #include "sim/tasks/checker.hpp"
+#include "sim/tasks/cluster.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;
@@ -50,6 +52,38 @@ struct Listener final : runtime::SessionHandler {
   std::string heard;
 };
 
+// A cluster with three agents and no faults, some seconds after its start.
+struct Undisturbed {
+  Undisturbed(std::uint64_t seed, std::size_t masters)
+      : world(seed), cluster(world, network, options_of(masters)) {
+    cluster.start_all();
+    go_on();
+  }
+  ~Undisturbed() {
+    cluster.crash_all();
+    world.end();
+  }
+  void go_on() {
+    const Time until = world.now() + std::chrono::seconds(5);
+    while (world.step(until)) cluster.look();
+  }
+  TaskClusterOptions options_of(std::size_t masters) {
+    TaskClusterOptions options{.masters = masters, .resources = *Resources::parse("cpus:8")};
+    options.plan = [](auto&&...) { return TaskPlan{}; };
+    options.on_entry = [this](Position, const std::vector<ClusterEvent>& events, auto&) {
+      for (const ClusterEvent& event : events) {
+        if (event.kind == ClusterEvent::Kind::task_launched) launched_on.push_back(event.agent);
+      }
+    };
+    return options;
+  }
+
+  std::vector<AgentId> launched_on;  // In the order of the log, for each master that applies it.
+  World world;
+  Network network{world};
+  TaskCluster cluster;
+};
+
 }  // namespace
 
 TEST_CASE("a message that arrives at the end of a pause does not overtake earlier ones",
@@ -80,6 +114,29 @@ TEST_CASE("a message that arrives at the end of a pause does not overtake earlie
   send_in(250, "kill ");
   run(1000);
   CHECK(at_master.heard == "run kill ");
+}
+
+TEST_CASE("agents of a new cluster register at their first attempt", "[sim][tasks]") {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    INFO("seed " << seed);
+    Undisturbed run(seed, seed % 2 == 0 ? 3 : 1);
+    REQUIRE(run.cluster.leader() != nullptr);
+    CHECK(run.cluster.unsettled() == "");
+    CHECK(run.cluster.leader()->core->counters().agent_registrations == 3);
+  }
+}
+
+TEST_CASE("launches for one agent follow each other in the log, so that they are sent together",
+          "[sim][tasks]") {
+  Undisturbed run(1, 1);
+  StageSpec stage{.name = "main", .instances = 12};
+  stage.command.argv = {"true"};
+  stage.resources = Resources::parse("cpus:1").value();
+  REQUIRE(run.cluster.propose(SubmitJob{.job = {.id = JobId("j"), .stages = {stage}}}));
+  run.go_on();
+  std::vector<AgentId>& agents = run.launched_on;
+  CHECK(agents.size() == 12);
+  CHECK(std::unique(agents.begin(), agents.end()) - agents.begin() == 3);
 }
 
 TEST_CASE("every task of a cluster ends once whatever fails, and many things fail in 250 seeds",
