@@ -122,7 +122,7 @@ def free_ports(count):
 
 @contextlib.contextmanager
 def starting_alone():
-    """Lets no other test start a cluster meanwhile, because both could choose the same free port."""
+    """Lets no other test start a cluster meanwhile, which could take the ports of a daemon that is down."""
     with open(os.path.join(tempfile.gettempdir(), f"cluster-system-start-{os.getuid()}.lock"), "w") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
         yield

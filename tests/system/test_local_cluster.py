@@ -1,5 +1,6 @@
 """`up` and `down`: two clusters at the same time, repeated `up`, kept directories, and complete
 removal."""
+import concurrent.futures
 import contextlib
 import http.client
 import json
@@ -324,6 +325,15 @@ class KeptDirectoryTest(unittest.TestCase):
         self.down(cluster)
         self.up("c", *option)
         self.assert_serves_http(wanted)
+
+    def test_clusters_that_start_at_the_same_time_get_different_ports(self):
+        arguments = ("--masters", "1", "--agents", "0", "--http-port", str(free_ports(1)[0]))
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            clusters = list(pool.map(lambda name: self.up(name, *arguments)[0], "abcd"))
+        ports = {self.http_port(cluster, "master-1") for cluster in clusters}
+        self.assertEqual(len(ports), 4)
+        for port in ports:
+            self.assert_serves_http(port)
 
     def test_a_description_by_an_earlier_version_with_a_port_that_no_master_uses(self):
         cluster = self.make(agents="1", k="v")

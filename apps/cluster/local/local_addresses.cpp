@@ -4,10 +4,13 @@
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <csignal>
+#include <map>
 #include <set>
 
 #include "base/random.hpp"
@@ -15,6 +18,7 @@
 #include "cluster_starter.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "replog/recovery/moved_members.hpp"
+#include "runtime/private_descriptor.hpp"
 
 namespace cluster::app {
 namespace {
@@ -44,8 +48,6 @@ void end_minority(LocalCluster& cluster) {
   find_processes(cluster);
 }
 
-}  // namespace
-
 bool is_port_free(std::uint16_t port) {
   int descriptor = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (descriptor < 0) return false;
@@ -61,11 +63,30 @@ bool is_port_free(std::uint16_t port) {
   return bound;
 }
 
+// Returns true if a port on 127.0.0.1 is free, and then keeps every other `up` from choosing it
+// until this process ends. By then its daemon listens. The claim is a socket with an abstract name,
+// which belongs to the network namespace as the port does, and leaves no file.
+bool claim_port(std::uint16_t port) {
+  static std::map<std::uint16_t, runtime::PrivateDescriptor> claims;
+  if (claims.contains(port)) return true;
+  runtime::PrivateDescriptor claim([] { return ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0); });
+  sockaddr_un name{.sun_family = AF_UNIX};
+  fmt::format_to(name.sun_path + 1, "cluster up {}", port);
+  const bool is_of_other =
+      ::bind(claim.get(), reinterpret_cast<sockaddr*>(&name), sizeof name) != 0 &&
+      errno == EADDRINUSE;
+  if (is_of_other || !is_port_free(port)) return false;
+  claims.emplace(port, std::move(claim));
+  return true;
+}
+
+}  // namespace
+
 Result<std::uint16_t> take_free_port(std::vector<std::uint16_t>& taken, std::uint16_t usual) {
   Random random(system_random());
   std::uint16_t port = usual;
   for (int attempt = 0; attempt < 2000; ++attempt) {
-    if (port != 0 && std::ranges::find(taken, port) == taken.end() && is_port_free(port)) {
+    if (port != 0 && std::ranges::find(taken, port) == taken.end() && claim_port(port)) {
       return taken.emplace_back(port);
     }
     port = static_cast<std::uint16_t>(random.between(port_min, port_end));
@@ -92,7 +113,7 @@ Result<std::vector<Peer>> settle_addresses(LocalCluster& cluster) {
   std::vector<Peer> moved;
   for (auto* daemons : {&cluster.masters, &cluster.agents}) {
     for (LocalDaemon& daemon : *daemons) {
-      if (daemon.runs() || is_port_free(daemon.endpoint.port)) continue;
+      if (daemon.runs() || claim_port(daemon.endpoint.port)) continue;
       auto port = take_free_port(taken);
       if (!port) return std::move(port).error();
       daemon.endpoint.port = *port;
@@ -116,7 +137,7 @@ Result<void> settle_http(LocalCluster& cluster) {
     for (LocalDaemon& daemon : *daemons) {
       const auto http = daemon.http();
       if (daemon.runs() || !http) continue;
-      if (settled.insert(http->port).second && is_port_free(http->port)) continue;
+      if (settled.insert(http->port).second && claim_port(http->port)) continue;
       auto port = take_free_port(taken);
       if (!port) return std::move(port).error();
       daemon.move_http(*port);

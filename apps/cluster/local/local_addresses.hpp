@@ -16,9 +16,9 @@ namespace cluster::app {
 inline constexpr std::uint16_t task_port_min = 23'000;
 inline constexpr std::uint16_t task_port_end = 32'700;
 
-bool is_port_free(std::uint16_t port);  // On 127.0.0.1, now.
 // Returns a port on 127.0.0.1 that is free now and not among `taken`, and adds it to them. It is
-// `usual` if possible, and otherwise outside of the range from which the kernel assigns ports.
+// `usual` if possible, and otherwise outside of the range from which the kernel assigns ports. No
+// other `up` chooses it while this process runs.
 Result<std::uint16_t> take_free_port(std::vector<std::uint16_t>& taken, std::uint16_t usual = 0);
 std::vector<std::uint16_t> ports_of(const LocalCluster&);  // Also those for HTTP.
 
