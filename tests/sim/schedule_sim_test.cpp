@@ -95,6 +95,22 @@ TEST_CASE("the checker accepts a run at its time", "[sim][schedules]") {
   CHECK_THAT(schedule.checker.check(at_hour(27)), Catch::Contains("forgot 2026-02-02T02:00:00Z"));
 }
 
+TEST_CASE("the checker knows a run that a removed schedule of the same name began",
+          "[sim][schedules]") {
+  Scheduled schedule;
+  const ScheduleRecord unused = schedule.record;
+  schedule.begin(at_hour(2), at_hour(2));
+  const DocumentRecord& document = *schedule.state.documents().get("schedule/report");
+  schedule.apply(RemoveDocument{document.name, document.revision});
+  schedule.record = unused;  // As when it is submitted after the clock was set back.
+  schedule.save({});
+  schedule.begin(at_hour(2), at_hour(2));
+  schedule.record.last = at_hour(26);
+  schedule.record.message = "no run at 2026-02-02T02:00:00Z: the run before it went on";
+  schedule.save({});
+  CHECK(schedule.violation() == "");
+}
+
 TEST_CASE("the checker finds runs of wrong times, and times without a run", "[sim][schedules]") {
   Scheduled early;
   early.begin(at_hour(1), at_hour(2));

@@ -91,9 +91,14 @@ void ScheduleChecker::on_entry(Position at, const std::vector<ClusterEvent>& eve
   auto record = parse_schedule_record(document->value.view());
   if (!record) return violated(*changed, "cannot be read: " + record.error().context);
   const auto [known, is_new] = schedules_.try_emplace(*changed);
-  if (!is_new) return on_record(known->second, *record, begun, now);
-  known->second.calm_after = record->last;
-  known->second.record = *std::move(record);
+  if (is_new) {
+    known->second.calm_after = record->last;
+    known->second.record = *std::move(record);
+    return;
+  }
+  on_record(known->second, *record, begun, now);
+  // If the clock was set back, a time may be due whose run a removed schedule of this name began.
+  for (const std::string& run : record->runs) on_job(JobId(run), state);
 }
 
 void ScheduleChecker::on_job(const JobId& id, const ClusterState& state) {

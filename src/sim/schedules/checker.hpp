@@ -41,9 +41,10 @@ class ScheduleChecker {
  private:
   struct Schedule {
     ScheduleRecord record;
-    std::set<JobId> runs;     // They go on.
-    std::set<JobId> retried;  // These go on again, because an operator wanted that.
-    Time idle_since{};        // If `runs` is empty.
+    std::set<JobId> runs;  // They go on.
+    // These go on again, because an operator wanted that, or are those of a removed schedule.
+    std::set<JobId> retried;
+    Time idle_since{};  // If `runs` is empty.
     // Runs went on after the last change of the record, so the leader may have seen them when it
     // proposed the next one.
     bool was_busy = false;
