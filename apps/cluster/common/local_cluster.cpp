@@ -112,10 +112,13 @@ std::string list_of(const std::vector<LocalDaemon>& masters, bool has_ids) {
 
 }  // namespace
 
+std::string LocalDaemon::value_of(const std::string& option) const {
+  const auto at = std::ranges::find(settings, option);
+  return settings.end() - at < 2 ? "" : at[1];
+}
+
 std::optional<Endpoint> LocalDaemon::http() const {
-  const auto option = std::ranges::find(settings, "--http");
-  if (settings.end() - option < 2) return std::nullopt;
-  auto address = parse_endpoint(option[1]);
+  auto address = parse_endpoint(value_of("--http"));
   return address ? std::optional(*std::move(address)) : std::nullopt;
 }
 

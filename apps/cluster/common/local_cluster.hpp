@@ -26,6 +26,8 @@ struct LocalDaemon {
   Process process;                    // None: it does not run. Set by `find_processes`.
 
   bool runs() const { return process.pid != 0; }
+  // Returns the value of an option among the settings; empty: there is none.
+  std::string value_of(const std::string& option) const;
   std::optional<Endpoint> http() const;  // The address of `--http` among the settings.
   void move_http(std::uint16_t port);    // Does nothing if it has no such address.
 };

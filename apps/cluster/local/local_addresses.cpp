@@ -1,11 +1,8 @@
 #include "local_addresses.hpp"
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
-#include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -16,9 +13,9 @@
 #include "base/random.hpp"
 #include "client.hpp"
 #include "cluster_starter.hpp"
+#include "net/socket.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "replog/recovery/moved_members.hpp"
-#include "runtime/private_descriptor.hpp"
 
 namespace cluster::app {
 namespace {
@@ -48,34 +45,19 @@ void end_minority(LocalCluster& cluster) {
   find_processes(cluster);
 }
 
-bool is_port_free(std::uint16_t port) {
-  int descriptor = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (descriptor < 0) return false;
-  int on = 1;
-  ::setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  bool bound = ::bind(descriptor, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 &&
-               ::listen(descriptor, 1) == 0;
-  ::close(descriptor);
-  return bound;
-}
-
 // Returns true if a port on 127.0.0.1 is free, and then keeps every other `up` from choosing it
 // until this process ends. By then its daemon listens. The claim is a socket with an abstract name,
 // which belongs to the network namespace as the port does, and leaves no file.
 bool claim_port(std::uint16_t port) {
-  static std::map<std::uint16_t, runtime::PrivateDescriptor> claims;
+  static std::map<std::uint16_t, net::Descriptor> claims;
   if (claims.contains(port)) return true;
-  runtime::PrivateDescriptor claim([] { return ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0); });
+  net::Descriptor claim([] { return ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0); });
   sockaddr_un name{.sun_family = AF_UNIX};
   fmt::format_to(name.sun_path + 1, "cluster up {}", port);
   const bool is_of_other =
       ::bind(claim.get(), reinterpret_cast<sockaddr*>(&name), sizeof name) != 0 &&
       errno == EADDRINUSE;
-  if (is_of_other || !is_port_free(port)) return false;
+  if (is_of_other || !net::open_listener({"127.0.0.1", port})) return false;
   claims.emplace(port, std::move(claim));
   return true;
 }

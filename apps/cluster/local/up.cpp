@@ -161,11 +161,6 @@ Result<std::optional<LocalCluster>> known_cluster(const std::string& directory) 
   return std::optional<LocalCluster>();
 }
 
-std::string value_of(const std::vector<std::string>& arguments, const std::string& flag) {
-  auto at = std::find(arguments.begin(), arguments.end(), flag);
-  return at == arguments.end() || at + 1 == arguments.end() ? "" : *(at + 1);
-}
-
 // Returns the options that differ from those with which the cluster was made.
 std::vector<std::string> differing_options(const LocalCluster& cluster, const UpOptions& options) {
   std::vector<std::string> differing;
@@ -178,13 +173,13 @@ std::vector<std::string> differing_options(const LocalCluster& cluster, const Up
   };
   auto differs_at = [](const std::vector<LocalDaemon>& daemons, const char* flag,
                        const std::string& wanted) {
-    return !daemons.empty() && value_of(daemons.front().settings, flag) != wanted;
+    return !daemons.empty() && daemons.front().value_of(flag) != wanted;
   };
   check("--insecure", options.insecure != cluster.insecure);
   check("--masters", options.masters != cluster.masters.size());
   check("--agents", options.agents != cluster.agents.size());
   if (!cluster.agents.empty()) {
-    auto has = Resources::parse(value_of(cluster.agents.front().settings, "--resources"));
+    auto has = Resources::parse(cluster.agents.front().value_of("--resources"));
     auto wanted = Resources::parse(resources_of(same_agents, 1, cluster.directory, task_port_min));
     check("--agent-cpus", has && wanted && has->cpus() != wanted->cpus());
     check("--agent-mem", has && wanted && has->mem() != wanted->mem());
