@@ -30,6 +30,7 @@ Child::Child(const std::function<void(const std::function<void()>&)>& body) {
   int ends[2];
   if (::pipe(ends) != 0) std::abort();
   std::fflush(nullptr);
+  const pid_t parent = ::getpid();
   id_ = ::fork();
   if (id_ < 0) {
     std::perror("fork");
@@ -37,7 +38,8 @@ Child::Child(const std::function<void(const std::function<void()>&)>& body) {
   }
   if (id_ == 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    ::signal(SIGINT, SIG_IGN);  // The parent ends this process.
+    if (::getppid() != parent) ::_exit(1);  // It ended before that.
+    ::signal(SIGINT, SIG_IGN);              // The parent ends this process.
     ::close(ends[1]);
     for (int pipe : pipes) ::close(pipe);
     body([end = ends[0]] {
@@ -54,9 +56,7 @@ Child::Child(const std::function<void(const std::function<void()>&)>& body) {
   children.insert(id_);
 }
 
-Child::~Child() {
-  if (id_ != 0) kill();
-}
+Child::~Child() { kill(); }
 
 bool Child::wait(double seconds_max) {
   auto end = Clock::now() + seconds(seconds_max);
@@ -76,10 +76,11 @@ void Child::finish() {
   if (id_ == 0) return;
   pipes.erase(pipe_);
   ::close(std::exchange(pipe_, -1));
-  if (!wait(5) && id_ != 0) kill();
+  if (!wait(5)) kill();
 }
 
 void Child::kill() {
+  if (id_ == 0) return;  // The signal would go to the whole process group.
   ::kill(id_, SIGKILL);
   wait(60);
 }
