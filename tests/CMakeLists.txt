@@ -4,10 +4,15 @@
 #
 # cluster_test(unit_base unit/base/*.cpp LINK cluster::base) adds a test program. All share one
 # Catch main.
-find_package(Catch2 2 REQUIRED)
+find_package(Catch2 QUIET)
+if(NOT Catch2_FOUND)
+  message(STATUS "Tests are not built: Catch2 is not installed (tools/setup installs it)")
+  return()
+endif()
 include(Catch)
 add_library(catch_main OBJECT main.cpp)
 target_compile_features(catch_main PUBLIC cxx_std_20)
+target_compile_definitions(catch_main PUBLIC CLUSTER_CATCH_VERSION=${Catch2_VERSION_MAJOR})
 target_compile_options(catch_main PRIVATE -O0 -g0)
 target_link_libraries(catch_main PUBLIC Catch2::Catch2)
 target_include_directories(catch_main PUBLIC ${PROJECT_SOURCE_DIR})
@@ -24,8 +29,10 @@ function(cluster_test name)
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 120)
   endif()
-  catch_discover_tests(${name} TEST_PREFIX "${name}: " DISCOVERY_MODE PRE_TEST PROPERTIES
-    TIMEOUT ${ARG_TIMEOUT} PROCESSORS 2)
+  # SKIP_IS_FAILURE keeps Catch2 3 from replacing our SKIP_RETURN_CODE. Catch2 2 succeeds if it finds no test of
+  # the given name, as happens to names with a semicolon.
+  catch_discover_tests(${name} SKIP_IS_FAILURE TEST_PREFIX "${name}: " DISCOVERY_MODE PRE_TEST PROPERTIES
+    TIMEOUT ${ARG_TIMEOUT} PROCESSORS 2 SKIP_RETURN_CODE 77 FAIL_REGULAR_EXPRESSION "No test cases matched")
 endfunction()
 
 # Each folder defines its own tests. New folders are found automatically.

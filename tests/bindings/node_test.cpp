@@ -158,13 +158,13 @@ TEST_CASE("a node's options that make no sense are refused with what would be ri
     return std::string(cluster_error_text());
   };
   options.listen = "nowhere";
-  CHECK_THAT(refused(), Catch::Matchers::Contains("cluster_node_options.listen"));
+  CHECK_THAT(refused(), Catch::Contains("cluster_node_options.listen"));
   options.listen = "127.0.0.1:1";
   options.founders = 3;
   options.discovery = "file";
-  CHECK_THAT(refused(), Catch::Matchers::Contains("cluster_node_options.discovery"));
+  CHECK_THAT(refused(), Catch::Contains("cluster_node_options.discovery"));
   options.join = "token";
-  CHECK_THAT(refused(), Catch::Matchers::Contains("found a cluster, or join one"));
+  CHECK_THAT(refused(), Catch::Contains("found a cluster, or join one"));
 }
 
 TEST_CASE("copies share out pieces, hand them over, and know who has which", "[c]") {

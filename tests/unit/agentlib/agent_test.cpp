@@ -421,7 +421,7 @@ TEST_CASE("a checkpoint without tasks has room for the terms of later leaders",
   auto opened = open_lmdb_checkpoint(directory.path(), AgentId("agent-a"));
   REQUIRE(opened);
   if (occupied(file) < room) {
-    WARN("skipped: the file system here does not allocate blocks in advance");
+    MARK_SKIPPED("the file system here does not allocate blocks in advance");
     return;
   }
   // An earlier version has allocated nothing.

@@ -112,7 +112,7 @@ TEST_CASE("a service with a delegated group limits its tasks there, and moves ou
     tree.make_v2(service + below);
   }
   if (::setxattr(tree.at(service).c_str(), "user.delegate", "1", 1, 0) != 0) {
-    WARN("skipped: the file system here has no user attributes");
+    MARK_SKIPPED("the file system here has no user attributes");
     return;
   }
 
@@ -135,7 +135,10 @@ TEST_CASE("a service whose processes have a group below the delegated one uses t
           "[agentlib][cgroup]") {
   GroupTree tree;
   for (const char* group : {"", "agent.service", "agent.service/main"}) tree.make_v2(group);
-  if (::setxattr(tree.at("agent.service").c_str(), "user.delegate", "1", 1, 0) != 0) return;
+  if (::setxattr(tree.at("agent.service").c_str(), "user.delegate", "1", 1, 0) != 0) {
+    MARK_SKIPPED("the file system here has no user attributes");
+    return;
+  }
   CHECK(delegated_group(tree.place_v2("agent.service/main")) == tree.at("agent.service"));
 }
 

@@ -69,7 +69,7 @@ TEST_CASE("cgroup v2 gets all limits of a task", "[agentlib][cgroup]") {
     (*cgroups)->leave();
     return;
   }
-  WARN("skipped: " << why);
+  MARK_SKIPPED(why);
 }
 
 TEST_CASE("a machine keeps some of its memory for itself", "[agentlib]") {

@@ -217,7 +217,7 @@ TEST_CASE("a task can use only its own GPUs, also after a restart of the agent",
     ExtendedAgent world(directory.path(), options);
     CHECK(world.agent->resources().scalar("gpus") == Scalar::whole(2));
     if (!world.agent->isolation().starts_with("cgroup") || ::geteuid() != 0) {
-      WARN("skipped: devices cannot be refused here: " << world.agent->isolation());
+      MARK_SKIPPED("devices cannot be refused here: " << world.agent->isolation());
       return;
     }
     REQUIRE(world.agent->launch(shell_task("none", try_devices + "echo $FAKE_DEVICES")).get());
@@ -257,7 +257,7 @@ TEST_CASE("cgroup v2 refuses devices with a program in the kernel", "[agentlib][
     CHECK(code == 0);
     return;
   }
-  WARN("skipped: this machine has no cgroup v2 that this user may use");
+  MARK_SKIPPED("this machine has no cgroup v2 that this user may use");
 }
 
 TEST_CASE("a sink gets all output of a task in order, also what it refused at first",

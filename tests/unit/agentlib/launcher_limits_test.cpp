@@ -20,7 +20,7 @@ TEST_CASE("a task is held to its memory where cgroups are writable, and its grou
           "[agentlib][process][cgroup]") {
   LauncherWorld world(true);
   if (!world.why_no_cgroups.empty()) {
-    WARN("skipped: cgroups are not writable here: " << world.why_no_cgroups);
+    MARK_SKIPPED("cgroups are not writable here: " << world.why_no_cgroups);
     return;
   }
   world.open();

@@ -89,7 +89,7 @@ TEST_CASE("an agent tells what its tasks use", "[agentlib][monitor]") {
   const bool cgroups = GENERATE(false, true);
   MonitorWorld world(cgroups);
   if (cgroups && world.agent->isolation().starts_with("none")) {
-    WARN("skipped: " << world.agent->isolation());
+    MARK_SKIPPED(world.agent->isolation());
     return;
   }
   CHECK(world.usage() == TaskUsage{});
@@ -123,7 +123,7 @@ TEST_CASE("a task in its own network has its own traffic", "[agentlib][monitor]"
   TaskSpec spec = shell_task("lonely", "exec sleep 1000");
   spec.settings.network.mode = NetworkMode::none;
   if (auto launched = world.agent->launch(spec).get(); !launched) {
-    WARN("skipped: " << launched.error().context);
+    MARK_SKIPPED(launched.error().context);
     return;
   }
   REQUIRE(eventually([&] { return world.usage().processes > 0; }));

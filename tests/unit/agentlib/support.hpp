@@ -97,7 +97,7 @@ inline bool can_release(const std::string& directory) {
   int file = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
   int code = release_blocks(file, 0, 4096);
   ::close(file);
-  if (code != 0) WARN("skipped: the file system here does not release parts of files");
+  if (code != 0) MARK_SKIPPED("the file system here does not release parts of files");
   return code == 0;
 }
 

@@ -40,7 +40,7 @@ TEST_CASE("a history in a file is checked, and the shortest failing beginning is
                                                  "line 6: get x = nothing   <- cannot be"});
 }
 
-TEST_CASE("lines of several clients may stand in any order; their times count", "[app][wgl]") {
+TEST_CASE("lines of several clients may stand in any order: their times count", "[app][wgl]") {
   CHECK(report_of(R"({"type":"invoke","client":"a","call":"get","key":"x","time":3}
 {"type":"return","client":"a","value":"1","time":4}
 {"type":"invoke","client":"b","call":"put","key":"x","value":"1","time":1}

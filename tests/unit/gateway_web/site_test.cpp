@@ -22,7 +22,7 @@ TEST_CASE("browsers are sent to the web UI, and tools are not", "[gateway][web]"
 
 TEST_CASE("every path of the web UI shows its first page, once", "[gateway][web]") {
   if (site_files().empty()) {
-    WARN("this build has no web/");
+    MARK_SKIPPED("this build has no web/");
     return;
   }
   const auto first = site_response(get("/ui/"));

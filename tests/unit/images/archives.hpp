@@ -15,6 +15,15 @@ namespace image_test {
 
 using namespace agent_test;
 
+// This machine's architecture, as OCI images name it.
+#if defined(__aarch64__)
+inline const std::string architecture = "arm64";
+#elif defined(__riscv)
+inline const std::string architecture = "riscv64";
+#else
+inline const std::string architecture = "amd64";
+#endif
+
 struct TarFile {
   std::string path;
   std::string contents{};
@@ -92,9 +101,9 @@ inline TestImage make_image(const std::vector<std::string>& layers, const std::s
     image.layers.push_back(digest_of(layer));
     list += (list.empty() ? "" : ",") + type + "layer.v1.tar+gzip\"," + add(layer);
   }
-  const std::string settings = "{\"architecture\":\"amd64\",\"os\":\"linux\",\"config\":{" +
-                               config + "},\"rootfs\":{\"type\":\"layers\",\"diff_ids\":[" +
-                               contents + "]}}";
+  const std::string settings =
+      "{\"architecture\":\"" + architecture + "\",\"os\":\"linux\",\"config\":{" + config +
+      "},\"rootfs\":{\"type\":\"layers\",\"diff_ids\":[" + contents + "]}}";
   image.manifest =
       "{\"schemaVersion\":2,\"mediaType\":\"application/vnd.oci.image.manifest.v1+json\","
       "\"config\":" +
@@ -125,7 +134,7 @@ inline std::string write_layout(const TestImage& image, const std::string& direc
 inline std::optional<std::string> busybox_layer() {
   const std::string busybox = contents_of("/bin/busybox");
   if (busybox.empty()) {
-    WARN("skipped: there is no /bin/busybox; install busybox-static");
+    MARK_SKIPPED("there is no /bin/busybox; install busybox-static");
     return std::nullopt;
   }
   std::vector<TarFile> files = {{.path = "bin/", .type = '5', .mode = 0755},
@@ -140,7 +149,7 @@ inline std::optional<std::string> busybox_layer() {
 // False, with a note, if images cannot be read here.
 inline bool has_skopeo() {
   if (std::system("command -v skopeo >/dev/null") == 0) return true;
-  WARN("skipped: skopeo is not installed");
+  MARK_SKIPPED("skopeo is not installed");
   return false;
 }
 

@@ -190,7 +190,7 @@ TEST_CASE("a compressed file that is no archive is unpacked, too", "[images][dow
 
 TEST_CASE("zip archives are unpacked", "[images][download]") {
   if (std::system("command -v bsdtar >/dev/null") != 0) {
-    WARN("skipped: bsdtar is not installed");
+    MARK_SKIPPED("bsdtar is not installed");
     return;
   }
   DownloadWorld world;
@@ -227,7 +227,7 @@ TEST_CASE("a task gets only files of the machine that everybody or the operator 
   CHECK(code_of("nothing", {}) == Errc::not_found);
   CHECK(code_of("secret", {place}) == Errc::ok);
   if (::geteuid() != 0) {
-    WARN("partly skipped: only an agent of root has more rights than its tasks");
+    MARK_SKIPPED("only an agent of root has more rights than its tasks");
     return;
   }
   CHECK(code_of("secret", {}) == Errc::permission);

@@ -348,7 +348,7 @@ TEST_CASE("a registry's images are pulled by tag and by digest, with credentials
   if (!has_skopeo()) return;
   RealRegistry registry;
   if (!registry) {
-    WARN("skipped: docker-registry is not installed");
+    MARK_SKIPPED("docker-registry is not installed");
     return;
   }
   TestDirectory directory;

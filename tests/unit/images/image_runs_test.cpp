@@ -63,7 +63,11 @@ TEST_CASE("a user above 65535 owns its files, and needs no account", "[images][d
                              "echo >>/odd && /bin/busybox chown 7 /odd && ls -n /odd | "
                              "/bin/busybox awk '{print $3}'");
   root.settings.user = "root:0";
-  if (::geteuid() == 0) CHECK(image.output_of(root) == "7\n0");
+  if (::geteuid() == 0) {
+    CHECK(image.output_of(root) == "7\n0");
+  } else {
+    MARK_SKIPPED("only root can change the owner of a file");
+  }
   TaskSpec other = image_task("other", image.name, "id -u");
   other.settings.user = "2000000000";
   CHECK(image.output_of(other) == "2000000000\n0");
@@ -136,10 +140,12 @@ TEST_CASE("32-bit programs run, and the same system calls are refused to them",
   if (!image.can_run) return;
   const std::string output = image.output_of(image_task("t", image.name, "/small"));
   if (output.find("not found") != std::string::npos || output.find("format") != std::string::npos) {
-    WARN("skipped: this kernel runs no 32-bit programs");
+    MARK_SKIPPED("this kernel runs no 32-bit programs");
     return;
   }
   CHECK(output == "32\n1");
+#else
+  MARK_SKIPPED("the 32-bit program of this test needs x86-64");
 #endif
 }
 
@@ -185,7 +191,7 @@ TEST_CASE("an image that buildah makes from a program runs", "[images][docker]")
   PreparingWorld world;
   if (!busybox_layer() || !world.has_images()) return;
   if (::geteuid() != 0 || std::system("command -v buildah >/dev/null") != 0) {
-    WARN("skipped: this needs root and buildah");
+    MARK_SKIPPED("this needs root and buildah");
     return;
   }
   // As docs/agent.md shows, but without the machine's own store.

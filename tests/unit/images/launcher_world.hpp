@@ -78,7 +78,7 @@ class PreparingWorld {
   bool has_images() const {
     if (!has_skopeo()) return false;
     if (support_.no_containers.empty()) return true;
-    WARN("skipped: this machine runs no containers: " << support_.no_containers);
+    MARK_SKIPPED("this machine runs no containers: " << support_.no_containers);
     return false;
   }
   void open(const std::vector<TaskRow>& known = {}) {

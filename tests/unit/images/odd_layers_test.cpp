@@ -190,7 +190,7 @@ TEST_CASE("a task sees the files of odd layers", "[images][launcher][odd]") {
 TEST_CASE("a directory without an entry keeps the mode and the owner of lower layers",
           "[images][unpack][odd]") {
   if (::geteuid() != 0) {
-    WARN("skipped: only root can give files to others");
+    MARK_SKIPPED("only root can give files to others");
     return;
   }
   TestDirectory directory;

@@ -201,7 +201,7 @@ TEST_CASE("the files of a layer belong to the users of images", "[images][unpack
 
 TEST_CASE("file capabilities of a layer hold for the root of images", "[images][unpack]") {
   if (::geteuid() != 0) {
-    WARN("skipped: only root may give files capabilities");
+    MARK_SKIPPED("only root may give files capabilities");
     return;
   }
   Target target;
@@ -218,7 +218,7 @@ TEST_CASE("file capabilities of a layer hold for the root of images", "[images][
     char value[100];
     const ssize_t size = ::getxattr(file.c_str(), "security.capability", value, sizeof value);
     if (size < 0 && errno == ENOTSUP) {
-      WARN("skipped: the file system here has no capabilities");
+      MARK_SKIPPED("the file system here has no capabilities");
       return;
     }
     REQUIRE(size == 24);

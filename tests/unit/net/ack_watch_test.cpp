@@ -125,7 +125,7 @@ TEST_CASE("a session whose peer is cut off silently ends soon", "[net][ack]") {
   ::waitpid(child, &status, 0);
   REQUIRE(WIFEXITED(status));
   if (WEXITSTATUS(status) == 1) {
-    WARN("this system does not let us make a network namespace");
+    MARK_SKIPPED("this system does not let us make a network namespace");
     return;
   }
   CHECK(WEXITSTATUS(status) == 0);

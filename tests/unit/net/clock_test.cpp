@@ -73,7 +73,7 @@ TEST_CASE("the clock and its alarms count the time of a suspended machine", "[ne
   ::waitpid(maker, &status, 0);
   REQUIRE(WIFEXITED(status));
   if (WEXITSTATUS(status) == 1) {
-    WARN("this system does not let us make a time namespace");
+    MARK_SKIPPED("this system does not let us make a time namespace");
     return;
   }
   CHECK(WEXITSTATUS(status) == 0);

@@ -203,7 +203,7 @@ TEST_CASE("without a thread for it a look-up fails as overloaded, and the progra
   REQUIRE(::waitpid(program, &status, 0) == program);
   REQUIRE(WIFEXITED(status));
   if (WEXITSTATUS(status) == not_limited) {
-    WARN("skipped: the number of threads cannot be limited here");
+    MARK_SKIPPED("the number of threads cannot be limited here");
     return;
   }
   CHECK(WEXITSTATUS(status) == good);

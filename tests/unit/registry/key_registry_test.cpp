@@ -116,7 +116,7 @@ TEST_CASE("a command of a session is applied once while leaders come and go",
   CHECK(late.error().code == Errc::not_found);
 }
 
-TEST_CASE("a lease that is kept lives, over a change of the leader; another ends with its keys",
+TEST_CASE("a lease that is kept lives, over a change of the leader, another ends with its keys",
           "[registry][keys][log]") {
   Registries members;
   LeaseInfo kept = get(members[1].grant_lease(20s));

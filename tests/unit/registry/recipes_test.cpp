@@ -114,7 +114,10 @@ TEST_CASE("a holder that is cut off from the majority is told before its lease c
   RecipeOptions options = slow;
   options.ttl = 3s;
   auto held = Lock::acquire(members[2], "l", Lock::Kind::exclusive, options).get();
-  if (!held) return;  // The machine is too slow for such a short lease.
+  if (!held) {
+    MARK_SKIPPED("the machine is too slow for such a short lease: " << held.error().context);
+    return;
+  }
   auto lost = held->lost();
   members.stop(0);
   members.stop(1);

@@ -233,7 +233,7 @@ TEST_CASE("what cannot be opened on a host is refused with the reason", "[replog
     REQUIRE_FALSE(opened.has_value());
     return opened.error().message();
   };
-  using Catch::Matchers::Contains;
+  using Catch::Contains;
 
   CHECK_THAT(why(LogId(1), hosts.log_options()), Contains("log 1 is open already"));
   CHECK_THAT(why(LogId(), hosts.log_options()), Contains("id is not 0"));
@@ -273,7 +273,7 @@ TEST_CASE("a directory of one log is no host's, and the other way round", "[repl
   hosts.stop(0);
   auto as_log = Log::open(hosts.runtime, alone);
   REQUIRE_FALSE(as_log.has_value());
-  CHECK_THAT(as_log.error().message(), Catch::Matchers::Contains("many logs in one journal"));
+  CHECK_THAT(as_log.error().message(), Catch::Contains("many logs in one journal"));
 }
 
 TEST_CASE("what looks at the directory of one log says that a host's holds many",
@@ -288,7 +288,7 @@ TEST_CASE("what looks at the directory of one log says that a host's holds many"
   auto forced = force_new_cluster(directory, directory + "-new", ClusterUid(8), {"127.0.0.1", 1}, 1,
                                   64 << 20);
   REQUIRE_FALSE(forced.has_value());
-  CHECK_THAT(forced.error().message(), Catch::Matchers::Contains("holds the logs of a LogHost"));
+  CHECK_THAT(forced.error().message(), Catch::Contains("holds the logs of a LogHost"));
 }
 
 TEST_CASE("a newcomer's host joins a log with its token", "[replog][host]") {

@@ -215,7 +215,7 @@ TEST_CASE("a log whose last promise may be lost without a trace does not go on, 
   CHECK(is_damaged(third, Position(1)));  // The entry might have been overwritten without a trace.
   auto new_log = shared.store->store_of(LogId(77))->recover(1 << 20);
   REQUIRE_FALSE(new_log.has_value());
-  CHECK_THAT(new_log.error().message(), Catch::Matchers::Contains("whether it was here before"));
+  CHECK_THAT(new_log.error().message(), Catch::Contains("whether it was here before"));
 }
 
 TEST_CASE("logs that nothing is written to do not hold the space of one that is busy",

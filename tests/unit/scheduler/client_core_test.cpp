@@ -512,7 +512,7 @@ TEST_CASE("a refused call is told and leaves the session standing", "[scheduler]
   CHECK(client.core.is_subscribed());
 }
 
-TEST_CASE("stop hangs up and ends; the framework stays", "[scheduler][client]") {
+TEST_CASE("stop hangs up and ends, and the framework stays", "[scheduler][client]") {
   Dialogue client;
   client.subscribes();
   client.done();

@@ -53,7 +53,7 @@ TEST_CASE("a task that wants more processor time than it has is slowed down",
   REQUIRE(task.problem().empty());
   const TaskCgroup group = cgroups.get()->at(cgroup_name({framework, spec.id}));
   if (!count_in_cgroups(group, "cpu.stat", "nr_throttled")) {
-    WARN("skipped: the kernel does not limit processor time here");
+    MARK_SKIPPED("the kernel does not limit processor time here");
     return;
   }
   CHECK(eventually([&] { return count_in_cgroups(group, "cpu.stat", "nr_throttled") > 0u; }));

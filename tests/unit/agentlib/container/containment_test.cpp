@@ -153,7 +153,7 @@ TEST_CASE("a task without an image keeps the machine's files and can be isolated
 TEST_CASE("a root agent runs isolated tasks as another user, and plain tasks as before",
           "[container]") {
   if (::geteuid() != 0) {
-    WARN("skipped: this needs root");
+    MARK_SKIPPED("this needs root");
     return;
   }
   TaskSpec spec = shell_task("t", "id -u; touch mine && echo writes");

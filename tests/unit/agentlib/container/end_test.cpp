@@ -36,7 +36,7 @@ TEST_CASE("a task's limits are those of its settings", "[container]") {
 TEST_CASE("commands inside a task get its limits, also those above the agent's own",
           "[container]") {
   if ((own_capabilities() >> CAP_SYS_RESOURCE & 1) == 0) {
-    WARN("skipped: this user may not raise limits (CAP_SYS_RESOURCE)");
+    MARK_SKIPPED("this user may not raise limits (CAP_SYS_RESOURCE)");
     return;
   }
   OpenDirectory directory;
@@ -66,7 +66,7 @@ TEST_CASE("commands inside a task get its limits, also those above the agent's o
 TEST_CASE("a kernel that forbids user namespaces is named as the reason, and not a full disk",
           "[container]") {
   if (::geteuid() != 0) {
-    WARN("skipped: only root can forbid them for a part of this test");
+    MARK_SKIPPED("only root can forbid them for a part of this test");
     return;
   }
   const std::string result = as_ordinary_user([]() -> std::string {
@@ -76,7 +76,7 @@ TEST_CASE("a kernel that forbids user namespaces is named as the reason, and not
     return output_of(isolated_task("t", "true"));
   });
   if (result == "no namespaces") {
-    WARN("skipped: there are no user namespaces here");
+    MARK_SKIPPED("there are no user namespaces here");
     return;
   }
   CHECK(result.find("could not create namespaces, which the kernel forbids") != std::string::npos);
@@ -200,6 +200,6 @@ TEST_CASE("a supervisor of a container has less than 400 KiB of its own", "[cont
       if (word == "Anonymous:" && lines >> kib) total += kib;
     }
   }
-  if (total == 0) WARN("skipped: the kernel does not tell the memory of a process");
+  if (total == 0) MARK_SKIPPED("the kernel does not tell the memory of a process");
   CHECK(total < 400);
 }

@@ -85,7 +85,7 @@ std::string ask_server(bool kills_supervisor) {
 
 TEST_CASE("a task with a private network is reachable at its mapped port", "[container]") {
   if (::geteuid() != 0) {
-    WARN("skipped: only root can use the bridge");
+    MARK_SKIPPED("only root can use the bridge");
     return;
   }
   OpenDirectory directory;
@@ -93,7 +93,7 @@ TEST_CASE("a task with a private network is reachable at its mapped port", "[con
       find_host_support({.directory = directory.path(), .supervisor = CLUSTER_TEST_SUPERVISOR});
   for (const AgentFeature& feature : support.features) {
     if (feature.name != "network.bridge" || feature.missing.empty()) continue;
-    WARN("skipped: there are no private networks here: " << feature.missing);
+    MARK_SKIPPED("there are no private networks here: " << feature.missing);
     return;
   }
   if (!make_busybox_image(directory.path())) return;

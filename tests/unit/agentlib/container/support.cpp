@@ -24,7 +24,7 @@ OpenDirectory::~OpenDirectory() { remove_tree(path_); }
 std::optional<Image> make_busybox_image(const std::string& directory) {
   const char* busybox = "/bin/busybox";
   if (!fs::exists(busybox)) {
-    WARN("skipped: there is no " << busybox << "; install busybox-static");
+    MARK_SKIPPED("there is no " << busybox << "; install busybox-static");
     return std::nullopt;
   }
   const std::string layer = directory + "/layer";

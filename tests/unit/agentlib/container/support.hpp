@@ -75,14 +75,14 @@ class TestCgroups {
                                 .agent = "agent-test"};
     auto opened = open_cgroups(own_places(), options);
     if (opened) cgroups_ = *std::move(opened);
-    if (!opened) WARN("skipped: cgroups are not writable here: " << opened.error().context);
+    if (!opened) MARK_SKIPPED("cgroups are not writable here: " << opened.error().context);
   }
   ~TestCgroups() {
     if (cgroups_) cgroups_->leave();
   }
   bool has(const char* controller) const {
     if (!cgroups_) return false;
-    if (!cgroups_->has(controller)) WARN("skipped: there is no cgroup controller " << controller);
+    if (!cgroups_->has(controller)) MARK_SKIPPED("there is no cgroup controller " << controller);
     return cgroups_->has(controller);
   }
   Cgroups* get() const { return cgroups_.get(); }
