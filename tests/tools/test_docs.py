@@ -20,6 +20,18 @@ def pages():
     return sorted(names)
 
 
+def prose(page):
+    """Returns a page without its code blocks, in which [&](Piece piece) looks like a link."""
+    return re.sub(r"```.*?```", "", read(page), flags=re.DOTALL)
+
+
+def anchors(page):
+    text = prose(page)
+    headings = re.findall(r"^#+ (.*)", text, re.MULTILINE)
+    return ([re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings]
+            + re.findall(r'<a id="(.*?)">', text))
+
+
 def patterns_of_texts(source):
     """Returns a regular expression for each text in Python code, with `.+` for inserted values."""
     for node in ast.walk(ast.parse(source)):
@@ -68,11 +80,17 @@ class Docs(unittest.TestCase):
 
     def test_links_between_pages_lead_somewhere(self):
         for page in pages():
-            # C++ code may contain [&](Piece piece), which looks like a link.
-            text = re.sub(r"```.*?```", "", read(page), flags=re.DOTALL)
-            for target in re.findall(r"\]\(([^)#:]+)\)", text):
-                path = os.path.normpath(os.path.join(ROOT, os.path.dirname(page), target))
-                self.assertTrue(os.path.exists(path), f"{page} links to {target}")
+            for target, anchor in re.findall(r"\]\(([^)#:]*)(?:#([^)]+))?\)", prose(page)):
+                path = os.path.join(os.path.dirname(page), target) if target else page
+                with self.subTest(f"{page} links to {target}#{anchor}"):
+                    self.assertTrue(os.path.exists(os.path.join(ROOT, path)))
+                    if anchor:
+                        self.assertIn(anchor, anchors(path))
+
+    def test_every_page_is_in_the_navigation_and_on_the_first_page(self):
+        there = {name for name in os.listdir(os.path.join(ROOT, "docs")) if name.endswith(".md")}
+        for listing in ("mkdocs.yml", "docs/index.md"):
+            self.assertEqual(set(), there - {"index.md", *re.findall(r"[\w-]+\.md", read(listing))}, listing)
 
     def test_every_decision_is_in_the_list_of_decisions(self):
         listed = set(re.findall(r"\]\((\d{4}-[^)]+)\)", read("docs/adr/README.md")))

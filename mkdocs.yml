@@ -1,0 +1,61 @@
+# The manual as a site with search: `mkdocs build` writes build/site, `mkdocs serve` previews it.
+site_name: libcluster
+site_dir: build/site
+strict: true
+use_directory_urls: false
+theme:
+  name: readthedocs
+  highlightjs: false  # It would be loaded from another site.
+plugins:
+  - search
+hooks:
+  - tools/docs.d/source_links.py
+markdown_extensions:
+  - toc:
+      permalink: true
+
+nav:
+  - Overview: index.md
+  - Getting started:
+      - Installation: packages.md
+      - Embedding: embedding.md
+  - Concepts:
+      - Jobs and scheduling: jobs.md
+      - Agents and containers: agent.md
+      - Replicated log: log.md
+      - Key-value store: registry.md
+      - Sharding work: work.md
+      - Allocator: allocator.md
+      - Membership: members.md
+  - Guides:
+      - Services: services.md
+      - Service discovery: discovery.md
+      - Ingress: ingress.md
+      - Batch jobs: batch.md
+      - Stateful services: state.md
+      - CSI volumes: storage.md
+      - Databases and data systems: systems.md
+      - Importing files: import.md
+      - Operating a cluster: operating.md
+      - Running under systemd: systemd.md
+      - Security: security.md
+      - Quotas and priorities: sharing.md
+      - Web UI: ui.md
+      - Simulation testing: testing.md
+      - Custom executors: executors.md
+      - Example programs: examples.md
+  - Reference:
+      - Job files: jobfile.md
+      - HTTP API: http-api.md
+      - Metrics: metrics.md
+      - Mesos API: mesos.md
+      - Marathon API: marathon.md
+      - Chronos API: chronos.md
+      - Dependencies: dependencies.md
+      - Glossary: glossary.md
+  - Internals:
+      - Architecture: architecture.md
+      - Extending the source: extending.md
+      - Consensus protocol: PROTOCOL.md
+      - Journal format: journal.md
+      - Design decisions: adr/README.md
