@@ -92,6 +92,21 @@ class Docs(unittest.TestCase):
         for listing in ("mkdocs.yml", "docs/index.md"):
             self.assertEqual(set(), there - {"index.md", *re.findall(r"[\w-]+\.md", read(listing))}, listing)
 
+    def test_standard_terms_are_in_a_heading_or_the_first_sentence_of_a_section(self):
+        for page, terms in {
+            "agent": ["rootless", "sidecar", "oversubscription"],
+            "batch": ["cron", "DAG", "webhook"],
+            "jobfile": ["anti-affinity"],
+            "jobs": ["dry run", "backoff"],
+            "registry": ["key-value", "leader election"],
+            "security": ["RBAC", "mTLS", "network policy", "single sign-on"],
+            "services": ["autoscaling", "rolling update", "canary", "blue-green", "webhook"],
+            "sharing": ["preemption", "backfill", "gang scheduling"],
+        }.items():
+            openings = re.findall(r"^#.*\n\n(?s:.*?)(?:\.\s|\n\n)", prose(f"docs/{page}.md"), re.MULTILINE)
+            text = " ".join(" ".join(openings).lower().split())
+            self.assertEqual([], [term for term in terms if term.lower() not in text], page)
+
     def test_every_decision_is_in_the_list_of_decisions(self):
         listed = set(re.findall(r"\]\((\d{4}-[^)]+)\)", read("docs/adr/README.md")))
         there = {n for n in os.listdir(os.path.join(ROOT, "docs/adr")) if re.match(r"\d{4}-", n)}
