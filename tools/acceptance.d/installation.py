@@ -3,8 +3,10 @@ from __future__ import annotations
 
 import os
 import pathlib
+import re
 import shutil
 import subprocess
+import tempfile
 
 
 class Missing(Exception):
@@ -18,7 +20,8 @@ def require(**programs: str) -> None:
 
 
 class Cache:
-    def __init__(self, offline: bool) -> None:
+    def __init__(self, offline: bool, seconds_max: float | None = None) -> None:
+        self.seconds_max = seconds_max
         self.offline = offline
         default = pathlib.Path.home() / ".cache/cluster-acceptance"
         self.path = pathlib.Path(os.environ.get("CLUSTER_ACCEPTANCE_CACHE", default))
@@ -29,8 +32,11 @@ class Cache:
         if shutil.which(command[0]) is None and not pathlib.Path(command[0]).exists():
             raise Missing(f"there is no {command[0]}")
         print(f"installing: {' '.join(command)}", flush=True)
-        done = subprocess.run(command, cwd=cwd, env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              check=False)
+        try:
+            done = subprocess.run(command, cwd=cwd, env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                  text=True, timeout=self.seconds_max, check=False)
+        except subprocess.TimeoutExpired as error:
+            raise Missing(str(error)) from error
         if done.returncode != 0:
             raise Missing(f"{' '.join(command)}: exit code {done.returncode}\n{done.stdout[-2000:]}")
 
@@ -55,6 +61,29 @@ class Cache:
         self._run(str(environment / "bin/pip"), "install", "-q", "--disable-pip-version-check", *packages)
         done.touch()
         return environment
+
+    def kernel(self) -> pathlib.Path:
+        """Returns a Linux kernel for virtual machines. Its package is unpacked, not installed."""
+        path = self.path / "vmlinuz"
+        if path.exists():
+            return path
+        if self.offline or shutil.which("apt-cache") is None:
+            raise Missing(f"there is no {path}, which tools/setup downloads with apt-get")
+        architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
+        # The metapackages of Debian and of Ubuntu depend on the current kernel.
+        depends = subprocess.run(["apt-cache", "depends", f"linux-image-cloud-{architecture}", "linux-image-virtual"],
+                                 capture_output=True, text=True, check=False).stdout
+        package = re.search(r"linux-image-\d[\w.+-]+", depends)
+        if package is None:
+            raise Missing("apt knows no kernel package: run apt-get update")
+        self.path.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=self.path) as name:
+            folder = pathlib.Path(name)
+            self._run("apt-get", "-q", "download", package[0], cwd=folder)
+            self._run("dpkg", "-x", next(folder.glob("*.deb")).name, "files", cwd=folder)
+            for image in folder.glob("files/boot/vmlinuz-*"):
+                return image.replace(path)
+        raise Missing(f"{package[0]} contains no kernel")
 
     def jar(self, artifact: str) -> pathlib.Path:
         """Returns a file of Maven's local repository: "GROUP:NAME:VERSION:jar[:CLASSIFIER]", or with "zip"."""

@@ -13,9 +13,13 @@ MODULES = ["github.com/mesos/mesos-go@v0.0.11", "github.com/gogo/protobuf@v1.3.2
            "github.com/prometheus/client_golang@v0.9.4"]
 
 
+def install(cache: installation.Cache) -> pathlib.Path:
+    return cache.go("mesos-go", MODULES, [f"{COMMANDS}/{name}" for name in
+                                          ("msh", "mwatch", "example-scheduler", "example-executor")])
+
+
 def run(build: pathlib.Path, cache: installation.Cache) -> None:
-    programs = cache.go("mesos-go", MODULES, [f"{COMMANDS}/{name}" for name in
-                                              ("msh", "mwatch", "example-scheduler", "example-executor")])
+    programs = install(cache)
     with local_mesos.Cluster(build) as cluster:
         leader = cluster.http[int(cluster.leader().split("-")[1]) - 1]
         host, port = leader.split(":")
