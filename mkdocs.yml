@@ -19,7 +19,13 @@ nav:
   - Getting started:
       - Installation: packages.md
       - Embedding: embedding.md
+      - Coming from Compose: from-compose.md
+      - Coming from Kubernetes: from-kubernetes.md
+      - Coming from Nomad: from-nomad.md
+      - Coming from Mesos: from-mesos.md
+      - Known limitations: limitations.md
   - Concepts:
+      - Core concepts: concepts.md
       - Jobs and scheduling: jobs.md
       - Agents and containers: agent.md
       - Replicated log: log.md
