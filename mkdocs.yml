@@ -18,6 +18,7 @@ nav:
   - Overview: index.md
   - Getting started:
       - Installation: packages.md
+      - Run an application: tutorial-laptop.md
       - Embedding: embedding.md
       - Coming from Compose: from-compose.md
       - Coming from Kubernetes: from-kubernetes.md
