@@ -1,12 +1,16 @@
 """Each check in tools/check.d finds the violation that it is meant for and accepts everything
 else."""
+import contextlib
+import io
 import json
 import os
 import shutil
+import subprocess
 import sys
 import tempfile
 import textwrap
 import unittest
+from unittest import mock
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, os.path.join(ROOT, "tools", "check.d"))
@@ -17,6 +21,7 @@ import scripts
 import shape
 import sources
 import standalone
+import tidy
 import tree
 import words
 
@@ -40,6 +45,7 @@ class Tree(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.root = folder.name
+        self.output = self.enterContext(contextlib.redirect_stdout(io.StringIO()))
         self.put("tools/layers.txt", TABLE)
 
     def put(self, name, text):
@@ -70,6 +76,69 @@ class Scripts(Tree):
         self.put("tools/shell", "#!/bin/sh\n[ $1 == x ]\n")
         self.put("one.py", "print(undefined)\n")
         self.expect(scripts.check(self.root), "tools/shell:2", "one.py:1:7: undefined name")
+
+
+@unittest.skipUnless(shutil.which("git"), "git is not installed")
+class NewFiles(Tree):
+    FAULT = "inline double half(int number) { return 1.0 * (number / TWO); }\n"
+
+    def setUp(self):
+        super().setUp()
+        shutil.copy(os.path.join(ROOT, ".clang-tidy"), self.root)
+        self.put(".gitignore", "build\n")
+        self.put("src/old.hpp", self.FAULT)
+        self.put("tools/old.py", "number: int = 'one'\n")
+        self.put("build/Unity/unity.cxx", f'#include "{self.root}/src/new.cpp"\n')
+        self.put("build/compile_commands.json", json.dumps([{
+            "file": f"{self.root}/build/Unity/unity.cxx",
+            "command": "g++ -DTWO=2 -fno-ipa-modref -Wno-restrict -Werror -include pch.hxx -o a.o -c unity.cxx"}]))
+        self.git("init")
+        self.commit()
+        self.enterContext(mock.patch.object(tree, "BASELINE", self.git("rev-parse", "HEAD").strip()))
+
+    def git(self, *arguments):
+        return subprocess.run(["git", "-c", "user.name=a", "-c", "user.email=a@localhost", *arguments], cwd=self.root,
+                              env={"PATH": os.environ["PATH"]}, capture_output=True, text=True, check=True).stdout
+
+    def commit(self):
+        self.git("add", ".")
+        self.git("commit", "-m", "Add files")
+
+    @unittest.skipUnless(tidy.PROGRAM, "clang-tidy is not installed")
+    def test_tidy_checks_new_sources_and_headers_but_no_moved_ones(self):
+        self.git("mv", "src/old.hpp", "src/moved.hpp")
+        self.put("src/new.cpp", '#include "moved.hpp"\n' + self.FAULT.replace("half", "other"))
+        self.commit()
+        self.put("tests/new.hpp", self.FAULT)
+        for _ in range(2):
+            found = tidy.check(self.root, "build")
+            self.expect(found, "src/new.cpp:2", "tests/new.hpp:1")
+            self.expect(found, "integer-division", "integer-division")
+
+    @unittest.skipUnless(tidy.PROGRAM, "clang-tidy is not installed")
+    def test_tidy_checks_a_good_file_again_only_after_a_change(self):
+        self.put("src/new.cpp", "int one();\n")
+        self.expect(tidy.check(self.root, "build"))
+        with mock.patch.object(tidy, "problems_of", return_value=["checked"]):
+            self.expect(tidy.check(self.root, "build"))
+            self.put(".clang-tidy", "Checks: 'bugprone-*'\nWarningsAsErrors: '*'\n")
+            self.expect(tidy.check(self.root, "build"), "checked")
+        self.expect(tidy.check(self.root, "build"))
+        self.put("src/new.cpp", self.FAULT)
+        self.expect(tidy.check(self.root, "build"), "integer-division")
+
+    def test_without_the_baseline_or_git_tidy_says_that_it_is_skipped(self):
+        self.put("src/new.cpp", self.FAULT)
+        for lack in (mock.patch.object(tree, "BASELINE", "1" * 40), mock.patch.dict(os.environ, PATH=self.root)):
+            with lack:
+                self.expect(tidy.check(self.root, "build"))
+        self.assertEqual(2, self.output.getvalue().count("skipped: clang-tidy needs git"))
+
+    @unittest.skipUnless(shutil.which("mypy"), "mypy is not installed")
+    def test_only_new_tools_are_type_checked(self):
+        self.put("tools/new", "#!/usr/bin/env python3\nimport old\ntext: str = old.number\n")
+        self.put("tests/test_new.py", "def untyped(a): return a\n")
+        self.expect(scripts.check(self.root), "tools/new:3")
 
 
 class Layers(Tree):

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Runs linters on scripts, Python files and web pages: shellcheck, pyflakes, mypy for files with
-type hints, and the type checker of TypeScript for JavaScript.
+"""Runs linters on scripts, Python files and web pages: shellcheck, pyflakes, mypy for the Python
+package and for new tools, and the type checker of TypeScript for JavaScript.
 
 Linters that are not installed are skipped. Syntax errors are found nevertheless.
 """
@@ -16,6 +16,7 @@ import tree
 SHELL = re.compile(r"#!.*\b(ba)?sh\b")
 PYTHON = re.compile(r"#!.*\bpython3?\b")
 TYPED = "bindings/python"  # pyproject.toml in this folder lists the files.
+PYFLAKES = "pyflakes3" if shutil.which("pyflakes3") else "pyflakes"
 PAGES = "web/jsconfig.json"
 
 
@@ -46,22 +47,43 @@ def syntax_errors(root, python):
             yield f"{name}:{error.lineno}: {error.msg}"
 
 
+def is_installed(linter: str) -> bool:
+    if shutil.which(linter):
+        return True
+    tree.skip(f"{linter} is not installed")
+    return False
+
+
+def type_errors_of_new_tools(root: str, python: list[str]) -> list[str]:
+    new = [name for name in tree.added_files(root, "mypy") if name in python and not name.startswith(("tests/", TYPED))]
+    if not new or not is_installed("mypy"):
+        return []
+    problems = []
+    for folder in sorted({os.path.dirname(name) for name in new}):  # Module names repeat between folders.
+        problems += said(root, "env", f"MYPYPATH={folder}", "mypy", "--cache-dir=build/check/mypy-tools",
+                         "--no-error-summary", "--disallow-untyped-defs", "--scripts-are-modules",
+                         "--follow-imports=silent", "--ignore-missing-imports",
+                         *(name for name in new if os.path.dirname(name) == folder))
+    return problems
+
+
 def check(root):
     shell, python = scripts(root)
     problems = []
-    if shell and shutil.which("shellcheck"):
+    if shell and is_installed("shellcheck"):
         problems += said(root, "shellcheck", "--severity=warning", "--format=gcc", *shell)
     else:
         for name in shell:
             problems += said(root, "bash", "-n", name)
-    if python and shutil.which("pyflakes3"):
-        problems += said(root, "pyflakes3", *python)
+    if python and is_installed(PYFLAKES):
+        problems += said(root, PYFLAKES, *python)
     else:
         problems += syntax_errors(root, python)
-    if os.path.isdir(os.path.join(root, TYPED)) and shutil.which("mypy"):
+    if os.path.isdir(os.path.join(root, TYPED)) and is_installed("mypy"):
         cache = os.path.abspath(os.path.join(root, "build", "check", "mypy"))
         problems += said(os.path.join(root, TYPED), "mypy", "--no-error-summary", f"--cache-dir={cache}")
-    if os.path.isfile(os.path.join(root, PAGES)) and shutil.which("tsc"):
+    problems += type_errors_of_new_tools(root, python)
+    if os.path.isfile(os.path.join(root, PAGES)) and is_installed("tsc"):
         problems += said(root, "tsc", "--pretty", "false", "-p", PAGES)
     return problems
 

@@ -3,25 +3,42 @@ literals."""
 import fnmatch
 import os
 import re
+import shutil
 import subprocess
 
 CPP = (".cpp", ".hpp", ".h")
+# clang-tidy and mypy check only the files that this commit does not have.
+BASELINE = "73b64981085e9e51657a06b9b995402e3eaa5fd7"
+
+
+def git_names(root: str, command: str, *arguments: str) -> list[str] | None:
+    """Returns the paths that a command of git lists, or None if it fails or git is not installed."""
+    if shutil.which("git") is None:
+        return None
+    listed = subprocess.run(["git", "-C", root, command, "-z", *arguments], capture_output=True, text=True, check=False)
+    return [name for name in listed.stdout.split("\0") if name] if listed.returncode == 0 else None
 
 
 def files(root):
     """Returns the paths, relative to `root`, of tracked and new files in git, or of all files
     outside of a repository."""
-    listed = subprocess.run(
-        ["git", "-C", root, "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
-        capture_output=True, text=True, check=False)
-    if listed.returncode == 0:
-        names = [name for name in listed.stdout.split("\0") if name]
-    else:
+    names = git_names(root, "ls-files", "--cached", "--others", "--exclude-standard")
+    if names is None:
         names = []
         for folder, folders, inside in os.walk(root):
             folders[:] = [f for f in folders if f not in (".git", "build")]
             names += [os.path.relpath(os.path.join(folder, name), root) for name in inside]
     return sorted({name for name in names if os.path.isfile(os.path.join(root, name))})
+
+
+def added_files(root: str, linter: str) -> list[str]:
+    """Returns the files that were added after BASELINE, but not those that were only moved. Without that
+    commit it reports the linter as skipped."""
+    added = git_names(root, "diff", "--name-only", "--relative", "--find-renames", "--diff-filter=A", BASELINE, "--")
+    if added is None:
+        skip(f"{linter} needs git and commit {BASELINE[:8]} to find new files (shallow clone: git fetch --unshallow)")
+        return []
+    return sorted(added + (git_names(root, "ls-files", "--others", "--exclude-standard") or []))
 
 
 def cpp_files(root):
@@ -58,6 +75,11 @@ def code_only(text):
 
 def line_of(text, offset):
     return text.count("\n", 0, offset) + 1
+
+
+def skip(reason: str) -> None:
+    """Reports that a check, or a part of it, did not run. tools/check then does not call it "ok"."""
+    print(f"skipped: {reason}\n", end="")  # One write, because threads call this.
 
 
 def report(problems):

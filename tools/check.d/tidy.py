@@ -1,0 +1,77 @@
+#!/usr/bin/env python3
+"""Runs clang-tidy on the C++ files that were added after tree.BASELINE: `tidy.py ROOT BUILD`.
+
+Each source and header is checked alone, with the definitions and include paths of the nearest source of the
+build. A file that has passed is checked again when it, .clang-tidy or the version of clang-tidy changes.
+"""
+import concurrent.futures
+import hashlib
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import sources
+import tree
+
+PROGRAM = shutil.which("clang-tidy-19") or shutil.which("clang-tidy")
+
+
+def commands_by_source(database: pathlib.Path) -> dict[str, str]:
+    commands = {}
+    for entry in json.loads(database.read_text()):
+        file = entry["file"]
+        for source in sources.SOURCE.findall(pathlib.Path(file).read_text()) if "/Unity/" in file else [file]:
+            if source.endswith(".cpp"):
+                commands[os.path.realpath(source)] = entry["command"]
+    return commands
+
+
+def flags_for(path: pathlib.Path, commands: dict[str, str]) -> list[str]:
+    """Leaves out gcc's warnings, optimizations and precompiled headers, which clang rejects."""
+    nearest = max(commands, key=lambda source: len(os.path.commonprefix([source, str(path)])))
+    words = shlex.split(commands[nearest])
+    return [word for previous, word in zip(words, words[1:])
+            if word.startswith(("-D", "-I", "-isystem", "-std=")) or previous == "-isystem"]
+
+
+def problems_of(program: str, path: pathlib.Path, commands: dict[str, str], stamp: pathlib.Path) -> list[str]:
+    done = subprocess.run([program, "--quiet", str(path), "--", "-xc++", "-w", *flags_for(path, commands)],
+                          capture_output=True, text=True, check=False)
+    if done.returncode == 0:
+        stamp.touch()
+        return []
+    if missing := re.search(r"'[^']+' file not found", done.stdout):  # Not generated yet, or not installed.
+        tree.skip(f"{path}: {missing[0]}")
+        return []
+    errors = [line for line in done.stdout.splitlines() if ": error: " in line]
+    return errors or [f"{path}: clang-tidy failed: {done.stderr[-1000:]}"]
+
+
+def check(root: str, build: str) -> list[str]:
+    top = pathlib.Path(root).resolve()
+    paths = [top / name for name in tree.added_files(root, "clang-tidy") if name.endswith(tree.CPP)]
+    if not paths:
+        return []
+    database = top / build / "compile_commands.json"
+    if PROGRAM is None or not database.exists():
+        tree.skip(f"there is no {database}: run tools/test" if PROGRAM else "clang-tidy is not installed")
+        return []
+    commands = commands_by_source(database)
+    settings = subprocess.check_output([PROGRAM, "--version"]) + (top / ".clang-tidy").read_bytes()
+    cache = top / "build/check/tidy"
+    cache.mkdir(parents=True, exist_ok=True)
+    stamps = {path: cache / hashlib.sha256(settings + bytes(path) + path.read_bytes()).hexdigest() for path in paths}
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        results = [pool.submit(problems_of, PROGRAM, path, commands, stamp)
+                   for path, stamp in stamps.items() if not stamp.exists()]
+    return [problem for result in results for problem in result.result()]
+
+
+if __name__ == "__main__":
+    sys.exit(tree.report(check(*sys.argv[1:])))
