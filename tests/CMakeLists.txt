@@ -35,6 +35,12 @@ function(cluster_test name)
     TIMEOUT ${ARG_TIMEOUT} PROCESSORS 2 SKIP_RETURN_CODE 77 FAIL_REGULAR_EXPRESSION "No test cases matched")
 endfunction()
 
+# Stands in for a test that cannot be built or run on this machine, so that it counts as skipped.
+function(cluster_skipped_test name reason)
+  add_test(NAME "${name}" COMMAND ${CMAKE_COMMAND} -E echo "skipped: ${reason}")
+  set_tests_properties("${name}" PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
+endfunction()
+
 # Each folder defines its own tests. New folders are found automatically.
 file(GLOB folders CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt
      ${CMAKE_CURRENT_SOURCE_DIR}/unit/*/CMakeLists.txt)

@@ -1,4 +1,4 @@
-# Real clients of Apache Mesos that take under a minute. They are skipped if tools/acceptance has not installed them
+# Real clients of Apache Mesos that take under a minute. They are skipped if tools/setup has not installed them
 # before: tests download nothing.
 if(NOT TARGET cluster_program OR NOT CLUSTER_ADAPTERS OR CLUSTER_SANITIZE)
   return()

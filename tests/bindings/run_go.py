@@ -1,5 +1,6 @@
 """Runs the Go package's own tests with the library of this build: gofmt, go vet, and go test,
 with the race detector if this Go has it. Exits with 77 (skipped) if Go is not installed."""
+import json
 import os
 import pathlib
 import shutil
@@ -49,6 +50,20 @@ def has_race_detector():
                capture_output=True).returncode == 0
 
 
+def print_events(lines):
+    """Prints the output of `go test -json` as text, with a line for each skipped test."""
+    last_message = {}
+    for line in lines:
+        event = json.loads(line) if line.startswith("{") else {"Output": line + "\n"}
+        test, output = event.get("Test"), event.get("Output", "")
+        if output and not output.lstrip().startswith(("=== ", "--- PASS", "--- SKIP")):
+            print(output, end="")
+            last_message[test] = output.strip()
+        # TestExecutorProgram is no test, but a program that another test launches.
+        if event.get("Action") == "skip" and test not in (None, "TestExecutorProgram"):
+            print(f"skipped: {test}: {last_message.get(test, 'no reason given')}")
+
+
 print(run(go, "version", capture_output=True, text=True, check=True).stdout.strip(), flush=True)
 formatter = pathlib.Path(go).parent / "gofmt"
 ill = run(str(formatter), "-l", ".", capture_output=True, text=True, check=True).stdout
@@ -58,6 +73,9 @@ if has_race_detector():
     # For all commands, also those of the examples' tests, so that Go compiles each package once.
     environment["GOFLAGS"] += " -race"
 else:
-    print("this Go has no race detector: tried without", flush=True)
+    print("skipped: data races: this Go has no race detector", flush=True)
 run(go, "vet", "./...", check=True)
-sys.exit(run(go, "test", "-vet=off", "-count=1", "-timeout=300s", *(test_arguments or ["./..."])).returncode)
+tests = run(go, "test", "-json", "-vet=off", "-count=1", "-timeout=300s", *(test_arguments or ["./..."]),
+            stdout=subprocess.PIPE, text=True)
+print_events(tests.stdout.splitlines())
+sys.exit(tests.returncode)

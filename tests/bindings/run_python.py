@@ -22,6 +22,8 @@ subprocess.run([sys.executable, "native_build.py"], cwd=staged, env=environment,
 if subprocess.run([sys.executable, "-m", "mypy", "--version"], capture_output=True).returncode == 0:
     subprocess.run([sys.executable, "-m", "mypy", "--cache-dir=/dev/null", "pylibcluster", "cluster.py",
                     *sorted(staged.glob("examples/*.py"))], cwd=staged, env=environment, check=True)
+else:
+    print("skipped: type hints: mypy is not installed", flush=True)
 subprocess.run([sys.executable, "-m", "pylibcluster.demo"], cwd=staged, env=environment, check=True)
-sys.exit(subprocess.run([sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "tests",
+sys.exit(subprocess.run([sys.executable, "-m", "pytest", "-q", "-rfEs", "-p", "no:cacheprovider", "tests",
                          *pytest_arguments], cwd=staged, env=environment).returncode)

@@ -37,8 +37,6 @@ class OperatorTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        if cls is OperatorTest:
-            raise unittest.SkipTest("the subclasses have a format")
         port = free_ports(1)[0]
         cls.master = ("127.0.0.1", port)
         cls.cluster = Cluster("--masters", "1", "--agents", "1", "--insecure", "--http-port",
@@ -450,6 +448,8 @@ class JsonTest(OperatorTest):
 class ProtobufTest(OperatorTest):
     codec = PROTOBUF
 
+
+del OperatorTest  # Only its subclasses have a format and can run.
 
 if __name__ == "__main__":
     unittest.main()

@@ -30,8 +30,6 @@ class SchedulerTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        if cls is SchedulerTest:
-            raise unittest.SkipTest("the subclasses have a format")
         port = free_ports(1)[0]
         cls.address = ("127.0.0.1", port)
         cls.cluster = Cluster("--masters", "1", "--agents", "1", "--insecure", "--http-port",
@@ -333,6 +331,8 @@ class LeaderTest(unittest.TestCase):
             return [status["state"] for status in told if status["task_id"]["value"] == "survivor"]
         self.assertEqual(until(states, 30, "the agent is back")[0], "TASK_RUNNING")
 
+
+del SchedulerTest  # Only its subclasses have a format and can run.
 
 if __name__ == "__main__":
     unittest.main()

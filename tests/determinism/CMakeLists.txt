@@ -6,11 +6,13 @@ target_include_directories(state_digest PRIVATE ${PROJECT_SOURCE_DIR})
 cluster_precompiled(state_digest cluster_precompiled_program)
 cluster_cold(state_digest)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-find_program(CLUSTER_OTHER_COMPILER NAMES clang++ clang++-14 clang++-15 clang++-16)
+find_program(CLUSTER_OTHER_COMPILER NAMES clang++ clang++-14 clang++-15 clang++-16 clang++-19)
 if(CLUSTER_OTHER_COMPILER AND NOT CLUSTER_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_test(NAME determinism
            COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/tools/determinism
                    --program $<TARGET_FILE:state_digest> --compiler ${CLUSTER_OTHER_COMPILER}
                    --build ${PROJECT_BINARY_DIR})
   set_tests_properties(determinism PROPERTIES TIMEOUT 900 COST 100)
+elseif(NOT CLUSTER_SANITIZE)
+  cluster_skipped_test(determinism "needs a build with g++, and clang++ as the second compiler")
 endif()

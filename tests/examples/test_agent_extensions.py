@@ -40,4 +40,4 @@ class AgentExtensions(CopiesTest):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)

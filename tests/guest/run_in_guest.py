@@ -6,11 +6,13 @@ machine's kernel does not offer, such as cgroup v2.
 The machine has busybox, /proc, /sys, cgroup v2, and the programs with the shared libraries that they
 load, all at the same paths as here; `--file` adds further files. It has no disk and no network. The
 exit code is 0 if all programs succeed, and 77 if there is no qemu, busybox or kernel: then the output
-says what is missing. The kernel is the newest of /boot, or CLUSTER_TEST_KERNEL.
+says what is missing. The kernel is CLUSTER_TEST_KERNEL, the one that tools/setup has downloaded, or
+the newest of /boot.
 """
 import argparse
 import glob
 import os
+import platform
 import shlex
 import shutil
 import subprocess
@@ -18,14 +20,18 @@ import sys
 import tempfile
 import threading
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../tools/acceptance.d"))
+
+from installation import Cache, Missing  # noqa: E402
+
+# For each architecture: the package of qemu, its options, and the serial console.
+MACHINES = {"x86_64": ("qemu-system-x86", [], "ttyS0"),
+            "aarch64": ("qemu-system-arm", ["-machine", "virt", "-cpu", "cortex-a72"], "ttyAMA0")}
 SKIPPED = 77
 DONE = "guest: all programs have ended, failures: "
 MEMORY_MB = 1024
 SECONDS_MAX = 900  # The processor is emulated, which takes about ten times as long.
-
-
-class Missing(Exception):
-    """Something that this machine does not have."""
 
 
 def find(program: str, package: str) -> str:
@@ -36,11 +42,13 @@ def find(program: str, package: str) -> str:
 
 
 def find_kernel() -> str:
-    kernels = [path for path in glob.glob("/boot/vmlinuz-*") if os.access(path, os.R_OK)]
-    if not kernels:
-        raise Missing("/boot has no kernel that this user may read (package linux-image-amd64); "
-                      "CLUSTER_TEST_KERNEL can name one")
-    return max(kernels, key=os.path.getmtime)
+    try:
+        return str(Cache(offline=True).kernel())
+    except Missing as missing:
+        kernels = [path for path in glob.glob("/boot/vmlinuz-*") if os.access(path, os.R_OK)]
+        if not kernels:
+            raise Missing(f"{missing}; CLUSTER_TEST_KERNEL can name another kernel") from None
+        return max(kernels, key=os.path.getmtime)
 
 
 def libraries_of(program: str) -> list[str]:
@@ -72,7 +80,7 @@ def make_root(root: str, busybox: str, programs: list[list[str]], files: list[st
             put(root, library, os.path.realpath(library))
     with open(f"{root}/etc/passwd", "w", encoding="utf-8") as accounts:
         accounts.write("root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n")
-    commands = "\n".join(f"{shlex.join(program)} || failures=$((failures + 1))"
+    commands = "\n".join(f"{shlex.join(program)} || [ $? = {SKIPPED} ] || failures=$((failures + 1))"
                          for program in programs)
     # Containers need a root that can be replaced, which the kernel's first one cannot.
     write_program(f"{root}/init", """
@@ -108,7 +116,10 @@ def write_program(path: str, text: str) -> None:
 
 
 def run(kernel: str, programs: list[list[str]], files: list[str]) -> int:
-    emulator = find("qemu-system-x86_64", "qemu-system-x86")
+    if platform.machine() not in MACHINES:
+        raise Missing(f"no virtual machine is defined for {platform.machine()}")
+    package, options, console = MACHINES[platform.machine()]
+    emulator = find(f"qemu-system-{platform.machine()}", package)
     busybox = find("busybox", "busybox-static")
     if libraries_of(busybox):
         raise Missing("busybox needs shared libraries; install the package busybox-static")
@@ -120,9 +131,9 @@ def run(kernel: str, programs: list[list[str]], files: list[str]) -> int:
                                    check=True).stdout
             subprocess.run([busybox, "cpio", "-o", "-H", "newc"], cwd=f"{base}/root", input=names,
                            stdout=initrd, stderr=subprocess.DEVNULL, check=True)
-        return watch([emulator, "-accel", "tcg", "-m", str(MEMORY_MB), "-smp", "2", "-nographic",
+        return watch([emulator, *options, "-accel", "tcg", "-m", str(MEMORY_MB), "-smp", "2", "-nographic",
                       "-no-reboot", "-nic", "none", "-kernel", kernel, "-initrd", f"{base}/initrd",
-                      "-append", "console=ttyS0 quiet panic=-1 no_timer_check"])
+                      "-append", f"console={console} quiet panic=-1 no_timer_check"])
 
 
 def watch(machine: list[str]) -> int:

@@ -45,7 +45,7 @@ def class_path(classes: pathlib.Path) -> str:
     if shutil.which("javac") is None:
         skip("there is no JDK (default-jdk-headless)")
     if not jar.exists():
-        skip(f"there is no {jar}")
+        skip(f"there is no {jar}, which tools/setup downloads")
     classes.mkdir(parents=True, exist_ok=True)
     sources = [str(source) for source in sorted((HERE / "java").glob("*.java"))]
     subprocess.run(["javac", "-cp", str(jar), "-d", str(classes), *sources], check=True)

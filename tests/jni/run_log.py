@@ -98,7 +98,7 @@ def share_log(java: list[str], environment: dict[str, str], scratch: str) -> Non
 
 def meet_in_zookeeper(java: list[str], environment: dict[str, str], scratch: str) -> None:
     if zookeeper.why_missing():
-        return print(f"in ZooKeeper: skipped, because {zookeeper.why_missing()}")
+        return print(f"skipped: the log in ZooKeeper: {zookeeper.why_missing()}")
     environment = dict(environment, LIBPROCESS_IP="127.0.0.1")
     with zookeeper.server(scratch) as servers:
         replicas = [Replica(java, environment, f"replica {name}", "2", f"{scratch}/zk-{name}", "zookeeper", servers)

@@ -43,7 +43,6 @@ def run_in_namespaces(*kinds):
     reason = why_not("--mount", *kinds)
     if reason:
         reason = f"this machine makes no namespaces ({' '.join(kinds)} --mount): {reason}"
-        print(f"skipped: {reason}", flush=True)
         for value in vars(sys.modules["__main__"]).values():
             if isinstance(value, type) and issubclass(value, unittest.TestCase):
                 value.__unittest_skip__, value.__unittest_skip_why__ = True, reason

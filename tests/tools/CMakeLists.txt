@@ -1,10 +1,23 @@
 # Tests of the tools: each check finds the errors that it is meant for, and no others.
 add_test(NAME "tools: the checks find what they are there for"
-         COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_checks.py)
+         COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_checks.py -v)
 add_test(NAME "tools: each tool explains itself and refuses what it does not know"
-         COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_scripts.py)
+         COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_scripts.py -v)
+add_test(NAME "tools: set-up installs what is needed and leaves no server"
+         COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_setup.py -v)
+add_executable(skip_probe skip_probe.cpp)
+target_link_libraries(skip_probe PRIVATE catch_main cluster_base cluster_options)
+cluster_precompiled(skip_probe cluster_precompiled_test)
+add_test(NAME "tools: a skipped C++ case says why and hides no failure"
+         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_skips.py $<TARGET_FILE:skip_probe>)
+if(TARGET cluster_program)
+  add_test(NAME "tools: the manual agrees with the program"
+           COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_manual.py
+                   $<TARGET_FILE:cluster_program>)
+  set_tests_properties("tools: the manual agrees with the program" PROPERTIES TIMEOUT 600 COST 40)
+endif()
 add_test(NAME "tools: the documentation shows what is there"
-         COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_docs.py)
+         COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_docs.py -v)
 if(TARGET master_bench AND NOT CLUSTER_SANITIZE)
   add_test(NAME "tools: benchmarks leave the files in the directory that they are given"
            COMMAND /usr/bin/env PYTHONDONTWRITEBYTECODE=1 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_benches.py

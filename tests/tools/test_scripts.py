@@ -32,7 +32,9 @@ class Tools(unittest.TestCase):
         self.assertEqual(0, done.returncode, done.stderr)
 
     def test_setup_names_each_package_that_the_documentation_explains(self):
-        listed = run("tools/setup", "--list").stdout.split()
+        with open(os.path.join(ROOT, "tools/setup.d/packages.txt"), encoding="utf-8") as file:
+            rows = [line.split() for line in file if line[0].isalpha()]
+        listed = [name for row in rows for name in row[2].split("|") if name != "-"]
         with open(os.path.join(ROOT, "docs", "dependencies.md"), encoding="utf-8") as file:
             text = file.read()
         self.assertGreater(len(listed), 10)
@@ -55,7 +57,10 @@ class Tools(unittest.TestCase):
             path = os.path.join(folder, "a.cpp")
             with open(path, "w", encoding="utf-8") as file:
                 file.write("int   f( ){return 1;}\n")
-            self.assertEqual(path, run("tools/fix", path).stdout.strip())
+            first = run("tools/fix", path)
+            if "clang-format 14 is missing" in first.stderr:
+                self.skipTest("clang-format 14 is not installed")
+            self.assertEqual(path, first.stdout.strip())
             self.assertEqual("", run("tools/fix", path).stdout.strip())
 
     def test_fix_leaves_files_in_other_languages_alone(self):
@@ -105,7 +110,59 @@ class Tools(unittest.TestCase):
         self.assertEqual(1, none.returncode, none.stdout)
         self.assertTrue(none.stdout.endswith("0 passed, 1 failed\n"), none.stdout)
 
-    def run_tests(self, tests):
+    def test_a_passing_run_prints_no_error(self):
+        done = self.run_tests({"steady": "exit 0"})
+        self.assertEqual((0, ""), (done.returncode, done.stderr))
+
+    def test_without_catch2_the_run_fails_and_says_why(self):
+        done = self.run_tests({"stale": "exit 0"}, cmake="echo '-- Tests are not built: Catch2 is not installed'")
+        self.assertEqual(1, done.returncode)
+        self.assertIn("Catch2 is not installed", done.stdout)
+
+    def test_each_skipped_case_is_counted_and_listed_with_its_reason(self):
+        program = """python3 - -v {} <<END
+import unittest
+class Runs(unittest.TestCase):
+    def test_a(self): print("noise " * 1000, flush=True)
+@unittest.skip("no rsync")
+class Skips(unittest.TestCase):
+    def test_b(self): "Has a description."
+    def test_c(self): pass
+class Late(Runs):
+    @classmethod
+    def setUpClass(cls): raise unittest.SkipTest("no root")
+unittest.main()
+END"""
+        done = self.run_tests({
+            "all": program.format("Skips Late"), "some": program.format("Runs Late"),
+            "code": "echo skipped: no qemu; echo skipped: no qemu; exit 77", "part": "echo skipped: no Java",
+            "pytest": "echo 'SKIPPED [2] a.py:1: no Go'"})
+        self.assertEqual(0, done.returncode, done.stdout)
+        self.assertEqual([
+            "skipped: all: Skips.test_b: no rsync", "skipped: all: Skips.test_c: no rsync",
+            "skipped: all: Late: no root", "skipped: code: no qemu", "skipped: part: no Java",
+            "skipped: pytest: a.py:1: no Go", "skipped: pytest: a.py:1: no Go", "skipped: some: Late: no root",
+            "3 passed, 0 failed, 8 skipped"], done.stdout.splitlines()[-9:])
+
+    def test_a_skip_hides_no_failure(self):
+        done = self.run_tests({"both": "echo skipped: a part; exit 1", "later": "mkdir once && exit 1; exit 77"})
+        self.assertEqual(1, done.returncode)
+        self.assertTrue(done.stdout.endswith("0 passed, 2 failed, 1 skipped\n"), done.stdout)
+
+    def test_another_version_of_clang_format_neither_checks_nor_fixes(self):
+        with tempfile.TemporaryDirectory() as folder:
+            for name in ("clang-format", "clang-format-14", "a.cpp"):
+                path = os.path.join(folder, name)
+                with open(path, "w", encoding="utf-8") as file:
+                    file.write("#!/bin/sh\necho clang-format version 19.1.7\n")
+                os.chmod(path, 0o755)
+            env = dict(os.environ, PATH=f"{folder}:{os.environ['PATH']}", CLUSTER_ACCEPTANCE_CACHE=folder)
+            checked = run("tools/check", "format", env=env)
+            self.assertEqual(0, checked.returncode)
+            self.assertRegex(checked.stdout, "clang-format 14 is missing.*\ncheck format +skipped")
+            self.assertEqual(1, run("tools/fix", path, env=env).returncode)
+
+    def run_tests(self, tests, cmake="exit 0"):
         """Returns the output of tools/test in a tree that has only these tests, which are shell
         scripts by name."""
         with tempfile.TemporaryDirectory() as folder:
@@ -113,15 +170,17 @@ class Tools(unittest.TestCase):
             for path in (build, os.path.join(folder, "tools"), os.path.join(folder, "bin")):
                 os.makedirs(path)
             shutil.copy(os.path.join(ROOT, "tools", "test"), os.path.join(folder, "tools", "test"))
+            os.symlink(os.path.join(ROOT, "tools", "test.d"), os.path.join(folder, "tools", "test.d"))
             for stub in ("tools/setup", "tools/check", "bin/cmake"):
                 path = os.path.join(folder, stub)
                 with open(path, "w", encoding="utf-8") as file:
-                    file.write("#!/bin/bash\nexit 0\n")
+                    file.write(f"#!/bin/bash\n{cmake if stub == 'bin/cmake' else 'exit 0'}\n")
                 os.chmod(path, 0o755)
             with open(os.path.join(build, "CTestTestfile.cmake"), "w", encoding="utf-8") as file:
                 for name, script in tests.items():
                     file.write(f'add_test([=[{name}]=] /bin/bash -c [=[{script}]=])\n')
-            env = dict(os.environ, PATH=os.path.join(folder, "bin") + ":" + os.environ["PATH"])
+                    file.write(f'set_tests_properties([=[{name}]=] PROPERTIES SKIP_RETURN_CODE 77)\n')
+            env = dict(os.environ, PATH=os.path.join(folder, "bin") + ":" + os.environ["PATH"], PYTHONUNBUFFERED="1")
             return subprocess.run([os.path.join(folder, "tools", "test")], env=env,
                                   capture_output=True, text=True, timeout=120, check=False)
 
