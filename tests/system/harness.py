@@ -120,14 +120,6 @@ def free_ports(count):
     return ports
 
 
-@contextlib.contextmanager
-def starting_alone():
-    """Lets no other test start a cluster meanwhile, which could take the ports of a daemon that is down."""
-    with open(os.path.join(tempfile.gettempdir(), f"cluster-system-start-{os.getuid()}.lock"), "w") as file:
-        fcntl.flock(file, fcntl.LOCK_EX)
-        yield
-
-
 class Cluster:
     """A local cluster in its own directory."""
 
@@ -135,18 +127,20 @@ class Cluster:
         self.base = tempfile.mkdtemp(prefix="cluster-system-")
         self.directory = self.base + "/c"
         self.up_arguments = up_arguments
+        self.port_claims = contextlib.ExitStack()
         self.up()
 
     def up(self):
         try:
-            with starting_alone():
-                return self("up", *self.up_arguments, timeout=100, check=True)
+            return self("up", *self.up_arguments, timeout=100, check=True)
         except BaseException:
             self.show_logs()
             self.remove()
             raise
 
     def __call__(self, command, *arguments, **options):
+        if command in ("up", "down"):
+            self.port_claims.close()
         return program(command, "--dir", self.directory, *arguments, **options)
 
     def json(self, command, *arguments):
@@ -165,7 +159,16 @@ class Cluster:
                                     stdout=log, stderr=log, start_new_session=True)
 
     def kill(self, name):
-        kill_all([self.daemons()[name]["pid"]])
+        """Kills a daemon. Its ports stay reserved for `start`, by the claims that `cluster up` respects (see
+        apps/cluster/local/local_addresses.cpp)."""
+        daemon = self.daemons()[name]
+        arguments = daemon["arguments"]
+        http = [value for option, value in zip(arguments, arguments[1:]) if option == "--http"]
+        for endpoint in (daemon["endpoint"], *http):
+            claim = self.port_claims.enter_context(socket.socket(socket.AF_UNIX))
+            with contextlib.suppress(OSError):  # It is claimed already.
+                claim.bind(f"\0cluster up {endpoint.rpartition(':')[2]}".ljust(108, "\0"))
+        kill_all([daemon["pid"]])
 
     def leader(self, seconds=30):
         """Waits for a leader and returns the master's name."""

@@ -327,13 +327,23 @@ class KeptDirectoryTest(unittest.TestCase):
         self.assert_serves_http(wanted)
 
     def test_clusters_that_start_at_the_same_time_get_different_ports(self):
-        arguments = ("--masters", "1", "--agents", "0", "--http-port", str(free_ports(1)[0]))
+        arguments = ("--masters", "1", "--agents", "1", "--http-port", str(free_ports(1)[0]))
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
             clusters = list(pool.map(lambda name: self.up(name, *arguments)[0], "abcd"))
-        ports = {self.http_port(cluster, "master-1") for cluster in clusters}
-        self.assertEqual(len(ports), 4)
+        ports = {self.http_port(cluster, name) for cluster in clusters for name in ("master-1", "agent-1")}
+        self.assertEqual(len(ports), 8)
         for port in ports:
             self.assert_serves_http(port)
+
+    def test_up_does_not_take_the_port_of_a_daemon_that_a_test_has_killed(self):
+        wanted = free_ports(1)[0]
+        arguments = ("--masters", "1", "--agents", "0", "--http-port", str(wanted))
+        first = Cluster(*arguments)
+        self.addCleanup(first.remove)
+        first.kill("master-1")
+        self.assertNotEqual(self.http_port(self.up("c", *arguments)[0], "master-1"), wanted)
+        first.up()
+        self.assertEqual(self.http_port(first.directory, "master-1"), wanted)
 
     def test_a_description_by_an_earlier_version_with_a_port_that_no_master_uses(self):
         cluster = self.make(agents="1", k="v")

@@ -11,7 +11,7 @@ import urllib.parse
 from dataclasses import dataclass
 from typing import Any
 
-from harness import HAS_ADAPTERS, PROGRAM, Cluster, ClusterTest, starting_alone, until
+from harness import HAS_ADAPTERS, PROGRAM, Cluster, ClusterTest, until
 from oidc_provider import Provider
 
 CHANGE = {"X-Cluster-Request": "1"}
@@ -66,7 +66,6 @@ def address_of(cluster: Cluster, master: str = "master-1") -> str:
     return arguments[arguments.index("--http") + 1]
 
 
-@starting_alone()  # No other cluster may take the master's ports while it is down.
 def restart_master(test: unittest.TestCase, cluster: Cluster, *more: str) -> None:
     """Starts the only master again, with more options."""
     cluster.kill("master-1")
