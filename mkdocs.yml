@@ -4,7 +4,7 @@ site_dir: build/site
 strict: true
 use_directory_urls: false
 theme:
-  name: readthedocs
+  name: mkdocs
   highlightjs: false  # It would be loaded from another site.
 plugins:
   - search
@@ -52,6 +52,7 @@ nav:
       - Custom executors: executors.md
       - Example programs: examples.md
   - Reference:
+      - Command line: cli.md
       - Job files: jobfile.md
       - HTTP API: http-api.md
       - Metrics: metrics.md

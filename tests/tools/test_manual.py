@@ -1,6 +1,8 @@
 """The generated parts of the manual. Usage: test_manual.py PROGRAM [arguments of unittest]"""
+import difflib
 import json
 import re
+import runpy
 import shutil
 import subprocess
 import sys
@@ -11,8 +13,37 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 
 
-def run(*command, cwd=ROOT):
-    return subprocess.run(command, cwd=cwd, capture_output=True, text=True, timeout=600, check=False)
+def run(*command):
+    return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=600, check=False)
+
+
+def sections(page):
+    return {section.partition("\n")[0]: section for section in re.split(r"\n(?=##+ )", page)}
+
+
+class CliReference(unittest.TestCase):
+    def test_the_page_is_current(self):
+        done = run(ROOT / "tools/docs", "--print", PROGRAM)
+        self.assertEqual(0, done.returncode, done.stderr)
+        stored = sections((ROOT / "docs/cli.md").read_text(encoding="utf-8"))
+        generated = sections(done.stdout)
+        self.assertEqual(list(stored), list(generated), "run tools/docs")
+        differences = [line for title, text in generated.items() if ": not in this build" not in text
+                       for line in difflib.unified_diff(stored[title].split("\n"), text.split("\n"), title, n=0)]
+        if differences:
+            self.fail("\n".join(["docs/cli.md is outdated; run tools/docs", *differences]))
+
+    def test_the_page_has_commands_of_every_kind_with_their_options_and_examples(self):
+        page = sections((ROOT / "docs/cli.md").read_text(encoding="utf-8"))
+        self.assertIn("- `--agent-timeout DURATION=15s`: ", page["## cluster up"])
+        self.assertIn("- `--wait`: ", page["## cluster scale"])
+        self.assertIn("\ncluster kv put config/limit 8\n", page["### cluster kv put"])
+
+    def test_an_option_reads_the_same_with_each_version_of_cli11(self):
+        option_item = runpy.run_path(str(ROOT / "tools/docs"))["option_item"]
+        for signature in ("  --for TEXT=1h Excludes: --b --a", "  --for TEXT [1h]  Excludes: --a --b"):
+            self.assertEqual("- `--for TEXT=1h`: How long (excludes `--a`, `--b`)",
+                             option_item(signature + "\n" + " " * 30 + "How long"))
 
 
 @unittest.skipUnless(shutil.which("mkdocs"), "mkdocs is not installed")
@@ -45,4 +76,4 @@ class Site(unittest.TestCase):
 
 if __name__ == "__main__":
     PROGRAM = Path(sys.argv.pop(1)).resolve()
-    unittest.main()
+    unittest.main(verbosity=2)
