@@ -85,18 +85,23 @@ constexpr RefusedCall refused_calls[] = {
     {none, of_small(166, none), always},        // vm86
     {none, 404, CAP_SYS_TIME},                  // clock_settime64
     {none, 405, CAP_SYS_TIME},                  // clock_adjtime64
+    {SYS_kexec_file_load, of_small(none, 401), CAP_SYS_BOOT},
+    {SYS_nfsservctl, 169, always},
 #ifdef __x86_64__
     {SYS__sysctl, 149, always},
     {SYS_create_module, 127, always},
     {SYS_get_kernel_syms, 130, always},
     {SYS_ioperm, 101, CAP_SYS_RAWIO},
     {SYS_iopl, 110, CAP_SYS_RAWIO},
-    {SYS_kexec_file_load, none, CAP_SYS_BOOT},
-    {SYS_nfsservctl, 169, always},
     {SYS_query_module, 167, always},
     {SYS_sysfs, 135, always},
     {SYS_uselib, 86, always},
     {SYS_ustat, 62, always},
+#else  // arm64 has these only for 32-bit programs.
+    {none, 149, always},  // _sysctl
+    {none, 135, always},  // sysfs
+    {none, 86, always},   // uselib
+    {none, 62, always},   // ustat
 #endif
     {425, 425, always},         // io_uring_setup
     {426, 426, always},         // io_uring_enter

@@ -5,6 +5,11 @@
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#define CLUSTER_CRC_TARGET __attribute__((target("sse4.2")))
+#elif defined(__AARCH64EL__)
+#include <arm_acle.h>
+#include <sys/auxv.h>
+#define CLUSTER_CRC_TARGET __attribute__((target("+crc")))
 #endif
 
 namespace cluster {
@@ -28,6 +33,24 @@ std::uint32_t by_table(ByteView bytes, std::uint32_t crc) {
 }
 
 #if defined(__x86_64__)
+bool has_crc_instruction() { return __builtin_cpu_supports("sse4.2"); }
+CLUSTER_CRC_TARGET inline std::uint64_t crc_of_word(std::uint64_t crc, std::uint64_t word) {
+  return _mm_crc32_u64(crc, word);
+}
+CLUSTER_CRC_TARGET inline std::uint32_t crc_of_byte(std::uint32_t crc, std::uint8_t byte) {
+  return _mm_crc32_u8(crc, byte);
+}
+#elif defined(__AARCH64EL__)
+bool has_crc_instruction() { return (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0; }
+CLUSTER_CRC_TARGET inline std::uint64_t crc_of_word(std::uint64_t crc, std::uint64_t word) {
+  return __crc32cd(static_cast<std::uint32_t>(crc), word);
+}
+CLUSTER_CRC_TARGET inline std::uint32_t crc_of_byte(std::uint32_t crc, std::uint8_t byte) {
+  return __crc32cb(crc, byte);
+}
+#endif
+
+#ifdef CLUSTER_CRC_TARGET
 // The instruction has a latency of three cycles and can start in each, so three parts of a block
 // are summed in parallel and then combined: the checksum of `ab` is that of `a` followed by zeros,
 // xor that of `b`. After Mark Adler's crc32c.c.
@@ -78,29 +101,28 @@ std::uint64_t load_u64(const char* at) {
 
 // Sums as many whole blocks of three times `size` bytes as there are.
 template <std::size_t size>
-__attribute__((target("sse4.2"))) std::uint64_t by_threes(const char*& at, std::size_t& left,
-                                                          std::uint64_t crc) {
+CLUSTER_CRC_TARGET std::uint64_t by_threes(const char*& at, std::size_t& left, std::uint64_t crc) {
   for (; left >= 3 * size; left -= 3 * size, at += 3 * size) {
     std::uint64_t second = 0;
     std::uint64_t third = 0;
     for (std::size_t i = 0; i < size; i += 8) {
-      crc = _mm_crc32_u64(crc, load_u64(at + i));
-      second = _mm_crc32_u64(second, load_u64(at + size + i));
-      third = _mm_crc32_u64(third, load_u64(at + 2 * size + i));
+      crc = crc_of_word(crc, load_u64(at + i));
+      second = crc_of_word(second, load_u64(at + size + i));
+      third = crc_of_word(third, load_u64(at + 2 * size + i));
     }
     crc = shift<size>(shift<size>(crc) ^ second) ^ third;
   }
   return crc;
 }
 
-__attribute__((target("sse4.2"))) std::uint32_t by_instruction(ByteView bytes, std::uint32_t crc) {
+CLUSTER_CRC_TARGET std::uint32_t by_instruction(ByteView bytes, std::uint32_t crc) {
   const char* at = bytes.data();
   std::size_t left = bytes.size();
   std::uint64_t wide = by_threes<4096>(at, left, crc);
   wide = by_threes<256>(at, left, wide);
-  for (; left >= 8; left -= 8, at += 8) wide = _mm_crc32_u64(wide, load_u64(at));
+  for (; left >= 8; left -= 8, at += 8) wide = crc_of_word(wide, load_u64(at));
   crc = static_cast<std::uint32_t>(wide);
-  for (; left > 0; --left, ++at) crc = _mm_crc32_u8(crc, static_cast<std::uint8_t>(*at));
+  for (; left > 0; --left, ++at) crc = crc_of_byte(crc, static_cast<std::uint8_t>(*at));
   return crc;
 }
 #endif
@@ -108,8 +130,8 @@ __attribute__((target("sse4.2"))) std::uint32_t by_instruction(ByteView bytes, s
 }  // namespace
 
 std::uint32_t crc32c(ByteView bytes, std::uint32_t seed) {
-#if defined(__x86_64__)
-  static const bool has_instruction = __builtin_cpu_supports("sse4.2");
+#ifdef CLUSTER_CRC_TARGET
+  static const bool has_instruction = has_crc_instruction();
   if (has_instruction) return ~by_instruction(bytes, ~seed);
 #endif
   return detail::crc32c_by_table(bytes, seed);
