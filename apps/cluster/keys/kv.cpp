@@ -237,8 +237,8 @@ void add_put(CliCommand kv) {
   const auto options = std::make_shared<PutKeyOptions>();
   const CliCommand command =
       kv.add("put", "Store a value under a key", [options] { return cmd_kv_put(*options); });
-  command.option("key", options->key, "The key: 1 to 4096 bytes").required();
-  command.option("value", options->value, "The value; -: read it from standard input").required();
+  command.option("KEY", options->key, "The key: 1 to 4096 bytes").required();
+  command.option("VALUE", options->value, "The value; -: read it from standard input").required();
   command.duration(
       "--lease", options->lease,
       "The key is deleted after this time, unless its lease is renewed; 0s: never",
@@ -263,7 +263,7 @@ void add_get(CliCommand kv) {
   const auto options = std::make_shared<GetKeyOptions>();
   const CliCommand command =
       kv.add("get", "Print the value of a key", [options] { return cmd_kv_get(*options); });
-  command.option("key", options->key, "The key").required();
+  command.option("KEY", options->key, "The key").required();
   command.number("--revision", options->revision,
                  "The value at this revision, if it is still kept");
   command.flag("--raw", options->raw,
@@ -307,7 +307,7 @@ void add_del(CliCommand kv) {
   const auto options = std::make_shared<DeleteKeysOptions>();
   const CliCommand command = kv.add("del", "Delete a key, or all keys with a prefix",
                                     [options] { return cmd_kv_del(*options); });
-  command.option("key", options->key, "The key").required();
+  command.option("KEY", options->key, "The key").required();
   command.flag("--prefix", options->is_prefix, "All keys that begin with it");
   add_keys(command, options->keys);
   command.footer(

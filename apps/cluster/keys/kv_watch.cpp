@@ -85,7 +85,7 @@ void add_kv_watch(CliCommand kv) {
   const auto options = std::make_shared<WatchKeysOptions>();
   const CliCommand command = kv.add("watch", "Print changes as they happen, until Ctrl-C",
                                     [options] { return cmd_kv_watch(*options); });
-  command.option("key", options->key, "The key").required();
+  command.option("KEY", options->key, "The key").required();
   command.flag("--prefix", options->is_prefix, "All keys that begin with it");
   command.number("--from", options->from,
                  "From this revision on, if it is still kept; default: from now on");

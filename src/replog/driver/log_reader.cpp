@@ -24,7 +24,7 @@ LogReader::LogReader(CoreRunner& runner, std::shared_ptr<Store> store, std::size
     : runner_(runner),
       store_(std::move(store)),
       answer_bytes_max_(answer_bytes_max),
-      waiting_(runner.calls(), [this](const Range& range, Errc why) {
+      waiting_(runner.calls(), [](const Range& range, Errc why) {
         if (why == Errc::cancelled) return runtime::cancelled_error(Outcome::not_applied);
         return Error{Errc::timed_out,
                      "an entry from " + to_field(range.from) +

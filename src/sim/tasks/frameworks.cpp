@@ -51,7 +51,7 @@ void TaskFrameworks::start(std::size_t i) {
   Framework& framework = frameworks_[i];
   if (framework.client || framework.was_torn_down) return;
   auto process = std::make_unique<Process>(world_, network_, framework.process);
-  Client& client = framework.client.emplace();
+  Client& client = framework.client.emplace(Client{});
   client.number = ++clients_;
   client.host = process.get();
   client.runtime = runtimes_.emplace_back(std::make_unique<Runtime>(std::move(process))).get();

@@ -362,7 +362,7 @@ class HelperReader {
     for (const std::size_t index : service.workloads) {
       std::vector<PodPort>& ports = objects_.workloads()[index].ports;
       auto known = std::ranges::find_if(ports, [&](const PodPort& one) {
-        return is_name ? one.name == *target : one.port == inside;
+        return is_name ? one.name == target->get_ref<const std::string&>() : one.port == inside;
       });
       if (is_name && known == ports.end()) port.refuse("targetPort", "names no port of the pods");
       if (known == ports.end() && (is_name || inside == 0)) continue;

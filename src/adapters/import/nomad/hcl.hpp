@@ -47,7 +47,7 @@ struct HclAttribute {
 struct HclBlock;
 struct HclBody {
   std::vector<HclAttribute> attributes{};
-  std::vector<HclBlock> blocks{};
+  std::vector<HclBlock> blocks;  // An initializer would need the complete type.
 };
 
 // group "web" { ... }

@@ -1,0 +1,16 @@
+// Cap'n Proto 0.9 relies on reversed comparison operators in a way that clang 16 and later reject.
+// The build includes this file first for that combination (cmake/dependencies.cmake).
+#pragma once
+
+#include <kj/string.h>
+
+namespace kj {
+
+inline bool operator==(const char* left, const StringPtr& right) {
+  return right == StringPtr(left);
+}
+inline bool operator!=(const char* left, const StringPtr& right) {
+  return right != StringPtr(left);
+}
+
+}  // namespace kj
