@@ -412,7 +412,7 @@ typedef struct cluster_events_options {
   { sizeof(cluster_events_options), NULL, NULL, NULL }
 
 typedef struct cluster_row_change {
-  const char* table; /* "agents", "frameworks", "roles", "jobs" or "tasks" */
+  const char* table; /* "agents", "frameworks", "roles", "jobs", "services" or "tasks" */
   const char* key;
   const char* row; /* JSON. "": the row was removed. */
 } cluster_row_change;

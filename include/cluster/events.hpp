@@ -31,7 +31,7 @@ namespace cluster {
 
 // A row that was added, has changed, or was removed.
 struct RowChange {
-  std::string table;  // "agents", "frameworks", "roles", "jobs" or "tasks".
+  std::string table;  // "agents", "frameworks", "roles", "jobs", "services" or "tasks".
   std::string key;    // Its id; FRAMEWORK/TASK for tasks.
   // A JSON object, as `cluster TABLE --json` prints it. Empty: the row was removed. A task that has
   // ended appears once more with its last state before it is removed.
