@@ -1,7 +1,7 @@
-# Runs during the installation: copies the headers that only programs for earlier versions need from ${source} to
+# For installations and subprojects: copies the headers that only programs for earlier versions need from ${source} to
 # ${into}/cluster. Their includes of src/x.hpp become cluster/internal/x.hpp, so that the package needs no further
 # include path, on which it could hide a program's own headers.
-file(REMOVE_RECURSE "${into}")
+file(GLOB_RECURSE stale "${into}/*")
 file(GLOB headers RELATIVE "${source}/include/compat/cluster" "${source}/include/compat/cluster/*.hpp")
 list(TRANSFORM headers PREPEND include/compat/cluster/)
 file(GLOB model RELATIVE "${source}" "${source}/src/model/*.hpp")
@@ -21,5 +21,11 @@ foreach(header IN LISTS headers model ITEMS
   string(REGEX REPLACE "(include[ (])\"(base|model|registry)/" "\\1\"cluster/internal/\\2/" text "${text}")
   string(REGEX REPLACE "^(include/compat|include)/" "" to "${header}")
   string(REGEX REPLACE "^src/" "cluster/internal/" to "${to}")
-  file(WRITE "${into}/${to}" "${text}")
+  # An unchanged file keeps its time, so that nothing is compiled again.
+  file(CONFIGURE OUTPUT "${into}/${to}" CONTENT "@text@" @ONLY)
+  list(REMOVE_ITEM stale "${into}/${to}")
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${source}/${header}")
 endforeach()
+if(stale)
+  file(REMOVE ${stale})
+endif()

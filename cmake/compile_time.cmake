@@ -28,8 +28,12 @@ if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 endif()
 
 set(CLUSTER_COLD_FLAGS "" CACHE STRING "Further flags for targets in which tests spend little time, such as -Og")
+set(CLUSTER_GCC_FLAGS "" CACHE STRING "Further flags that only gcc gets")
+add_compile_options("$<${is_gcc}:${CLUSTER_GCC_FLAGS}>")
 
 # cluster_cold(TARGET): tests and simulations spend little time in this target, so it needs less optimisation.
 function(cluster_cold target)
-  target_compile_options(${target} PRIVATE ${CLUSTER_COLD_FLAGS})
+  if(CLUSTER_COLD_FLAGS)
+    target_compile_options(${target} PRIVATE ${CLUSTER_COLD_FLAGS} $<${is_gcc}:-Wno-maybe-uninitialized>)
+  endif()
 endfunction()

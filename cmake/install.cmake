@@ -9,6 +9,10 @@ if(CLUSTER_SANITIZE)
   target_link_options(cluster_options INTERFACE
     $<INSTALL_INTERFACE:-fsanitize=${CLUSTER_SANITIZE}>)
 endif()
+# Programs that were written for earlier versions may use these layers without naming them.
+target_link_libraries(cluster_allocator INTERFACE $<INSTALL_INTERFACE:cluster::base>)
+target_link_libraries(cluster_runtime INTERFACE $<INSTALL_INTERFACE:cluster::base>)
+target_link_libraries(cluster_net INTERFACE $<INSTALL_INTERFACE:cluster::wire>)
 install(TARGETS cluster_options ${layers} EXPORT clusterTargets
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/cluster DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}

@@ -1,46 +1,12 @@
-# One static library per layer: cluster_layer(replog LINK cluster::runtime PRIVATE lmdb) takes every .cpp
-# of its folder and the folders below it. Targets are cluster_<name>, with the alias cluster::<name>. An INTERNAL one is
-# only for this project's programs, and is not installed. For COLD, see compile_time.cmake.
-
-add_library(cluster_options INTERFACE)
-add_library(cluster::options ALIAS cluster_options)
-target_compile_features(cluster_options INTERFACE cxx_std_20)
-target_compile_definitions(cluster_options INTERFACE
-  $<BUILD_INTERFACE:_GLIBCXX_ASSERTIONS>)
-target_compile_options(cluster_options INTERFACE
-  $<BUILD_INTERFACE:-Wall;-Wextra;-Wpedantic;-Wshadow;-Wconversion;-Wno-mismatched-new-delete;-Wno-restrict;-Wno-missing-field-initializers>
-  # Nobody replaces our functions at run time, so position-independent code may inline them.
-  $<BUILD_INTERFACE:$<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>>
-  # Several sources as one: what is another file's own is not shadowed, nor seen by anybody else.
-  $<$<BOOL:${CLUSTER_UNITY}>:$<BUILD_INTERFACE:-Wno-shadow;-Wno-subobject-linkage>>
-  $<$<BOOL:${CLUSTER_WERROR}>:$<BUILD_INTERFACE:-Werror>>)
-if(CLUSTER_SANITIZE)
-  add_compile_options(-fsanitize=${CLUSTER_SANITIZE} -fno-omit-frame-pointer)
-  add_link_options(-fsanitize=${CLUSTER_SANITIZE})
-  if(CLUSTER_SANITIZE MATCHES thread)
-    add_compile_options(-Wno-tsan)
-  endif()
-endif()
-
-# gcc 12 sees uninitialised variants where instrumented, or fully optimised, code has none.
-if(CLUSTER_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Release")
-  add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-Wno-maybe-uninitialized>)
-endif()
-
-find_program(CLUSTER_MOLD mold)
-if(CLUSTER_MOLD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  add_link_options(-fuse-ld=mold)
-endif()
-find_program(CLUSTER_CCACHE ccache)
-if(CLUSTER_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # The sloppiness is what ccache asks for before it caches a file that uses a precompiled header. With the other
-  # two, a clone in another folder finds what was compiled in this one.
-  set(CMAKE_C_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
-    CCACHE_SLOPPINESS=pch_defines,time_macros ${CLUSTER_CCACHE})
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_C_COMPILER_LAUNCHER})
-endif()
-include(${CMAKE_CURRENT_LIST_DIR}/compile_time.cmake)
-include(${CMAKE_CURRENT_LIST_DIR}/precompiled.cmake)
+# One static library per layer: cluster_layer(replog LINK cluster::runtime NEEDS lmdb) takes every .cpp of its folder
+# and the folders below it. Targets are cluster_<name>, with the alias cluster::<name>.
+#
+#   LINK, PRIVATE  other layers
+#   NEEDS          third-party libraries, by their names in dependencies.cmake
+#   SOURCES        only these files, so that some programs can do without the rest and its libraries. The folder's next
+#                  layer gets the other files.
+#   INTERNAL       only for this project's programs: it is not installed
+#   COLD           see compile_time.cmake
 
 # cluster_unity(TARGET [SIZE]): with CLUSTER_UNITY, compiles up to SIZE sources of a target as one. What several sources
 # use of the standard library's and our own templates is then compiled once. Sources below a folder of CLUSTER_SINGLE
@@ -65,21 +31,30 @@ function(cluster_unity target)
 endfunction()
 
 function(cluster_layer name)
-  cmake_parse_arguments(ARG "INTERNAL;COLD" "" "LINK;PRIVATE;EXCLUDE" ${ARGN})
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
-  foreach(excluded IN LISTS ARG_EXCLUDE)
-    list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/${excluded})
-  endforeach()
+  cmake_parse_arguments(ARG "INTERNAL;COLD" "" "LINK;PRIVATE;NEEDS;SOURCES" ${ARGN})
+  if(ARG_SOURCES)
+    list(TRANSFORM ARG_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ OUTPUT_VARIABLE sources)
+    set_property(DIRECTORY APPEND PROPERTY CLUSTER_TAKEN ${sources})
+  else()
+    file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
+    get_property(taken DIRECTORY PROPERTY CLUSTER_TAKEN)
+    list(REMOVE_ITEM sources ${taken})
+  endif()
   add_library(cluster_${name} STATIC ${sources})
   add_library(cluster::${name} ALIAS cluster_${name})
   set_target_properties(cluster_${name} PROPERTIES EXPORT_NAME ${name} POSITION_INDEPENDENT_CODE ON)
   cluster_unity(cluster_${name})
+  if(PROJECT_IS_TOP_LEVEL)
+    set(compat ${PROJECT_SOURCE_DIR}/include/compat)
+  else()
+    set(compat ${PROJECT_BINARY_DIR}/compat)  # See subproject.cmake.
+  endif()
   target_include_directories(cluster_${name} PUBLIC
+    $<BUILD_INTERFACE:${compat}>
     $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
-    $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/src>
-    $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include/compat>
     $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
   target_link_libraries(cluster_${name} PUBLIC cluster_options ${ARG_LINK} PRIVATE ${ARG_PRIVATE})
+  cluster_needs(cluster_${name} PRIVATE ${ARG_NEEDS})
   cluster_precompiled(cluster_${name} cluster_precompiled_library)
   if(ARG_COLD)
     cluster_cold(cluster_${name})

@@ -12,6 +12,9 @@ set(CLUSTER_PRECOMPILED_HEADERS
 if(CLUSTER_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # For ccache, which reads the preprocessor's output.
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-fpch-preprocess>)
+elseif(CLUSTER_PRECOMPILE)
+  # For ccache, too: clang would reject a cached header if a file in it had another time.
+  add_compile_options("$<${is_clang}:SHELL:-Xclang -fno-pch-timestamp>")
 endif()
 
 # cluster_precompile(NAME [PIC] [LINK ...] [HEADERS ...]): the target NAME, whose header others use.

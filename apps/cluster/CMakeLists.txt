@@ -1,40 +1,45 @@
 # The program `cluster`.
-find_package(CLI11 REQUIRED)
-find_package(fmt REQUIRED)
-find_package(nlohmann_json REQUIRED)
-# toml++ is used as a header only, because its package's target would add a shared library.
-find_path(CLUSTER_TOMLPP_INCLUDE toml++/toml.h REQUIRED)
-
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
-list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
-if(CLUSTER_ADAPTERS)
-  list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/jobs/no_import.cpp)
-  set(import cluster_import)
-else()
-  list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/jobs/import.cpp)
-  set(import "")
-endif()
-# Contains everything except `main`, so that tests can use it.
-add_library(cluster_app STATIC ${sources})
+list(FILTER sources EXCLUDE REGEX "/apps/cluster/(main|omitted_commands|jobs/import|sim/[^/]*)\\.cpp$")
+
+# The commands that every build has. Their objects do not depend on CLUSTER_MINIMAL and CLUSTER_ADAPTERS.
+add_library(cluster_commands OBJECT ${sources})
 # Headers of common/ are included by their name alone, others of another folder as folder/name.hpp.
-target_include_directories(cluster_app PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/common)
-target_compile_definitions(cluster_app PUBLIC CLUSTER_VERSION="${PROJECT_VERSION}")
-target_link_libraries(cluster_app
-  PUBLIC cluster_node cluster_gateway ${import} cluster_dns cluster_proxy cluster_sim cluster_options
-  PRIVATE CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
-set_target_properties(cluster_app PROPERTIES POSITION_INDEPENDENT_CODE ON)  # Like the libraries.
-cluster_precompiled(cluster_app cluster_precompiled_library)
-cluster_cold(cluster_app)
+target_include_directories(cluster_commands PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/common)
+target_compile_definitions(cluster_commands PUBLIC CLUSTER_VERSION="${PROJECT_VERSION}")
+target_link_libraries(cluster_commands PUBLIC cluster_node cluster_gateway_base cluster_dns cluster_proxy)
+
+# Contains everything except `main`, so that tests can use it.
+add_library(cluster_app STATIC omitted_commands.cpp)
+target_link_libraries(cluster_app PUBLIC cluster_commands cluster_gateway)
+if(CLUSTER_ADAPTERS)
+  target_sources(cluster_app PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/jobs/import.cpp)
+  target_link_libraries(cluster_app PUBLIC cluster_import)
+  target_compile_definitions(cluster_app PRIVATE CLUSTER_HAS_ADAPTERS)
+endif()
+if(TARGET cluster_sim)
+  file(GLOB simulator CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/sim/*.cpp)
+  target_sources(cluster_app PRIVATE ${simulator})
+  target_link_libraries(cluster_app PUBLIC cluster_sim)
+  target_compile_definitions(cluster_app PRIVATE CLUSTER_HAS_SIMULATOR)
+endif()
+
+foreach(target cluster_commands cluster_app)
+  cluster_needs(${target} PRIVATE cli11 fmt_library json tomlpp)
+  set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON)  # Like the libraries.
+  cluster_precompiled(${target} cluster_precompiled_library)
+  cluster_cold(${target})
+  cluster_unity(${target} 0)
+endforeach()
 # CLI11 and toml++ take long to parse, so their users are not compiled with the other sources.
-cluster_unity(cluster_app 0)
-set_target_properties(cluster_app PROPERTIES UNITY_BUILD_MODE GROUP)
+set_target_properties(cluster_commands PROPERTIES UNITY_BUILD_MODE GROUP)
 set(others 0)
 foreach(source IN LISTS sources)
   file(STRINGS ${source} heavy REGEX "<CLI/|toml_reader.hpp")
   if(heavy)
     set(group parsers)
   else()
-    math(EXPR group "${others} / 80")
+    math(EXPR group "${others} / 120")
     math(EXPR others "${others} + 1")
   endif()
   set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})

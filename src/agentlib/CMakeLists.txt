@@ -1,3 +1,4 @@
-cluster_layer(agentlib COLD LINK cluster_runtime cluster_wire cluster_net cluster_admin PRIVATE cluster_schema lmdb)
+cluster_layer(agentlib COLD LINK cluster_runtime cluster_wire cluster_net_web cluster_admin PRIVATE cluster_schema
+              NEEDS lmdb fmt)
 target_compile_definitions(cluster_agentlib PRIVATE
   CLUSTER_LIBEXEC_DIRECTORY="${CMAKE_INSTALL_FULL_LIBEXECDIR}/cluster")

@@ -1,1 +1,1 @@
-cluster_layer(allocator LINK cluster_base)
+cluster_layer(allocator LINK cluster_base_core)

@@ -1,8 +1,13 @@
-cluster_layer(http COLD LINK cluster_net PRIVATE OpenSSL::SSL)
-if(NOT CLUSTER_LLHTTP)  # libcluster.so, which Python's package builds, contains no HTTP server.
+cluster_layer(http COLD LINK cluster_net cluster_base NEEDS openssl)
+# libcluster.so, which Python's package builds, contains no HTTP server.
+if(cluster_has_llhttp OR CLUSTER_APPS OR cluster_on_demand)
+  cluster_needs(cluster_http PRIVATE llhttp)
+endif()
+if(CLUSTER_LLHTTP_LIBRARY OR NOT cluster_has_llhttp)
   return()
 endif()
-# The parser comes as sources. Its strict mode refuses what other servers may read differently.
+# The parser comes as sources. Its strict mode refuses what other servers may read differently; from version 9 on,
+# llhttp is always strict.
 set(parser ${CLUSTER_LLHTTP}/api.c ${CLUSTER_LLHTTP}/http.c ${CLUSTER_LLHTTP}/llhttp.c)
 set_source_files_properties(${parser} PROPERTIES COMPILE_OPTIONS -w SKIP_PRECOMPILE_HEADERS ON
   SKIP_UNITY_BUILD_INCLUSION ON)

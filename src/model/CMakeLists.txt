@@ -1,1 +1,1 @@
-cluster_layer(model LINK cluster_base PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+cluster_layer(model LINK cluster_base NEEDS json)

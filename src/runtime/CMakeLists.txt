@@ -1,1 +1,1 @@
-cluster_layer(runtime LINK cluster_base)
+cluster_layer(runtime LINK cluster_base_core)

@@ -209,6 +209,7 @@ void CliCommand::footer(const std::string& text) const { node_->footer(text); }
 void CliCommand::explain_extra_argument(const std::string& text) const {
   node_->about_extra_argument = text;
 }
+void CliCommand::ignore_arguments() const { node_->allow_extras(); }
 void CliCommand::group(const std::string& heading, bool names_only) const {
   node_->group(heading);  // Commands inherit it.
   auto& help = static_cast<HelpText&>(*node_->get_formatter());

@@ -70,6 +70,7 @@ class CliCommand {
   void footer(const std::string& text) const;  // The end of the help: examples and notes.
   // Completes the message about an argument too many.
   void explain_extra_argument(const std::string& text) const;
+  void ignore_arguments() const;  // Accepts any options and arguments.
 
   // The types are those that cli.cpp names at its end.
   template <class Text>  // std::string, or a list of them.
@@ -105,6 +106,9 @@ class CliCommand {
  private:
   CliNode* node_;
 };
+
+// False in a build without the APIs of other systems.
+bool has_adapters();
 
 // Adds all commands. commands.cpp lists them.
 void add_commands(CliCommand program);

@@ -254,8 +254,10 @@ void say_how_to_use(const LocalCluster& cluster) {
   if (!all.empty()) {
     const std::string http = all.substr(0, all.find(','));
     say("web UI: http://" + http + "/ui/");
-    say("for tools of Mesos: http://" + http);
-    say("for its frameworks, such as Spark: --master mesos://" + all);
+    if (has_adapters()) {
+      say("for tools of Mesos: http://" + http);
+      say("for its frameworks, such as Spark: --master mesos://" + all);
+    }
   }
   say(fmt::format("try: {} run{} -- echo hello", called_name(),
                   is_default ? "" : " --dir " + shell_word(cluster.directory)));

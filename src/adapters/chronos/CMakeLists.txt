@@ -1,2 +1,1 @@
-cluster_layer(chronos COLD LINK cluster_marathon cluster_schedules
-              PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+cluster_layer(chronos COLD LINK cluster_marathon cluster_schedules NEEDS json)

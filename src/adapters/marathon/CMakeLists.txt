@@ -1,2 +1,1 @@
-cluster_layer(marathon COLD LINK cluster_gateway_base cluster_mesos
-              PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+cluster_layer(marathon COLD LINK cluster_gateway_base cluster_mesos NEEDS json)

@@ -1,5 +1,4 @@
 # Mesos' v1 messages. Only what talks to Mesos' clients links this, and with it libprotobuf.
-find_package(Protobuf REQUIRED)
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
 file(GLOB schemas CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/schema/mesos/*.proto)
 set(message_sources "")
@@ -28,7 +27,9 @@ target_compile_options(cluster_mesos_messages PRIVATE -g0 -w)
 if(CLUSTER_COLD_FLAGS)  # It has no precompiled header, which would need optimisation.
   target_compile_options(cluster_mesos_messages PRIVATE -O0)
 endif()
-cluster_unity(cluster_mesos_messages)
+if(Protobuf_VERSION VERSION_LESS 3.22)  # Later versions generate further names that would collide.
+  cluster_unity(cluster_mesos_messages)
+endif()
 # Each generated source has two variables with these names. The header has one of the names, too.
 set_target_properties(cluster_mesos_messages PROPERTIES UNITY_BUILD_UNIQUE_ID CLUSTER_SOURCE
   UNITY_BUILD_CODE_BEFORE_INCLUDE "#include <google/protobuf/generated_message_reflection.h>
@@ -36,8 +37,7 @@ set_target_properties(cluster_mesos_messages PROPERTIES UNITY_BUILD_UNIQUE_ID CL
 #define CLUSTER_JOIN(a, b) CLUSTER_JOIN_NOW(a, b)
 #define schemas CLUSTER_JOIN(schemas_, CLUSTER_SOURCE)
 #define file_default_instances CLUSTER_JOIN(instances_, CLUSTER_SOURCE)")
-target_link_libraries(cluster_mesos_messages PUBLIC protobuf::libprotobuf)
+cluster_needs(cluster_mesos_messages PUBLIC protobuf)
 set_property(GLOBAL APPEND PROPERTY CLUSTER_LAYERS cluster_mesos_messages)
 
-cluster_layer(mesos COLD LINK cluster_base cluster_mesos_messages
-              PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+cluster_layer(mesos COLD LINK cluster_base cluster_mesos_messages NEEDS json)

@@ -143,11 +143,6 @@ std::string problem_of_role(std::string_view role) {
   }
 }
 
-std::string_view role_around(std::string_view role) {
-  const std::size_t end = role.rfind('/');
-  return end == std::string_view::npos ? std::string_view() : role.substr(0, end);
-}
-
 bool is_role_within(std::string_view role, std::string_view outer) {
   if (outer.empty() || role == outer) return true;
   return role.starts_with(outer) && role[outer.size()] == '/';

@@ -52,7 +52,10 @@ std::string problem_of_offer_size(const Resources& least, const Resources& most)
 // "*" is everybody's role.
 std::string problem_of_role(std::string_view role);
 // Returns the role in which this one lies: "eng" for "eng/search". Empty: it lies in none.
-std::string_view role_around(std::string_view role);
+inline std::string_view role_around(std::string_view role) {
+  const std::size_t end = role.rfind('/');
+  return end == std::string_view::npos ? std::string_view() : role.substr(0, end);
+}
 // True if `role` is `outer` or lies within it. Every role lies within the empty one.
 bool is_role_within(std::string_view role, std::string_view outer);
 std::string problem_of_text(std::string_view what, std::string_view text);

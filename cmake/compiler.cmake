@@ -1,0 +1,56 @@
+# How this project's own sources are compiled. These are settings of the directory, not usage requirements of targets,
+# so a project that links our libraries inherits only the language standard.
+add_library(cluster_options INTERFACE)
+add_library(cluster::options ALIAS cluster_options)
+target_compile_features(cluster_options INTERFACE cxx_std_20)
+
+set(is_cxx $<COMPILE_LANGUAGE:CXX>)
+set(is_gcc $<COMPILE_LANG_AND_ID:CXX,GNU>)
+set(is_clang $<COMPILE_LANG_AND_ID:CXX,Clang>)
+
+include_directories(BEFORE ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/include)
+add_compile_definitions(_GLIBCXX_ASSERTIONS)
+add_compile_options(
+  "$<${is_cxx}:-Wall;-Wextra;-Wpedantic;-Wshadow;-Wconversion;-Wno-missing-field-initializers>"
+  "$<${is_gcc}:-Wno-mismatched-new-delete;-Wno-restrict>"
+  $<${is_clang}:-Wno-sign-conversion>  # As in gcc, whose -Wconversion does not include it.
+  $<${is_clang}:-Wno-deprecated-declarations>  # It warns of std::stable_sort in libstdc++ 12.
+  # Nobody replaces our functions at run time, so position-independent code may inline them.
+  $<${is_gcc}:-fno-semantic-interposition>)
+if(CLUSTER_UNITY)  # Sources that are compiled as one see each other's private names.
+  add_compile_options($<${is_cxx}:-Wno-shadow> $<${is_gcc}:-Wno-subobject-linkage>)
+endif()
+# Other systems have other warnings, which must not stop a first build there.
+if(CLUSTER_WERROR STREQUAL "TESTED" AND NOT "${os_ID} ${os_VERSION_ID}" MATCHES "^debian 1[23]$")
+  set(CLUSTER_WERROR OFF)
+endif()
+if(CLUSTER_WERROR)
+  add_compile_options($<${is_cxx}:-Werror>)
+endif()
+if(CLUSTER_SANITIZE)
+  add_compile_options(-fsanitize=${CLUSTER_SANITIZE} -fno-omit-frame-pointer)
+  add_link_options(-fsanitize=${CLUSTER_SANITIZE})
+  if(CLUSTER_SANITIZE MATCHES thread)
+    add_compile_options($<${is_gcc}:-Wno-tsan>)
+  endif()
+endif()
+
+# gcc 12 sees uninitialised variants where instrumented, or fully optimised, code has none.
+if(CLUSTER_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Release")
+  add_compile_options($<${is_gcc}:-Wno-maybe-uninitialized>)
+endif()
+
+find_program(CLUSTER_MOLD mold)
+if(CLUSTER_MOLD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_CROSSCOMPILING)
+  add_link_options(-fuse-ld=mold)
+endif()
+find_program(CLUSTER_CCACHE ccache)
+if(CLUSTER_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+  # The sloppiness is what ccache asks for before it caches a file that uses a precompiled header. With the other
+  # two, a clone in another folder finds what was compiled in this one.
+  set(CMAKE_C_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+    CCACHE_SLOPPINESS=pch_defines,time_macros ${CLUSTER_CCACHE})
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_C_COMPILER_LAUNCHER})
+endif()
+include(${CMAKE_CURRENT_LIST_DIR}/compile_time.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/precompiled.cmake)
