@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "agentlib/process/run_files.hpp"
+#include "scope.hpp"
 #include "supervisor.hpp"
 
 using namespace cluster::agentlib;
@@ -45,8 +46,9 @@ struct SupervisorRequest {
   int secrets = -1;  // Memory with the values of secrets; -1: there are none.
 };
 
-// Returns none if there will be no more, because the agent has ended.
-std::optional<SupervisorRequest> next_request() {
+// Returns none if there will be no more, because the agent has ended or the machine shuts down.
+std::optional<SupervisorRequest> next_request(int shutdown) {
+  if (!wait_for_agent(shutdown)) return std::nullopt;
   char path[4096];
   alignas(cmsghdr) char control[CMSG_SPACE(2 * sizeof(int))];
   iovec text{.iov_base = path, .iov_len = sizeof path};
@@ -80,10 +82,12 @@ int serve(int count, char** arguments) {
   ::signal(SIGCHLD, SIG_IGN);  // The kernel reaps the supervisors.
   // Supervisors inherit what this process knows about the machine.
   static_cast<void>(mark_of(::getpid()));
-  while (const auto request = next_request()) {
+  const int shutdown = watch_for_shutdown();
+  while (const auto request = next_request(shutdown)) {
     const pid_t supervisor = ::fork();
     if (supervisor == 0) {
       ::close(requests_file);
+      ::close(shutdown);
       ::signal(SIGCHLD, SIG_DFL);
       title.set(request->run);
       // The copy of the server's memory needs no cleaning up.

@@ -47,6 +47,14 @@ void remove_empty_group(const std::string& group) {
   if (!has_groups) ::rmdir(group.c_str());
 }
 
+bool is_pending(int number) {
+  sigset_t pending;
+  ::sigpending(&pending);
+  return ::sigismember(&pending, number) == 1;
+}
+
+bool is_stop_pending() { return is_pending(terminate_signal) || is_pending(shutdown_signal); }
+
 ExitRecord record_of(int status) {
   if (WIFSIGNALED(status)) {
     return {.kind = ExitRecord::Kind::signaled, .number = WTERMSIG(status)};
@@ -79,7 +87,7 @@ bool add_secrets(LaunchOrder& order, const SecretTexts& secrets) {
 Supervisor::Supervisor(std::string run, LaunchOrder order, const SecretTexts& secrets, int answer)
     : run_(std::move(run)), order_(std::move(order)), answer_(answer), input_(run_, order_.input) {
   ::sigemptyset(&signals_);
-  for (const int number : {SIGCHLD, terminate_signal, destroy_signal}) {
+  for (const int number : {SIGCHLD, terminate_signal, destroy_signal, shutdown_signal}) {
     ::sigaddset(&signals_, number);
   }
   if (!add_members(secrets)) {
@@ -125,12 +133,11 @@ void Supervisor::answer() {
 
 // Returns how the task ended if it must not begin.
 std::optional<ExitRecord> Supervisor::end_before_start() {
-  sigset_t pending;
-  ::sigpending(&pending);
-  for (const int number : {destroy_signal, terminate_signal}) {
-    if (!::sigismember(&pending, number)) continue;
-    const int cause = number == terminate_signal ? SIGTERM : SIGKILL;
-    return ExitRecord{.kind = ExitRecord::Kind::signaled, .number = cause};
+  if (is_pending(destroy_signal)) {
+    return ExitRecord{.kind = ExitRecord::Kind::signaled, .number = SIGKILL};
+  }
+  if (is_stop_pending()) {
+    return ExitRecord{.kind = ExitRecord::Kind::signaled, .number = SIGTERM, .was_stopped = true};
   }
   if (order_.life.empty()) return std::nullopt;
   life_ = ::open(order_.life.c_str(), O_RDONLY | O_CLOEXEC);
@@ -271,6 +278,8 @@ void Supervisor::on_ended(Member& member, int status) {
 void Supervisor::end(ExitRecord how) {
   if (result_) return;
   result_ = std::move(how);
+  // A shutdown without a scope signals all processes at once, so the task may have been faster.
+  result_->was_stopped = is_stopping_ || is_stop_pending();
   kill_at_ = now_ms() + order_.stop_grace_ms;
   for (const Member& member : members_) member.ask_to_end();
 }
@@ -283,16 +292,23 @@ bool Supervisor::is_busy() const {
 }
 
 void Supervisor::on_signal(int number) {
-  const bool has_command = command().process() > 0;
-  if (number == terminate_signal) {
-    if (has_command) return command().ask_to_end();
-    end({.kind = ExitRecord::Kind::signaled, .number = SIGTERM});
+  if (number == terminate_signal || number == shutdown_signal) {
+    return on_stop(number == shutdown_signal);
   }
   if (number != destroy_signal) return;
   order_.stop_grace_ms = 0;
   kill_at_ = 0;
-  if (has_command) return command().kill();
+  if (command().process() > 0) return command().kill();
   end({.kind = ExitRecord::Kind::signaled, .number = SIGKILL});
+}
+
+// In a shutdown there may be no agent to enforce the grace period. If there is one, it asks too,
+// but the task gets one signal: many programs take a second one as an order to exit at once.
+void Supervisor::on_stop(bool is_shutdown) {
+  if (is_shutdown && destroy_at_ == 0) destroy_at_ = now_ms() + order_.stop_grace_ms;
+  if (std::exchange(is_stopping_, true) && destroy_at_ != 0) return;
+  if (command().process() > 0) return command().ask_to_end();
+  end({.kind = ExitRecord::Kind::signaled, .number = SIGTERM});
 }
 
 // Copies output and restarts sidecars until a signal arrives, or the time for a decision. If the
@@ -326,6 +342,10 @@ int Supervisor::next_signal() {
     }
     if (result_.has_value() != was_over) return 0;
     if (life_ >= 0 && !is_locked(life_)) return destroy_signal;
+    if (destroy_at_ != 0 && destroy_at_ <= now_ms()) {
+      destroy_at_ = 0;
+      return destroy_signal;
+    }
     if (result_ && kill_at_ <= now_ms()) return 0;
     for (Member& member : members_) {
       if (result_ || member.restart_at() == 0 || member.restart_at() > now_ms()) continue;
@@ -342,6 +362,7 @@ int Supervisor::pause_ms() const {
     pause = pause < 0 ? left : std::min(pause, left);
   };
   if (result_) wait_until(kill_at_);
+  if (destroy_at_ != 0) wait_until(destroy_at_);
   if (input_until_ != 0) wait_until(input_until_);
   for (const Member& member : members_) {
     if (!result_ && member.restart_at() != 0) wait_until(member.restart_at());

@@ -43,6 +43,7 @@ class Supervisor {
   void reap();
   void on_ended(Member& member, int status);
   void on_signal(int number);
+  void on_stop(bool is_shutdown);
   void on_input();
   void end(cluster::agentlib::ExitRecord how);
   bool is_busy() const;
@@ -67,7 +68,9 @@ class Supervisor {
   cluster::agentlib::TaskGuard guard_{run_};
   std::int64_t input_until_ = 0;  // When to give up waiting for a client; 0: nobody waits.
   std::optional<cluster::agentlib::ExitRecord> result_;  // Set once the task is to end.
-  std::int64_t kill_at_ = 0;  // When to kill what has not ended after `result_` was set.
+  std::int64_t kill_at_ = 0;     // When to kill what has not ended after `result_` was set.
+  bool is_stopping_ = false;     // The agent or the system has asked to stop the task.
+  std::int64_t destroy_at_ = 0;  // The end of the grace period in a shutdown; 0: no shutdown.
 };
 
 // Reads the values of a task's secrets from the agent's memory, and closes it. -1: there are none.

@@ -142,7 +142,7 @@ Result<void> Agent::Impl::open(AgentOptions options, OpenedCheckpoint opened,
                                             find_nvidia_gpus(), [] { return find_nvidia_gpus(); });
   resources = resources_of(options, gpus->gpus());
   const std::vector<CgroupPlace> places = own_places();
-  AgentIsolation limits = make_isolation(options, id, places, gpus);
+  AgentIsolation limits = make_isolation(options, id, supervisor, places, gpus);
   isolation = limits.description;
   // Options that every master would refuse fail immediately.
   const std::size_t texts = options.hostname.size() + isolation.size() + options.listen.host.size();
@@ -151,11 +151,15 @@ Result<void> Agent::Impl::open(AgentOptions options, OpenedCheckpoint opened,
   }
   Logger logger = host.logger().with_part("agent");
   if (!limits.cgroups && !options.launcher) logger.warning("no isolation", "why", isolation);
+  if (!limits.scope_error.empty()) {
+    logger.warning("tasks have no systemd scope, so a shutdown will not stop them gracefully",
+                   "why", limits.scope_error);
+  }
   if (auto service = service_that_kills(places, limits.supervisor_groups); !service.empty()) {
     logger.warning("stopping or restarting the service will kill all tasks", "service", service,
                    "remedy", "set KillMode=process in its unit file");
   }
-  AgentSupport support = find_support(options, supervisor, limits.cgroups.get());
+  AgentSupport support = find_support(options, supervisor, limits);
   features = std::move(support.features);
   auto external = std::make_shared<ExternalVolumes>(directory, options.csi_plugins, logger);
   if (!external->is_unused()) {
@@ -187,7 +191,8 @@ Result<void> Agent::Impl::open(AgentOptions options, OpenedCheckpoint opened,
                               .sandbox_age_max = options.sandbox_age_max,
                               .output_bytes_max = options.output_bytes_max,
                               .output_files = options.output_files,
-                              .files = std::move(support.files)},
+                              .files = std::move(support.files),
+                              .scope = std::move(limits.scope)},
                              gpus);
     result = open_on_node(options, std::move(opened.saved));
   });

@@ -6,6 +6,7 @@
 
 #include "agentlib/container/host_features.hpp"
 #include "agentlib/files/subprocess.hpp"
+#include "agentlib/files/whole_file.hpp"
 #include "agentlib/guard/guard_setup.hpp"
 #include "agentlib/limits/machine_watch.hpp"
 #include "base/random.hpp"
@@ -80,6 +81,37 @@ AgentSupport support_of_launcher(const TaskLauncher& launcher) {
   return support;
 }
 
+// True if tasks of this agent run in the cgroups that it has without a scope.
+bool has_tasks_outside_scope(const std::vector<CgroupPlace>& places, const CgroupOptions& groups) {
+  return std::ranges::any_of(places, [&](const CgroupPlace& place) {
+    if (!place.mount.is_v2) return false;
+    const std::string own = delegated_group(place) + "/" + groups.root + "/" + groups.agent;
+    return read_file(own + "/cgroup.events").value_or("").starts_with("populated 1");
+  });
+}
+
+void open_scope(const std::string& supervisor, const std::vector<CgroupPlace>& places,
+                CgroupOptions& groups, AgentIsolation& isolation) {
+  auto systemd = find_systemd(places);
+  if (!systemd) return;
+  auto scope = std::make_unique<TaskScope>(TaskScopeOptions{.systemd = *std::move(systemd),
+                                                            .cgroup_root = groups.root,
+                                                            .agent = groups.agent,
+                                                            .supervisor = supervisor});
+  // If the scope is being stopped, the launcher creates it again afterwards.
+  if (auto held = scope->hold(); !held && !scope->exists()) {
+    isolation.scope_error = held.error().context;
+    return;
+  }
+  // An agent manages one subtree, and running tasks cannot move with their memory. The scope still
+  // reports a shutdown.
+  if (!has_tasks_outside_scope(places, groups)) {
+    groups.parent = scope->directory();
+    isolation.slice = scope->slice_directory();
+  }
+  isolation.scope = std::move(scope);
+}
+
 }  // namespace
 
 AgentId make_agent_id() { return AgentId("agent-" + hex_of(system_random())); }
@@ -126,7 +158,7 @@ Result<void> check_options(const AgentOptions& options) {
 }
 
 AgentIsolation make_isolation(const AgentOptions& options, const AgentId& agent,
-                              const std::vector<CgroupPlace>& places,
+                              const std::string& supervisor, const std::vector<CgroupPlace>& places,
                               const std::shared_ptr<GpuPool>& gpus) {
   AgentIsolation isolation;
   auto none = [&](const std::string& why) {
@@ -148,10 +180,13 @@ AgentIsolation make_isolation(const AgentOptions& options, const AgentId& agent,
       return gpus->hidden_files(group);
     };
   }
+  open_scope(supervisor, places, groups, isolation);
   isolation.supervisor_groups = find_supervisor_groups(places, groups);
   auto cgroups = open_cgroups(places, groups);
   if (!cgroups) {
     none("cgroups are not writable (" + cgroups.error().context + ")");
+    const std::string advice = delegation_advice(places);
+    if (!advice.empty()) isolation.description += "; " + advice;
     return isolation;
   }
   isolation.description = (*cgroups)->describe();
@@ -178,12 +213,13 @@ Resources resources_of(const AgentOptions& options, const Gpus& gpus) {
 }
 
 AgentSupport find_support(const AgentOptions& options, const std::string& supervisor,
-                          const Cgroups* cgroups) {
+                          const AgentIsolation& isolation) {
+  const Cgroups* cgroups = isolation.cgroups.get();
   if (options.launcher) return support_of_launcher(*options.launcher);
   HostSupport host = find_host_support(
       {.directory = options.directory, .supervisor = supervisor, .cgroups = cgroups});
-  host.features.push_back(
-      {"allow_from", open_guard(options.directory, options.cgroup_root, cgroups != nullptr)});
+  host.features.push_back({"allow_from", open_guard(options.directory, options.cgroup_root,
+                                                    isolation.slice, cgroups != nullptr)});
   AgentSupport support;
   for (const std::string& need : all_needs()) {
     const auto known = std::find_if(host.features.begin(), host.features.end(),

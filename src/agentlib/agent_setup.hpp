@@ -8,6 +8,7 @@
 #include "agentlib/extensions/gpu_pool.hpp"
 #include "agentlib/limits/cgroup.hpp"
 #include "agentlib/preparation/task_files.hpp"
+#include "agentlib/process/task_scope.hpp"
 #include "base/task/task_needs.hpp"
 #include "cluster/agent.hpp"
 
@@ -22,10 +23,13 @@ struct AgentIsolation {
   std::unique_ptr<Cgroups> cgroups;
   std::vector<std::string> supervisor_groups;
   std::string description;
+  std::unique_ptr<TaskScope> scope;  // None without systemd.
+  std::string scope_error;           // Why there is none under systemd.
+  std::string slice;  // The cgroup with the scopes of all agents; empty: tasks are not in a scope.
 };
 // `gpus` knows which tasks may use which devices.
 AgentIsolation make_isolation(const AgentOptions& options, const AgentId& agent,
-                              const std::vector<CgroupPlace>& places,
+                              const std::string& supervisor, const std::vector<CgroupPlace>& places,
                               const std::shared_ptr<GpuPool>& gpus);
 
 // Returns what the agent offers: `detect_resources()`, the disk of its directory and the machine's
@@ -38,6 +42,6 @@ struct AgentSupport {
 };
 // Tries what the machine supports, which takes some milliseconds.
 AgentSupport find_support(const AgentOptions& options, const std::string& supervisor,
-                          const Cgroups* cgroups);
+                          const AgentIsolation& isolation);
 
 }  // namespace cluster::agentlib

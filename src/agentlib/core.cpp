@@ -348,6 +348,13 @@ void AgentCore::on_problems(std::vector<AgentProblem> problems, Effects& effects
   tell_problems(effects);
 }
 
+void AgentCore::on_shutdown(const Timestamp& at, Effects& effects) {
+  Tasks::Told told;
+  tasks_.shut_down(at, effects, told);
+  tell(at.now, told, effects);
+  advance_stop(at, effects);
+}
+
 void AgentCore::on_disk_full(const Timestamp& at, std::string why, Effects& effects) {
   full_ = AgentProblem{.kind = "disk", .message = std::move(why), .blocks_launches = true};
   full_until_ = at.now + options_.disk_pause;

@@ -56,6 +56,8 @@ class AgentCore {
   void on_time(const Timestamp&, Effects&);
   // Receives the complete list of problems that the launcher has found with this machine.
   void on_problems(std::vector<AgentProblem>, Effects&);
+  // The machine shuts down: ends all tasks, so that they run again later or elsewhere.
+  void on_shutdown(const Timestamp&, Effects&);
   // The checkpoint was full, so no task is accepted for a while.
   void on_disk_full(const Timestamp&, std::string why, Effects&);
   // False: see `Checkpoint::has_reserve`.

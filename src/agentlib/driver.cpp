@@ -153,7 +153,12 @@ void AgentDriver::on_task_ended(const TaskKey& key, const TaskEnd& end) {
 }
 
 void AgentDriver::on_problems(const std::vector<AgentProblem>& problems) {
-  feed([&](const Timestamp&, Effects& effects) { core_.on_problems(problems, effects); });
+  feed([&](const Timestamp& at, Effects& effects) {
+    core_.on_problems(problems, effects);
+    for (const AgentProblem& problem : problems) {
+      if (problem.kind == problem_shutdown) core_.on_shutdown(at, effects);
+    }
+  });
 }
 
 void AgentDriver::perform(Action action) {

@@ -64,7 +64,7 @@ struct TaskEnd {
 };
 
 // True if a launch failed because of the agent and not because of the task: "disk", "supervisor",
-// "memory" or "agent".
+// "memory", "scope", "shutdown" or "agent".
 bool is_of_agent(std::string_view reason);
 
 // Changes become durable together, in one transaction.

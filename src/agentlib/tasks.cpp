@@ -12,9 +12,12 @@ namespace {
 
 TaskState end_state(const TaskEnd& end, const TaskRow& row) {
   if (row.kill_requested) return TaskState::killed;
+  if (row.status.reason == reason_machine_restarted) return TaskState::lost;
   if (is_ended_early(row.status)) return TaskState::failed;
   // Nobody knows how it ended.
-  if (end.reason == "supervisor_died" || end.reason == "machine_restarted") return TaskState::lost;
+  if (end.reason == "supervisor_died" || end.reason == reason_machine_restarted) {
+    return TaskState::lost;
+  }
   // A task that ran before was not dropped, even if it could not be restarted.
   if (is_of_agent(end.reason)) return row.restarts == 0 ? TaskState::dropped : TaskState::failed;
   if (end.reason.empty() && end.exit == TaskExit{}) return TaskState::finished;
@@ -25,7 +28,8 @@ TaskState end_state(const TaskEnd& end, const TaskRow& row) {
 
 bool is_of_agent(std::string_view reason) {
   return reason == "disk" || reason == "supervisor" || reason == "memory" || reason == "agent" ||
-         reason == "no_secret" || reason == wire::dropped_source;
+         reason == "no_secret" || reason == wire::dropped_source || reason == problem_scope ||
+         reason == problem_shutdown;
 }
 
 bool is_safe(const TaskKey& key) {

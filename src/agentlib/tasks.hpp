@@ -54,6 +54,8 @@ class Tasks {
   // Ends a task because others need what it uses. If that is urgent, it gets at most 5 s.
   void evict(const Timestamp&, const TaskKey&, std::string why, Effects&, Told&,
              bool is_urgent = true);
+  // Ends all tasks as `lost`, each with its own stop signal and grace period.
+  void shut_down(const Timestamp&, Effects&, Told&);
   void on_time(const Timestamp&, Effects&, Told&);
 
   // Calls of executors, as in `ExecutorPort`. `greeting` has the agent's id and host name.

@@ -197,7 +197,13 @@ void Tasks::take(const Timestamp& at, const TaskKey& executor, const wire::Execu
     status.healthy = said.healthy;
     status.ready = said.ready;
     status.data = said.data;
-    if (is_terminal(said.state)) {
+    const bool is_interrupted = tasks_.at(executor).row.status.reason == reason_machine_restarted &&
+                                !task.row.kill_requested;
+    if (is_terminal(said.state) && is_interrupted) {
+      status.reason = reason_machine_restarted;
+      status.message = stopped_by_shutdown;
+      end(at, task, TaskState::lost, effects, told);
+    } else if (is_terminal(said.state)) {
       end(at, task, said.state, effects, told);
     } else {
       advance(at, task, task.row.kill_requested ? TaskState::killing : said.state, effects, told);

@@ -44,7 +44,10 @@ void Tasks::end_early(const Timestamp& at, Task& task, const char* reason, std::
   TaskStatus& status = task.row.status;
   status.reason = reason;
   status.message = std::move(message);
-  if (task.row.is_restarting) return finish(at, task, TaskState::failed, effects, told);
+  if (task.row.is_restarting) {
+    const bool is_lost = status.reason == reason_machine_restarted;
+    return finish(at, task, is_lost ? TaskState::lost : TaskState::failed, effects, told);
+  }
   task.destroy_at = at.now + task.policy.kill_grace;
   expect(task);
   advance(at, task, status.state, effects, told);
@@ -62,6 +65,16 @@ void Tasks::evict(const Timestamp& at, const TaskKey& key, std::string why, Effe
   if (!is_urgent) return;
   task.destroy_at = std::min(task.destroy_at, at.now + eviction_grace_max);
   expect(task);
+}
+
+void Tasks::shut_down(const Timestamp& at, Effects& effects, Told& told) {
+  for (auto& [key, task] : tasks_) {
+    TaskStatus& status = task.row.status;
+    if (is_terminal(status.state) || task.row.kill_requested || is_ended_early(status)) continue;
+    if (task.executor) continue;  // It ends with its executor.
+    status.ready = false;         // Clients go to other instances during the grace period.
+    end_early(at, task, reason_machine_restarted, stopped_by_shutdown, effects, told);
+  }
 }
 
 void Tasks::await_restart(const Timestamp& at, Task& task, const TaskEnd& end, bool is_counted,

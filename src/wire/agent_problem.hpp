@@ -17,7 +17,7 @@ inline constexpr std::string_view dropped_unclear = "agent";
 inline constexpr std::string_view dropped_source = "source";
 
 struct AgentProblem {
-  // "disk", "supervisor", "memory" or "launches". Readers must accept other values too.
+  // "disk", "supervisor", "memory", "scope", "shutdown" or "launches". Readers must accept others.
   std::string kind;
   std::string message;  // A text for users: "2 MB are free in /var/lib/cluster".
   // True if launches would fail; the master then offers none of the agent's resources. Otherwise

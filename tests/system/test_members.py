@@ -344,6 +344,11 @@ class MembersTest(unittest.TestCase):
         self.assertEqual(done.returncode, 2)
         self.assertIn("twice", done.stderr)
 
+    def test_init_prints_lines_for_the_systemd_unit_which_has_its_own_directory(self):
+        said = program("init", "127.0.0.1:7001", "127.0.0.1:7002", check=True).stdout
+        for number in (1, 2):
+            self.assertRegex(said, rf"MASTER_OPTIONS=--id {number} --members \S+ --cluster-id \w+ --certs \S+\n")
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -10,6 +11,7 @@
 #include <fstream>
 #include <optional>
 
+#include "agentlib/limits/systemd.hpp"
 #include "shell_word.hpp"
 #include "text.hpp"
 #include "wire/resource_messages.hpp"
@@ -64,6 +66,23 @@ bool has_address(const wire::AgentRow& row) {
   return !row.connected || row.record.attributes.contains("hostname");
 }
 
+void enter_scope_for_agents() {
+  const auto left = agentlib::leave_login_session(fmt::format("cluster-up-{}.scope", ::getpid()));
+  if (left) return;
+  complain(fmt::format(
+      "your systemd gave the agents no scope ({}); it needs the package dbus-user-session, and a "
+      "login as this user, not su or sudo",
+      left.error().context));
+}
+
+void warn_of_missing_limits(const wire::AgentRows& rows) {
+  constexpr std::string_view none = "none: ";
+  for (const wire::AgentRow& row : rows.rows) {
+    if (!row.connected || !row.record.isolation.starts_with(none)) continue;
+    return say("note: " + row.record.isolation.substr(none.size()));
+  }
+}
+
 }  // namespace
 
 void say(const std::string& line) {
@@ -96,6 +115,8 @@ Result<void> ClusterStarter::start() {
                  fmt::format("cannot create {}/log: {}", cluster_.directory, failure.message())};
   }
   for (auto* daemons : {&cluster_.masters, &cluster_.agents}) {
+    // Masters stay in the login session. That keeps the user's systemd running after a logout.
+    if (daemons == &cluster_.agents && !daemons->empty()) enter_scope_for_agents();
     for (auto& daemon : *daemons) {
       if (daemon.runs()) continue;
       const std::string log = cluster_.log_file_of(daemon);
@@ -202,7 +223,10 @@ Result<void> ClusterStarter::wait_for_agents(Client& client) {
     if (there == cluster_.agents.size()) {
       const bool is_usable = std::ranges::all_of(rows->rows, has_address);
       // Masters of an earlier version do not store addresses.
-      if (is_usable || ++looks_without_address > looks_without_address_max) return {};
+      if (is_usable || ++looks_without_address > looks_without_address_max) {
+        warn_of_missing_limits(*rows);
+        return {};
+      }
     }
     if (auto waited = pause("not every agent has registered"); !waited) return waited;
   }

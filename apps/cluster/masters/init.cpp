@@ -59,15 +59,26 @@ int cmd_init(const InitOptions& options) {
     members += (i == 0 ? "" : ",") + std::to_string(i + 1) + "=" + to_string((*founders)[i]);
   }
 
-  Listing list({{"id", "ID"}, {"endpoint", "MASTER"}, {"cluster_id", ""}, {"command", "COMMAND"}});
+  const std::string security =
+      options.insecure ? "--insecure" : "--certs " + shell_word(options.certificates);
+  Listing list({{"id", "ID"},
+                {"endpoint", "MASTER"},
+                {"cluster_id", ""},
+                {"command", "COMMAND"},
+                {"master_conf", ""}});
+  std::string configurations;
   for (std::size_t i = 0; i < founders->size(); ++i) {
-    std::string id = std::to_string(i + 1);
+    const std::string id = std::to_string(i + 1);
+    const std::string identity =
+        fmt::format("--id {} --members {} --cluster-id {}", id, members, to_hex(cluster));
+    // The systemd unit has a --dir of its own.
+    const std::string configuration = fmt::format("MASTER_OPTIONS={} {}", identity, security);
+    configurations += "  " + configuration + "\n";
     list.add({Cell::number(static_cast<std::int64_t>(i + 1)), to_string((*founders)[i]),
               to_hex(cluster),
-              fmt::format("{} master --id {} --members {} --cluster-id {} --dir {}{}", program, id,
-                          members, to_hex(cluster), shell_word(options.directory + "-" + id),
-                          options.insecure ? " --insecure"
-                                           : " --certs " + shell_word(options.certificates))});
+              fmt::format("{} master {} --dir {} {}", program, identity,
+                          shell_word(options.directory + "-" + id), security),
+              configuration});
   }
   if (!options.json) {
     std::printf("cluster %s with %s. Start each on its own machine, with an empty directory:\n\n",
@@ -75,6 +86,10 @@ int cmd_init(const InitOptions& options) {
   }
   list.print(options.json);
   if (!options.json) {
+    std::printf(
+        "\nUnder systemd, put each machine's line into /etc/cluster/master.conf instead, and run\n"
+        "`systemctl enable --now cluster-master`:\n\n%s",
+        configurations.c_str());
     std::printf(
         "\nThe cluster is ready once all of them run. To restart a master, --dir and --certs are "
         "enough."

@@ -195,6 +195,8 @@ std::string advice_for(const wire::AgentProblem& problem) {
   if (problem.kind == "disk") return "Make room on its disk: it goes on by itself.";
   if (problem.kind == "supervisor") return "Install the program again on its machine.";
   if (problem.kind == "memory") return "See what uses the memory of its machine.";
+  if (problem.kind == "scope") return "See `systemctl status cluster.slice` on its machine.";
+  if (problem.kind == "shutdown") return "It gets tasks again when its machine is back.";
   return "See its log. The masters try it again at increasing intervals.";
 }
 

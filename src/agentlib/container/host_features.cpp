@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 
@@ -24,7 +25,14 @@ constexpr const char* missing_command = "/no-such-command";
 // Every step of a launch is performed before its command turns out to be missing.
 std::string why_not(const ExitRecord& record) {
   if (record.message.starts_with("could not run")) return {};
-  return record.message;
+  // Ubuntu sets this. The first step that needs a capability in the user namespace then fails.
+  const bool is_restricted =
+      ::geteuid() != 0 && (record.number == EACCES || record.number == EPERM) &&
+      read_file("/proc/sys/kernel/apparmor_restrict_unprivileged_userns") == "1\n";
+  if (!is_restricted) return record.message;
+  return record.message +
+         "; AppArmor restricts user namespaces: load the profile cluster-supervisor "
+         "(docs/systemd.md)";
 }
 
 // Returns why a container with these settings does not start; empty: it does.

@@ -70,7 +70,7 @@ void expect_guard_news(const std::string& agent_directory, bool is_expected) {
 }
 
 std::string open_guard(const std::string& agent_directory, const std::string& cgroup_root,
-                       bool has_cgroups) {
+                       const std::string& slice, bool has_cgroups) {
   const std::string directory = guard_directory(agent_directory);
   if (::geteuid() != 0) return "the agent does not run as root";
   if (!read_file(directory + "/" + news_mark)) return "the agent gives services no addresses";
@@ -78,10 +78,11 @@ std::string open_guard(const std::string& agent_directory, const std::string& cg
   const std::vector<CgroupPlace> places = own_places();
   const auto place = std::ranges::find_if(places, is_real_cgroup_root, &CgroupPlace::mount);
   if (place == places.end()) return "the machine's root of cgroup v2 is not in /sys/fs/cgroup";
-  const GuardSetup setup{.nft = find_program("nft"),
-                         .mount = place->mount.directory,
-                         .tasks = delegated_group(*place) + "/" + cgroup_root,
-                         .agent = place->directory};
+  const GuardSetup setup{
+      .nft = find_program("nft"),
+      .mount = place->mount.directory,
+      .tasks = slice.empty() ? delegated_group(*place) + "/" + cgroup_root : slice,
+      .agent = place->directory};
   if (setup.nft.empty()) return "nft is not installed (package nftables)";
   if (auto problem = try_guard_rules(setup, directory); !problem.empty()) return problem;
   if (const int error = write_file(directory, guard_setup_file, encode(setup), {})) {

@@ -18,6 +18,12 @@ inline constexpr const char* reason_time_limit = "time_limit";
 inline constexpr const char* reason_restarting = "restarting";
 inline constexpr const char* reason_evicted = "evicted";
 inline constexpr const char* reason_not_subscribed = "executor_timeout";
+inline constexpr const char* reason_machine_restarted = "machine_restarted";  // Launchers, too.
+inline constexpr const char* stopped_by_shutdown = "it was stopped by a shutdown of its machine";
+
+// Kinds of problems that a launcher reports: systemd gives its tasks no scope, or is stopping it.
+inline constexpr const char* problem_scope = "scope";
+inline constexpr const char* problem_shutdown = "shutdown";
 
 // A launcher's reason for an end: the task gets new configuration files, and starts again.
 inline constexpr const char* reason_new_files = "new_files";
@@ -25,7 +31,8 @@ inline constexpr const char* reason_new_files = "new_files";
 // Returns true if the agent ends the task for a reason of its own, which is in the status already.
 inline bool is_ended_early(const TaskStatus& status) {
   return status.reason == reason_unhealthy || status.reason == reason_time_limit ||
-         status.reason == reason_evicted || status.reason == reason_not_subscribed;
+         status.reason == reason_evicted || status.reason == reason_not_subscribed ||
+         status.reason == reason_machine_restarted;
 }
 
 struct TaskPolicy {

@@ -38,7 +38,7 @@ std::vector<std::string> find_supervisor_groups(const std::vector<CgroupPlace>& 
     // systemd tracks processes in this hierarchy.
     if (!place.mount.is_v2 && !place.mount.has("name=systemd")) continue;
     std::string around =
-        place.mount.is_v2 ? delegated_group(place) : std::string(place.mount.directory);
+        place.mount.is_v2 ? options.parent_in(place) : std::string(place.mount.directory);
     std::string common = around + "/" + options.root;
     std::string group = common + "/" + options.agent + ".supervisors";
     auto tried = try_groups({group}, [&] {

@@ -61,6 +61,12 @@ struct CgroupOptions {
   bool cpu_quota = true;
   // Returns the device files that the task with this group must not use. Empty: all may be used.
   std::function<std::vector<std::string>(const std::string& group)> hidden_devices{};
+  // The directory of cgroup v2 that gets `root`. Empty: `delegated_group`.
+  std::string parent{};
+
+  std::string parent_in(const CgroupPlace& place) const {
+    return parent.empty() ? delegated_group(place) : parent;
+  }
 };
 
 // On failure, the error's text is a clause that says why this machine does not allow it.

@@ -15,6 +15,9 @@ namespace cluster::agentlib {
 
 namespace {
 
+constexpr const char* delegate_advice =
+    "; under systemd, add it to Delegate= of user@.service or of the agent's unit";
+
 bool has_word(const std::string& text, std::string_view word) {
   std::istringstream list(text);
   for (std::string item; list >> item;) {
@@ -47,6 +50,8 @@ Result<void> hand_down(const std::string& group) {
 // Creates the root below the group that all agents share.
 Result<void> make_root(const std::string& root) {
   const std::string common = root.substr(0, root.rfind('/'));
+  // The parent may be a new scope by now, or its owner may have disabled unused controllers.
+  if (auto enabled = hand_down(common.substr(0, common.rfind('/'))); !enabled) return enabled;
   for (const std::string& group : {common, root}) {
     auto made = make_group_directory(group);
     if (made) made = hand_down(group);
@@ -139,7 +144,7 @@ class CgroupsV2 final : public Cgroups {
                       const std::string& value) const {
     if (has(controller)) return put(directory, file, value);
     return Error{Errc::unsupported, std::string("the agent's cgroup has no controller ") +
-                                        controller + "; under systemd, set Delegate=yes"};
+                                        controller + delegate_advice};
   }
 
   static Result<void> put(const std::string& directory, const char* file,
@@ -178,21 +183,20 @@ bool empty_group(const std::string& group, const CgroupOptions& options) {
 
 Result<std::unique_ptr<Cgroups>> open_cgroups_v2(const CgroupPlace& place,
                                                  const CgroupOptions& options) {
-  std::string directory = delegated_group(place);
+  std::string directory = options.parent_in(place);
   std::string controllers = read_file(directory + "/cgroup.controllers").value_or(std::string());
   for (const char* controller : {"cpu", "memory"}) {
     if (has_word(controllers, controller)) continue;
     return Error{Errc::unsupported, "the cgroup v2 group " + directory + " has no " + controller +
-                                        " controller; under systemd, set Delegate=yes"};
+                                        " controller" + delegate_advice};
   }
   std::string emptied;
   // Only the machine's root group may both have processes and pass on controllers. It has no file
   // `cgroup.type`.
   bool is_root = ::access((directory + "/cgroup.type").c_str(), F_OK) != 0;
   if (!is_root && empty_group(directory, options)) emptied = directory;
-  auto made = hand_down(directory);
   const std::string root = directory + "/" + options.root + "/" + options.agent;
-  if (made) made = try_groups({root}, [&] { return make_root(root); });
+  auto made = try_groups({root}, [&] { return make_root(root); });
   if (!made) return std::move(made).error();
   return std::unique_ptr<Cgroups>(
       std::make_unique<CgroupsV2>(root, std::move(emptied), std::move(controllers), options));

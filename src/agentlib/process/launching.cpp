@@ -58,6 +58,7 @@ void ProcessLauncher::launch_again(const TaskKey& key, const Request& request) {
 }
 
 void ProcessLauncher::begin(const TaskKey& key, Run& run, const Request& request) {
+  if (scope_problem_) return fail(key, run, scope_problem_->kind, scope_problem_->message);
   for (const AgentProblem& problem : problems_now()) {
     if (problem.blocks_launches) return fail(key, run, problem.kind, problem.message);
   }
@@ -152,6 +153,8 @@ void ProcessLauncher::on_prepared(const TaskKey& key, Preparation done) {
 void ProcessLauncher::run_order(const TaskKey& key, Run& run, const Request& request,
                                 const TaskSpec& spec, LaunchOrder order) {
   run.phase = Phase::starting;
+  look_at_scope();
+  if (scope_problem_) return fail(key, run, scope_problem_->kind, scope_problem_->message);
   run.stages.begin("start");
   order.supervisor_cgroups = options_.supervisor_groups;
   if (options_.output_bytes_max != 0) {

@@ -30,6 +30,7 @@ namespace {
 
 constexpr int idle_pause_ms = 5'000;
 constexpr int starts_pause_ms = 50;
+constexpr int scope_pause_ms = 500;
 constexpr std::chrono::seconds collect_pause{60};
 constexpr std::chrono::milliseconds problems_age_max{100};
 
@@ -165,6 +166,7 @@ void ProcessLauncher::work() {
       keeper_.collect(now);
       collect_at_ = now + collect_pause;
     }
+    look_at_scope();
     look_at_machine();
     look_at_starts();
     outputs_.look(OutputLimiter::Clock::now());
@@ -174,6 +176,7 @@ void ProcessLauncher::work() {
 
 int ProcessLauncher::pause_ms() const {
   int pause = groups_.is_done() ? idle_pause_ms : GroupRemover::pause_ms;
+  if (scope_problem_) pause = std::min(pause, scope_pause_ms);
   if (!starting_.empty()) pause = std::min(pause, starts_pause_ms);
   auto now = OutputLimiter::Clock::now();
   auto next = std::min(outputs_.look_at(), look_at_);
@@ -189,6 +192,7 @@ void ProcessLauncher::look_at_machine() {
   server_.find_end();
   make_room();
   std::vector<AgentProblem> problems = machine_.problems();
+  if (scope_problem_) problems.push_back(*scope_problem_);
   if (problems == problems_) return;
   problems_ = problems;
   tell([problems = std::move(problems)](LaunchObserver& to) { to.on_problems(problems); });
@@ -276,7 +280,8 @@ void ProcessLauncher::attach(const TaskKey& key, Run& run, const ProcessMark& su
 // The supervisor is gone; the files that it left show how the task ended.
 void ProcessLauncher::settle(const TaskKey& key, Run& run) {
   std::string directory = run_directory(options_.directory, key);
-  if (auto recorded = read_end(directory)) {
+  const auto record = read_exit(directory);
+  if (auto recorded = to_task_end(record)) {
     // The start of a task that ended immediately was not reported yet; a failed launch has no
     // start.
     if (recorded->exit && has_started(key, run)) tell_start(key, run);
@@ -291,6 +296,11 @@ void ProcessLauncher::settle(const TaskKey& key, Run& run) {
         recorded->message = std::move(changed);
       }
     }
+    // Even the exit code 0 does not mean that an interrupted task has done its work.
+    if (record->was_stopped && !run.was_told_to_end && recorded->reason != reason_new_files) {
+      recorded->reason = reason_machine_restarted;
+      recorded->message = stopped_by_shutdown;
+    }
     blame_volumes(run, *recorded);
     look_at_results(key, run, *recorded);
     return end(key, run, std::move(*recorded));
@@ -299,7 +309,7 @@ void ProcessLauncher::settle(const TaskKey& key, Run& run) {
   if (const auto mark = read_mark(directory, supervisor_file); mark && mark->boot != boot_id()) {
     return end(
         key, run,
-        TaskEnd{.reason = "machine_restarted",
+        TaskEnd{.reason = reason_machine_restarted,
                 .message = "its machine was restarted, and how the task ended is not known"});
   }
   end(key, run,

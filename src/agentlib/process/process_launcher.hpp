@@ -33,6 +33,7 @@
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/process/sandbox_keeper.hpp"
 #include "agentlib/process/supervisor_server.hpp"
+#include "agentlib/process/task_scope.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::agentlib {
@@ -50,6 +51,7 @@ struct ProcessLauncherOptions {
   std::uint64_t output_bytes_max = 64 << 20;  // Per output; 0: no limit.
   std::uint32_t output_files = 4;             // How many files have the output.
   TaskFilesOptions files{};                   // Without directories: they are below `directory`.
+  std::unique_ptr<TaskScope> scope{};         // None without systemd.
 };
 
 class ProcessLauncher final : public Launcher {
@@ -122,6 +124,11 @@ class ProcessLauncher final : public Launcher {
   const std::vector<AgentProblem>& problems_now();
   void make_room();
 
+  // launcher_scope.cpp
+  void look_at_scope();
+  void hold_scope();
+  void finish_shutdown();
+
   // recovery.cpp: finds the tasks of an earlier agent.
   void recover_all(const std::vector<TaskRow>& known);
   void look_for_reboot(const std::vector<TaskRow>& known) const;
@@ -191,6 +198,12 @@ class ProcessLauncher final : public Launcher {
   OutputLimiter::Clock::time_point latest_look_{};
   // When to check the machine again.
   OutputLimiter::Clock::time_point look_at_ = OutputLimiter::Clock::time_point::max();
+
+  std::optional<AgentProblem> scope_problem_;  // Set while no task can start in the scope.
+  std::uint64_t scope_watch_ = 0;              // The loop's token.
+  // When to ask systemd for the scope again, or, during a shutdown, to stop waiting for the
+  // masters.
+  OutputLimiter::Clock::time_point scope_deadline_{};
 
   LifeMark life_;
   runtime::Lifeline lifeline_;

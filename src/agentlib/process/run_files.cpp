@@ -9,6 +9,7 @@ namespace cluster::agentlib {
 
 const int terminate_signal = SIGTERM;
 const int destroy_signal = SIGUSR1;
+const int shutdown_signal = SIGURG;
 
 namespace {
 
@@ -158,6 +159,7 @@ std::string encode(const ExitRecord& record) {
   if (record.memory == OutOfMemory::machine) put_field(out, "machine_out_of_memory", "1");
   if (!record.agent_problem.empty()) put_field(out, "agent_problem", record.agent_problem);
   if (!record.reason.empty()) put_field(out, "reason", record.reason);
+  if (record.was_stopped) put_field(out, "stopped", "1");
   put_field(out, "message", record.message);
   return out;
 }
@@ -188,6 +190,7 @@ std::optional<ExitRecord> decode_exit(std::string_view text) {
     if (name == "out_of_memory" && value == "1") record.memory = OutOfMemory::own_limit;
     if (name == "machine_out_of_memory") record.memory = OutOfMemory::machine;
     if (name == "agent_problem") record.agent_problem = value;
+    if (name == "stopped") record.was_stopped = true;
     if (name == "reason") record.reason = value;
     if (name == "message") record.message = value;
   }

@@ -41,6 +41,13 @@ inline constexpr const char* exit_file = "exit";
 // Signals that the agent sends to a supervisor.
 extern const int terminate_signal;  // The supervisor asks the task to end: see `stop_signal`.
 extern const int destroy_signal;    // The supervisor sends SIGKILL to the task's process group.
+// systemd sends this to all processes when it stops the tasks' scope (task_scope.hpp). Programs
+// ignore it by default. A supervisor asks its task to end, and kills it after its grace period.
+extern const int shutdown_signal;
+
+// What `cluster-supervisor hold` writes to its standard output.
+inline constexpr char scope_is_held = 'h';
+inline constexpr char scope_is_stopping = 's';
 
 // The supervisor's answer to the agent, which checks the files in any case. `no_process`: the
 // machine allows no further process.
@@ -142,6 +149,9 @@ struct ExitRecord {
   std::string reason{};
   // For a launch that failed through no fault of the task: "disk", "memory" or "agent".
   std::string agent_problem{};
+  // The supervisor was asked to stop the task. Unless the agent asked, the machine was shutting
+  // down.
+  bool was_stopped = false;
 
   friend bool operator==(const ExitRecord&, const ExitRecord&) = default;
 };

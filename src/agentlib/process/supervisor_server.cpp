@@ -39,15 +39,19 @@ int send_request(int socket, const std::string& run_directory, int answer, int s
 
 }  // namespace
 
-Result<void> SupervisorServer::begin() {
+OwnedFile connect_to_child(runtime::PrivateDescriptor& own) {
   int other = -1;
-  socket_ = runtime::PrivateDescriptor([&other] {
+  own = runtime::PrivateDescriptor([&other] {
     int ends[2];
     if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) return -1;
     other = ends[1];
     return ends[0];
   });
-  const OwnedFile requests(other);
+  return OwnedFile(other);
+}
+
+Result<void> SupervisorServer::begin() {
+  const OwnedFile requests = connect_to_child(socket_);
   if (!requests) return system_error("make a socket for " + program_, errno);
   std::vector<std::string> arguments{"serve"};
   arguments.insert(arguments.end(), cgroups_.begin(), cgroups_.end());

@@ -21,6 +21,9 @@
 
 namespace cluster::agentlib {
 
+// Creates a pair of sockets, and returns the end for a child process. Sets errno if it fails.
+OwnedFile connect_to_child(runtime::PrivateDescriptor& own);
+
 class SupervisorServer {
  public:
   // The child enters these cgroups if it may, and so does every supervisor that it forks.

@@ -171,10 +171,9 @@ Result<LaunchOrder> make_order(const TaskKey& key, const AgentId& agent, const T
                                 .is_essential = one.essential});
   }
   order.input = input_of(spec.settings.standard_input);
-  if (starts_later(order)) {
-    order.stop_grace_ms = static_cast<std::uint32_t>(
-        std::chrono::duration_cast<std::chrono::milliseconds>(spec.kill_grace).count());
-  }
+  order.stop_grace_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(
+      std::chrono::duration_cast<std::chrono::milliseconds>(spec.kill_grace).count(), 0,
+      UINT32_MAX));
   for (const auto* list : {&order.arguments, &order.environment}) {
     for (const std::string& text : *list) {
       if (!has_nul(text)) continue;
@@ -278,9 +277,16 @@ std::optional<wire::TaskSpan> read_network_stage(const std::string& run_director
                         .ends = WallTime(std::chrono::milliseconds(end))};
 }
 
+std::optional<ExitRecord> read_exit(const std::string& run_directory) {
+  const auto text = read_file(run_directory + "/" + exit_file);
+  return text ? decode_exit(*text) : std::nullopt;
+}
+
 std::optional<TaskEnd> read_end(const std::string& run_directory) {
-  auto text = read_file(run_directory + "/" + exit_file);
-  auto record = text ? decode_exit(*text) : std::nullopt;
+  return to_task_end(read_exit(run_directory));
+}
+
+std::optional<TaskEnd> to_task_end(std::optional<ExitRecord> record) {
   if (!record) return std::nullopt;
   TaskEnd end;
   switch (record->kind) {

@@ -52,6 +52,9 @@ std::optional<ProcessMark> read_mark(const std::string& run_directory, const cha
 std::optional<wire::TaskSpan> read_network_stage(const std::string& run_directory);
 // Returns none if no end is recorded.
 std::optional<TaskEnd> read_end(const std::string& run_directory);
+// The two steps of `read_end`.
+std::optional<ExitRecord> read_exit(const std::string& run_directory);
+std::optional<TaskEnd> to_task_end(std::optional<ExitRecord> record);
 
 // Call it if the supervisor died before its task: kills the task's processes, which it finds by
 // their cgroups, their session, and the sandbox in their environment. Also disconnects its network.

@@ -191,8 +191,6 @@ Result<void> make_template_files(const std::string& run, const TemplateRequest& 
   }
   LaunchOrder order = request.order;
   fill_in_references(order);
-  order.stop_grace_ms = static_cast<std::uint32_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(request.spec.kill_grace).count());
   if (auto done = write_template_file(directory, order_file, encode(order)); !done) return done;
   if (auto done = write_template_file(directory, "settings", to_json(settings)); !done) return done;
   const auto give_up_at = std::chrono::steady_clock::now() + list_wait_max;

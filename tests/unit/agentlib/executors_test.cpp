@@ -291,3 +291,24 @@ TEST_CASE("tasks end with an executor that restarts, and later ones wait for it"
   world.subscribes(6);
   CHECK(world.events().back() == launch_of("later"));
 }
+
+TEST_CASE("the tasks of an executor are lost in a shutdown, whatever it reports",
+          "[agentlib][executor][shutdown]") {
+  TasksWorld world;
+  world.runs(1, executor_spec());
+  world.starts(1);
+  world.subscribes(2);
+  world.runs(3, spec_in_executor("reported"));
+  world.runs(3, spec_in_executor("silent"));
+
+  world.tasks.shut_down(second(4), world.effects, world.told);
+  world.updates(5, update_of("u1", "reported", TaskState::finished));
+  world.tasks.on_ended(second(6), executor_key, {.exit = TaskExit{}}, world.effects, world.told);
+  world.waits(600);
+
+  for (const char* task : {"e", "reported", "silent"}) {
+    CAPTURE(task);
+    CHECK(world.status(task).state == TaskState::lost);
+    CHECK(world.status(task).reason == "machine_restarted");
+  }
+}

@@ -352,3 +352,30 @@ TEST_CASE("the next agent restarts a task that waited for it, and goes on ending
   after_limit.on_time(after(0s), effects);
   CHECK(effects.then == std::vector<Action>{Terminate{limited.key}});
 }
+
+TEST_CASE("a task that a shutdown interrupts is lost, and is not restarted in place",
+          "[agentlib][shutdown]") {
+  UpkeepWorld world({.restart = {.restarts_max = 5}});
+  world.at(1s);
+  Effects effects;
+
+  SECTION("the agent stops it") {
+    world.core.on_shutdown(after(10s), effects);
+    world.core.on_shutdown(after(11s), effects);
+    CHECK(actions<Terminate>(effects.then).size() == 1);
+    CHECK(world.status().ready == false);
+    CHECK(actions<Destroy>(world.at(12s).then).empty());
+    CHECK(actions<Destroy>(world.at(13s).then).size() == 1);
+    world.end(14s, {.exit = TaskExit{}});
+  }
+  SECTION("its supervisor has stopped it") {
+    world.end(14s, {.exit = TaskExit{}, .reason = "machine_restarted"});
+  }
+  SECTION("it waits for a restart") {
+    world.end(10s, {.exit = TaskExit{.code = 1}});
+    world.core.on_shutdown(after(10s), effects);
+  }
+
+  CHECK(world.status().state == TaskState::lost);
+  CHECK(world.status().reason == "machine_restarted");
+}

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -38,7 +39,15 @@ class SeenTasks final : public LaunchObserver {
     std::lock_guard lock(mutex_);
     ended_.emplace(key, end);
   }
+  void on_problems(const std::vector<AgentProblem>& problems) override {
+    std::lock_guard lock(mutex_);
+    problems_ = problems;
+  }
 
+  bool has_problem(const std::string& kind) {
+    std::lock_guard lock(mutex_);
+    return std::ranges::count(problems_, kind, &AgentProblem::kind) > 0;
+  }
   bool has_started(const std::string& task) {
     std::lock_guard lock(mutex_);
     return std::find(started_.begin(), started_.end(), key_of(task)) != started_.end();
@@ -64,6 +73,7 @@ class SeenTasks final : public LaunchObserver {
   std::map<TaskKey, std::string> stages_;
   bool is_in_order_ = true;
   std::map<TaskKey, TaskEnd> ended_;
+  std::vector<AgentProblem> problems_;
 };
 
 inline bool has_process(pid_t pid) {
@@ -104,6 +114,7 @@ class LauncherWorld {
   const std::vector<std::string>& supervisor_groups() const { return supervisor_groups_; }
 
   std::uint64_t output_bytes_max = 64 << 20;
+  std::unique_ptr<TaskScope> scope;  // For the next `open`.
 
   void open(std::vector<TaskRow> known = {}, std::string supervisor = CLUSTER_TEST_SUPERVISOR) {
     seen = std::make_unique<SeenTasks>();
@@ -116,7 +127,8 @@ class LauncherWorld {
                                         .supervisor_groups = supervisor_groups_,
                                         .isolation = "test",
                                         .sandboxes_max = 3,
-                                        .output_bytes_max = output_bytes_max});
+                                        .output_bytes_max = output_bytes_max,
+                                        .scope = std::move(scope)});
       launcher_->start(*seen, known);
     });
   }
