@@ -57,13 +57,17 @@ which programs in C, Python and Go use."
   SUGGESTS libcluster-tools)
 
 # The static libraries need what they were built on.
+if(CLUSTER_LLHTTP_LIBRARY)
+  set(llhttp_package libllhttp-dev)
+endif()
 debian_package(development libcluster-dev libdevel "cluster manager as a library (development files)
 Link it, and copies of your program agree on a replicated log, share a
 registry, pool their machines' resources and run each other's work. C++
 programs find the package cluster by CMake and link its static libraries;
 C programs find the shared library by pkg-config."
   DEPENDS "libcluster1 (= ${debian_version})"
-          libcapnp-dev capnproto liblmdb-dev libssl-dev libzstd-dev libcctz-dev
+          libcapnp-dev capnproto liblmdb-dev libssl-dev libzstd-dev libcctz-dev zlib1g-dev
+          ${llhttp_package}
   SUGGESTS libcluster-tools)
 
 debian_package(tools libcluster-tools admin "run work on many machines as on one
@@ -82,6 +86,7 @@ install(TARGETS cluster_supervisor RUNTIME DESTINATION libexec/cluster COMPONENT
 install(CODE "set(bin \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/bin\")
   file(RENAME \"\${bin}/cluster\" \"\${bin}/libcluster\")" COMPONENT tools EXCLUDE_FROM_ALL)
 cluster_install_units(libcluster tools EXCLUDE_FROM_ALL)
+install(DIRECTORY DESTINATION /etc/cluster COMPONENT tools EXCLUDE_FROM_ALL)
 file(READ ${PROJECT_SOURCE_DIR}/apps/cluster/cluster.1 manual)
 string(REPLACE ".TH CLUSTER" ".TH LIBCLUSTER" manual "${manual}")
 string(REGEX REPLACE "(\n|\\.B )cluster([ \n])" "\\1libcluster\\2" manual "${manual}")

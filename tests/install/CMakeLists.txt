@@ -10,4 +10,6 @@ install_test("an outside project builds and runs on the installed package" test_
 if(TARGET cluster_program AND TARGET cluster_c AND NOT CLUSTER_SANITIZE)
   install_test("Debian packages are made, installed and used" test_packages.py 900)
   install_test("pip installs from a git URL" test_pip.py 600)
+  install_test("the tarball runs from any directory" test_tarball.py 400)
+  install_test("a subproject and the demo build only what they use" test_subproject.py 900 ${CMAKE_CXX_COMPILER})
 endif()

@@ -79,12 +79,27 @@ class Packages(unittest.TestCase):
         self.assertEqual(set(OURS), set(self.files))
         version = self.field("libcluster1", "Version")
         for package in ("libcluster1", "libcluster-tools"):  # The libraries that its programs need.
-            self.assertRegex(self.field(package, "Depends"), r"libc6 \(>= .*libssl3 \(>= ")
+            self.assertRegex(self.field(package, "Depends"), r"libc6 \(>= .*libssl3(t64)? \(>= ")
         self.assertIn(f"libcluster1 (= {version})", self.field("libcluster-dev", "Depends"))
         self.assertIn(f"libcluster1 (>= {version})", self.field("python3-pylibcluster", "Depends"))
         self.assertIn(f"libcluster-dev (>= {version})", self.field("golang-libcluster-dev", "Depends"))
         for package in ("python3-pylibcluster", "golang-libcluster-dev"):
             self.assertEqual("all", self.field(package, "Architecture"))
+
+    def test_the_apparmor_profile_is_installed_once_apparmor_understands_it(self):
+        self.make_root("apparmor")
+        profile = self.root + "/etc/apparmor.d/cluster-supervisor"
+        # Without its parser, no profile reaches this machine's kernel.
+        self.inside("rm -rf /etc/apparmor.d /usr/bin/aa-enabled /usr/sbin/apparmor_parser")
+        self.other_package("newer-apparmor", "4", {"etc/apparmor.d/abi/4.0": ""})
+
+        self.install("libcluster-tools")
+        self.assertTrue(os.path.isdir(self.root + "/etc/cluster"))
+        self.assertFalse(os.path.exists(profile))
+        self.inside("dpkg --install --force-overwrite newer-apparmor.deb")
+        self.assertTrue(os.path.exists(profile))
+        self.inside("dpkg --remove libcluster-tools")
+        self.assertFalse(os.path.exists(profile))
 
     def test_what_is_installed_compiles_links_imports_and_runs_a_cluster(self):
         self.make_root("used")

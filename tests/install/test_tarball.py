@@ -1,0 +1,35 @@
+"""The tarball runs from any directory, with its own copies of the libraries that a bare system lacks.
+
+Usage: test_tarball.py BUILD SOURCE
+"""
+import os
+import re
+import shutil
+import sys
+import unittest
+
+from hidden import hide, run, run_hidden, scratch
+
+BUILD, SOURCE = sys.argv[1:3]
+
+
+@unittest.skipUnless(shutil.which("patchelf"), "patchelf is not installed")
+class Tarball(unittest.TestCase):
+    def test_it_runs_a_task_wherever_it_is_unpacked(self):
+        archive = run(os.path.join(SOURCE, "tools/tarball"), "--build", BUILD, "--output", scratch("out")).strip()
+        os.mkdir(scratch("unpacked"))
+        run("tar", "-xf", archive, "-C", scratch("unpacked"), "--strip-components=1")
+        hide(BUILD, SOURCE)
+
+        linked = re.findall(r"(\S+)\.so\S* => (.*)", run("ldd", scratch("unpacked/bin/cluster")))
+        self.assertLessEqual({name for name, path in linked if not path.startswith(scratch("unpacked"))},
+                             {"libc", "libm", "libgcc_s", "libstdc++", "libz", "libzstd", "libssl", "libcrypto"})
+        program = scratch("cluster")
+        os.symlink(scratch("unpacked/bin/cluster"), program)
+        run(program, "up", "--dir", scratch("state"))
+        self.addCleanup(run, program, "down", "--dir", scratch("state"))
+        self.assertEqual("hello\n", run(program, "run", "--dir", scratch("state"), "--", "echo", "hello"))
+
+
+if __name__ == "__main__":
+    run_hidden()
