@@ -1,0 +1,129 @@
+"""A rolling upgrade from the last release to this build, as docs/operating.md describes it."""
+from __future__ import annotations
+
+import contextlib
+import copy
+import os
+import pathlib
+import shutil
+import signal
+
+import installation
+import local_mesos
+import upgrade_release
+from local_mesos import Cluster, Failure, Operator, until
+from upgrade_workload import Workload, expect, succeeded_jobs
+
+COMMAND_SECONDS = 180
+
+
+def program_of(pid: int) -> str:
+    """Returns an empty string if the process has ended."""
+    try:
+        return os.readlink(f"/proc/{pid}/exe")
+    except OSError:
+        return ""
+
+
+def task_processes(cluster: Cluster, task: str) -> dict[int, int]:
+    """Returns the supervisor of each process of the task that is a child of one."""
+    found = {}
+    for sandbox in pathlib.Path(cluster.home).glob(f"agent-*/tasks/*/{task}/sandbox"):
+        for pid in local_mesos.processes_below(str(sandbox)):
+            with contextlib.suppress(OSError):
+                parent = int(pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1])
+                if program_of(parent).endswith("/cluster-supervisor"):
+                    found[pid] = parent
+    return found
+
+
+class Upgrade:
+    def __init__(self, cluster: Cluster, build: pathlib.Path) -> None:
+        self.cluster = cluster
+        # The programs are copied, so that the build may be relinked during the run.
+        programs = pathlib.Path(cluster.directory, "new").resolve()
+        programs.mkdir()
+        for name in upgrade_release.PROGRAMS:
+            shutil.copy(build / "apps/cluster" / name, programs)
+        upgraded = copy.copy(cluster)
+        upgraded.program = str(programs / "cluster")
+        self.old, self.new = Operator(cluster, COMMAND_SECONDS), Operator(upgraded, COMMAND_SECONDS)
+        self.workload = Workload(self.old)
+        self.workload.check_progress(self.old)
+        self.processes = {task: task_processes(cluster, task) for task in self.workload.tasks(self.old)}
+        self.expect_supervisors_of(self.old)
+
+    def expect_supervisors_of(self, version: Operator) -> None:
+        for task in self.workload.tasks(version):
+            expect({program_of(pid) for pid in task_processes(self.cluster, task).values()},
+                   {version.cluster.program + "-supervisor"}, f"the supervisor of {task}")
+
+    def replace(self, name: str) -> None:
+        pid = self.cluster.process_of(name)
+        expect(program_of(pid), self.old.cluster.program, f"the program of {name}")
+        os.kill(pid, signal.SIGTERM)
+        until(lambda: not self.cluster.is_alive(name), 60, f"{name} has stopped")
+        self.new.run("up")  # It starts only the missing daemon, with its recorded options.
+        expect(program_of(self.cluster.process_of(name)), self.new.cluster.program, f"the program of {name}")
+        self.check(f"{name} is upgraded")
+
+    def masters_agree(self) -> bool:
+        rows = self.new.rows("masters")
+        states = {(row.get("applied"), row.get("digest")) for row in rows}
+        return len(rows) == len(self.cluster.daemons("masters")) and len(states) == 1 and all(states.pop())
+
+    def check(self, step: str) -> None:
+        until(self.masters_agree, 90, "all masters have the same state")
+        until(lambda: set(self.workload.tasks(self.new).values()) == {"running"}, 60, "all tasks are reported")
+        for writer, reader in ((self.old, self.new), (self.new, self.old)):
+            self.workload.write(writer)
+            self.workload.check_state(reader)
+        requests = self.workload.check_progress(self.new)
+        for cli in (self.old, self.new):
+            expect({task: task_processes(self.cluster, task) for task in self.workload.tasks(cli)}, self.processes,
+                   "the processes of the tasks")
+        print(f"{step}: {len(self.processes)} tasks keep their processes, none of {requests} requests failed", flush=True)
+
+    def retire_old_tasks(self) -> None:
+        """New agents control the tasks of old supervisors."""
+        cli, workload = self.new, self.workload
+        self.expect_supervisors_of(self.old)
+        for task in self.processes:
+            expect(cli.run("exec", task, "--", "printenv", "CLUSTER_TASK").strip(), task, "exec")
+        sandbox = next(pathlib.Path(self.cluster.home).glob(f"agent-*/tasks/*/{workload.batch}*/sandbox"))
+        (sandbox / "finish").touch()
+        until(lambda: workload.batch in succeeded_jobs(cli), 60, "the batch has succeeded")
+        expect(cli.run("logs", workload.batch).split(), ["started", "finished"], "the output of the batch")
+        for service in ("web", "store"):
+            cli.run("restart", "--wait", service)
+        workload.check_state(cli)
+        requests = workload.check_progress(cli)
+        for client in workload.clients:
+            cli.run("kill", client)
+        pids = [pid for processes in self.processes.values() for pair in processes.items() for pid in pair]
+        until(lambda: not any(map(program_of, pids)), 90, "the old tasks and their supervisors have exited")
+        until(lambda: not self.processes.keys() & workload.tasks(cli), 60, "the old tasks have ended")
+        self.expect_supervisors_of(self.new)
+        print(f"exec, restart and kill work under old supervisors; none of {requests} requests failed")
+
+
+def run(build: pathlib.Path, cache: installation.Cache) -> None:
+    installation.require(**{shutil.which("haproxy") or "/usr/sbin/haproxy": "haproxy"})
+    if not (build / "apps/cluster/cluster").exists():
+        raise Failure(f"there is no {build}/apps/cluster/cluster: build the target cluster_program")
+    with Cluster(upgrade_release.build(cache)) as cluster:
+        upgrade = Upgrade(cluster, build)
+        upgrade.check(f"release {upgrade_release.NAME} runs")
+        # A follower, the leader, and the other follower: each version leads a master of the other one.
+        leader = cluster.leader()
+        first, last = (master["name"] for master in cluster.daemons("masters") if master["name"] != leader)
+        upgrade.replace(first)
+        upgrade.replace(leader)
+        upgrade.new.run("members", "transfer", first.removeprefix("master-"))
+        upgrade.check(f"{first} leads")
+        upgrade.replace(last)
+        for agent in cluster.daemons("agents"):
+            upgrade.replace(agent["name"])
+        upgrade.retire_old_tasks()
+        upgrade.new.run("down")
+        until(lambda: not local_mesos.processes_below(cluster.home), 30, "no process is left")

@@ -1,0 +1,65 @@
+"""Builds the last release from this repository's history, once, in the acceptance cache."""
+from __future__ import annotations
+
+import fcntl
+import os
+import pathlib
+import shutil
+import subprocess
+
+import installation
+import local_mesos
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+COMMIT = "73b64981085e9e51657a06b9b995402e3eaa5fd7"
+NAME = COMMIT[:8]
+PROGRAMS = ("cluster", "cluster-supervisor")
+
+
+def build(cache: installation.Cache) -> pathlib.Path:
+    """Returns a directory that has the release's programs at the same paths as a build directory."""
+    release = cache.path.resolve() / f"release-{NAME}"
+    cache.path.mkdir(parents=True, exist_ok=True)
+    with open(release.with_suffix(".lock"), "w", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not release.exists():
+            require_commit()
+            source = release.with_suffix(".source")
+            # The rename comes last, so an interrupted build leaves no release.
+            compile_in(source).rename(release)
+            shutil.rmtree(source)
+    return release
+
+
+def require_commit() -> None:
+    installation.require(git="git", cmake="cmake", ninja="ninja-build")
+    found = subprocess.run(["git", "cat-file", "-e", COMMIT], cwd=ROOT, capture_output=True, check=False)
+    if found.returncode != 0:
+        raise installation.Missing(f"the last release, commit {NAME}, is not in the git history of {ROOT}; "
+                                   "use a full clone, or run `git fetch --unshallow` in a shallow one")
+
+
+def compile_in(source: pathlib.Path) -> pathlib.Path:
+    """Returns a directory below `source` that has only the programs."""
+    shutil.rmtree(source, ignore_errors=True)
+    source.mkdir()
+    log = source / "build.log"
+    print(f"building release {NAME}, which takes up to 30 minutes of processor time; log: {log}", flush=True)
+    jobs = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or str(len(os.sched_getaffinity(0)))
+    for command in (["git", "-C", str(ROOT), "archive", "--output", str(source / "source.tar"), COMMIT],
+                    ["tar", "-xf", "source.tar"],
+                    ["cmake", "--preset", "dev", "-DCLUSTER_UNITY=ON"],
+                    ["ninja", "-C", "build/dev", "-j", jobs, "cluster_program"]):
+        with open(log, "ab") as output, subprocess.Popen(command, cwd=source, stdout=output, stderr=output) as process:
+            try:
+                code = process.wait()
+            finally:
+                process.terminate()  # After an interruption, ninja stops its compilers.
+        if code != 0:
+            raise local_mesos.Failure(f"{log.read_text(errors='replace')[-3000:]}\nrelease {NAME}, which needs "
+                                      f"Debian 12, does not build: {' '.join(command)}: exit code {code}")
+    result = source / "programs"
+    (result / "apps/cluster").mkdir(parents=True)
+    for program in PROGRAMS:
+        shutil.copy(source / "build/dev/apps/cluster" / program, result / "apps/cluster")
+    return result
