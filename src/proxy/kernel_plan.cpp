@@ -16,6 +16,23 @@ std::string place_of(const Target& target) {
 
 std::string protocol_of(bool is_udp) { return is_udp ? "udp" : "tcp"; }
 
+// Declares a set of counters, and the chain "count-SET" that counts a connection in it.
+//
+// A retransmitted SYN passes the NAT chains again if the first one has lost its conntrack entry,
+// as after meeting a socket in TIME_WAIT. So the chain remembers recent SYNs. While their set is
+// full, it counts all new ones.
+std::string counter_rules(const std::string& set) {
+  const std::string syn = "tcp sport . tcp sequence";
+  const std::string seen = set + "-syns";
+  const std::string remember = "update @" + seen + " { " + syn + " }";
+  std::string text = "  set " + set + " { type ipv4_addr; size 65535; flags dynamic; counter; }\n";
+  text += "  set " + seen + " { typeof " + syn + "; size 65535; flags dynamic; timeout 5s; }\n";
+  text += "  chain count-" + set + " {\n";
+  text += "    " + syn + " @" + seen + " " + remember + " return\n";
+  text += "    " + remember + "\n";
+  return text + "    add @" + set + " { ip daddr }\n  }\n";
+}
+
 // Returns the targets of `next`, where those that stay keep their places as far as possible.
 std::vector<Target> arrange(const std::vector<Target>& last, const std::vector<Target>& next) {
   std::vector<Target> placed(next.size());
@@ -124,10 +141,7 @@ std::string KernelPlan::configure() {
   const std::string is_led = "ct original ip daddr " + block + " ip daddr ";
   const std::string find_service = "    ip daddr . meta l4proto . th dport vmap @services\n";
   const std::string find_proxy = "    dnat ip to ip daddr . meta l4proto . th dport map @proxied\n";
-  const auto counters = [](const std::string& set) {
-    return "  set " + set + " { type ipv4_addr; size 65535; flags dynamic; counter; }\n";
-  };
-  const auto count = [](const std::string& set) { return "    add @" + set + " { ip daddr }\n"; };
+  const auto count = [](const std::string& set) { return "    jump count-" + set + "\n"; };
   // These come before the machine's other rules, which would take the addresses for the machine's
   // own. An instance must not see the service's address as that of its client. Each protocol has
   // targets of its own: nft 1.0 adds no chain later that uses a map whose values are declared with
@@ -137,12 +151,12 @@ std::string KernelPlan::configure() {
       " : verdict; }\n  map tcp-targets { " + key +
       " . numgen random mod 1 : ip daddr . tcp dport; }\n  map udp-targets { " + key +
       " . numgen random mod 1 : ip daddr . udp dport; }\n  map proxied { " + key +
-      " : ip daddr . tcp dport; }\n" + counters(connections_set) + counters(refusals_set) +
-      "  chain refuse {\n" + count(refusals_set) + "    meta l4proto { tcp, udp } dnat to " +
-      ipv4_text(AddressBook::mark_of(block_)) + ":" + refused_port +
-      "\n  }\n  chain from-here {\n" + count(connections_set) + find_service + find_proxy +
-      "    goto refuse\n  }\n  chain from-networks {\n" + count(connections_set) + find_proxy +
-      find_service +
+      " : ip daddr . tcp dport; }\n" + counter_rules(connections_set) +
+      counter_rules(refusals_set) + "  chain refuse {\n" + count(refusals_set) +
+      "    meta l4proto { tcp, udp } dnat to " + ipv4_text(AddressBook::mark_of(block_)) + ":" +
+      refused_port + "\n  }\n  chain from-here {\n" + count(connections_set) + find_service +
+      find_proxy + "    goto refuse\n  }\n  chain from-networks {\n" + count(connections_set) +
+      find_proxy + find_service +
       "    goto refuse\n  }\n"
       "  chain output {\n    type nat hook output priority -101;\n    ip daddr " +
       block +

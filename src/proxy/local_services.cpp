@@ -336,10 +336,13 @@ Result<void> LocalServices::tell_kernel(const KernelPlan::Routes& changed) {
   const std::string directory = services_directory(directory_);
   const std::string commands = kernel_->change(changed);
   // A firewall that is loaded again may remove the table.
-  if (is_kernel_told_ && has_packet_table(KernelPlan::table_of(book_->block()))) {
+  const bool has_table = has_packet_table(KernelPlan::table_of(book_->block()));
+  if (is_kernel_told_ && has_table) {
     if (commands.empty() || change_packet_rules(directory, commands)) return {};
   }
+  if (has_table) traffic_.read_kernel(*book_);
   auto done = change_packet_rules(directory, kernel_->configure());
+  if (done) traffic_.on_kernel_configured();
   is_kernel_told_ = done.has_value();
   return done;
 }

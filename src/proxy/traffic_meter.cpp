@@ -34,9 +34,7 @@ void TrafficMeter::measure(const AddressBook& book, const Haproxy& haproxy, bool
   const auto now = std::chrono::steady_clock::now();
   if (now < next_) return;
   next_ = now + measuring_pause;
-  if (auto traffic = has_kernel ? kernel_traffic(book) : std::nullopt) {
-    counts_.add(now, "kernel", *std::move(traffic));
-  }
+  if (has_kernel) read_kernel(book);
   read_haproxy(haproxy, has_kernel);
   static_cast<void>(agentlib::set_service_traffic(directory_, counts_.lines(now)));
 }
@@ -53,6 +51,16 @@ void TrafficMeter::read_haproxy(const Haproxy& haproxy, bool has_kernel) {
 
 void TrafficMeter::on_haproxy_configured() {
   counts_.add(std::chrono::steady_clock::now(), "haproxy", {});
+}
+
+void TrafficMeter::read_kernel(const AddressBook& book) {
+  if (auto traffic = kernel_traffic(book)) {
+    counts_.add(std::chrono::steady_clock::now(), "kernel", *std::move(traffic));
+  }
+}
+
+void TrafficMeter::on_kernel_configured() {
+  counts_.add(std::chrono::steady_clock::now(), "kernel", {});
 }
 
 }  // namespace cluster::proxy

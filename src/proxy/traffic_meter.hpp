@@ -23,6 +23,9 @@ class TrafficMeter {
   // A new configuration sets the counters of HAProxy to 0, so they are read before it.
   void read_haproxy(const Haproxy&, bool has_kernel);
   void on_haproxy_configured();
+  // The same holds for a new table in the kernel.
+  void read_kernel(const AddressBook&);
+  void on_kernel_configured();
 
  private:
   const std::string directory_;
