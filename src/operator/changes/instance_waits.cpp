@@ -102,6 +102,7 @@ std::vector<InstanceAnswer> InstanceWaits::answer_due(Time now, const InstanceSo
   std::map<std::tuple<std::string, bool, bool, bool>, Listed> lists;
   std::vector<InstanceAnswer> answers;
   const registry::AccessControl access(state_);
+  // A request between two rounds must not postpone the next one, or waiting clients would starve.
   const bool is_round = next_round_ <= now;
   std::map<std::string, std::vector<Reply>> changes;  // By the clients' cursors.
   std::erase_if(waits_, [&](Wait& wait) {
@@ -117,7 +118,7 @@ std::vector<InstanceAnswer> InstanceWaits::answer_due(Time now, const InstanceSo
     const bool is_shared = rights.allows(Right::view, {});
     if (is_shared && has_changes(wait.request)) {
       table_.refresh(sources);
-      next_round_ = std::max(next_round_, now + limits_.pause);
+      if (is_round) next_round_ = now + limits_.pause;
       wait.is_held = !table_.is_complete() && now < settled_at(wait);
       if (wait.is_held) return false;
       const bool is_present = table_.is_present(wait.request.cursor);
@@ -135,7 +136,7 @@ std::vector<InstanceAnswer> InstanceWaits::answer_due(Time now, const InstanceSo
       } else {
         own = std::move(made);
       }
-      next_round_ = std::max(next_round_, now + limits_.pause);
+      if (is_round) next_round_ = now + limits_.pause;
     }
     Listed& found = own ? *own : known->second;
     wait.is_held = !found.list.is_complete && now < settled_at(wait);

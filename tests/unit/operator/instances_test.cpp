@@ -194,6 +194,23 @@ TEST_CASE("a client hears of a change once it has happened", "[operator][instanc
   CHECK(world.answered() == second);
 }
 
+TEST_CASE("frequent requests do not delay a client that waits for a change",
+          "[operator][instances]") {
+  InstanceWorld world;
+  world.deploy(world.job("web", "run", 2));
+  world.run(20);
+  world.ask("web", "", 0s);
+  world.ask("web", world.answered()->cursor, 30s);
+  world.waits->on(world.apply(StopJob{.job = JobId("web.1"), .at = world.wall}));
+
+  for (int i = 0; i < 5; ++i) {
+    world.waits->on(world.now, {.body = wire::GetInstances{}}, [](const wire::AdminBody&) {});
+    world.pass(10ms);
+  }
+
+  CHECK(world.answered());
+}
+
 TEST_CASE("a new leader answers when agents have reported their tasks, or after a while",
           "[operator][instances]") {
   InstanceWorld world;
