@@ -9,6 +9,7 @@ constexpr Duration wait_max = std::chrono::seconds(30);
 constexpr Duration retry_pause = std::chrono::milliseconds(500);
 // Masters note each request that they refuse, and rights change rarely.
 constexpr Duration refused_pause = std::chrono::seconds(10);
+constexpr Duration catch_up_timeout = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -24,22 +25,46 @@ InstanceFollower::InstanceFollower(runtime::Host& host, admin::Client& client, O
   ask();
 }
 
+// The probe only compares cursors. Its rows are not used, because a new leader waits longer for the
+// agents' reports before it responds to a poll.
+void InstanceFollower::catch_up(std::function<void()> done) {
+  if (is_denied_) return done();
+  wire::GetInstances probe = request_;
+  probe.wait = {};
+  client_.ask(std::move(probe), catch_up_timeout)
+      .then(lifeline_.guard([this, done = std::move(done)](Result<wire::AdminBody> body) {
+        const auto rows = admin::expect<wire::InstanceRows>(std::move(body));
+        if (!rows || rows->cursor == request_.cursor) return done();
+        if (rows->is_change && rows->changed.empty()) return done();
+        catch_ups_.push_back(done);
+        ask();  // The leader batches changes for an open poll, but responds to a new one at once.
+      }));
+}
+
+void InstanceFollower::finish_catch_ups() {
+  for (const auto& done : std::exchange(catch_ups_, {})) done();
+}
+
 void InstanceFollower::ask() {
+  alarm_->set(time_never);
+  is_denied_ = false;
   client_.ask(request_, admin::answer_time_max(request_))
-      .then(lifeline_.guard([this](Result<wire::AdminBody> body) {
+      .then(lifeline_.guard([this, poll = ++last_poll_](Result<wire::AdminBody> body) {
+        if (poll != last_poll_) return;
         take(admin::expect<wire::InstanceRows>(std::move(body)));
+        finish_catch_ups();
       }));
 }
 
 void InstanceFollower::take(Result<wire::InstanceRows> rows) {
   if (!rows) {
-    const bool is_refused = rows.error().code == Errc::permission;
+    is_denied_ = rows.error().code == Errc::permission;
     if (!std::exchange(is_cut_off_, true)) {
       logger_.warning(has_instances_ ? "no news of instances; the last known ones are used"
                                      : "no news of instances",
                       "why", rows.error().message());
     }
-    return alarm_->set(host_.now() + (is_refused ? refused_pause : retry_pause));
+    return alarm_->set(host_.now() + (is_denied_ ? refused_pause : retry_pause));
   }
   if (std::exchange(is_cut_off_, false)) logger_.info("there is news of instances again");
   const bool is_news = request_.cursor.empty() || rows->cursor != request_.cursor;

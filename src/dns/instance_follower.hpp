@@ -1,9 +1,11 @@
 // Keeps a client informed of the instances of all services, whichever master leads.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "admin/client.hpp"
 #include "runtime/host.hpp"
@@ -25,9 +27,14 @@ class InstanceFollower {
   InstanceFollower(const InstanceFollower&) = delete;
   InstanceFollower& operator=(const InstanceFollower&) = delete;
 
+  // Calls `done` once the observer has everything that the leader knows now, or when the leader
+  // cannot be asked.
+  void catch_up(std::function<void()> done);
+
  private:
   void ask();
   void take(Result<wire::InstanceRows>);
+  void finish_catch_ups();
 
   runtime::Host& host_;
   admin::Client& client_;
@@ -35,7 +42,10 @@ class InstanceFollower {
   const Logger logger_;
   wire::GetInstances request_;
   bool has_instances_ = false;
-  bool is_cut_off_ = false;  // The last request has failed.
+  bool is_cut_off_ = false;      // The last request has failed.
+  bool is_denied_ = false;       // It failed for lack of permission, and has not been repeated yet.
+  std::uint64_t last_poll_ = 0;  // Responses to earlier polls are ignored.
+  std::vector<std::function<void()>> catch_ups_;  // These wait for the last poll.
   std::unique_ptr<runtime::Alarm> alarm_;
   runtime::Lifeline lifeline_;
 };

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <condition_variable>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -31,15 +32,23 @@ class InstanceWorker {
 
   void stop_following();  // Call it on the node thread before the end.
 
+  // Blocks until `apply` has handled everything that the leader knows now, for at most ten seconds.
+  // Returns false if it timed out or was stopped. Must not run on the node thread.
+  bool catch_up(const std::stop_token&);
+
  private:
   void add(const wire::InstanceRows&);
   void work(const std::stop_token&, const Apply&);
 
+  runtime::Host& host_;
   const bool takes_changes_;
   std::mutex mutex_;
   std::condition_variable_any changed_;
   std::optional<wire::InstanceRows> next_;  // The thread has not applied it yet.
-  std::unique_ptr<dns::InstanceFollower> follower_;
+  std::uint64_t received_ = 0;              // Counts the follower's updates.
+  std::uint64_t applied_ = 0;
+  std::shared_ptr<dns::InstanceFollower> follower_;           // Node thread only.
+  const std::weak_ptr<dns::InstanceFollower> weak_follower_;  // Other threads may copy it.
   std::jthread thread_;
 };
 

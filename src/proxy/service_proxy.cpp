@@ -6,6 +6,7 @@
 #include <string>
 
 #include "agentlib/container/run_tool.hpp"
+#include "agentlib/container/service_names.hpp"
 #include "agentlib/files/subprocess.hpp"
 #include "agentlib/templates/template_updater.hpp"
 
@@ -52,6 +53,13 @@ InstanceWorker::Apply apply_here(const ServiceProxyOptions& options, const Logge
 ServiceProxy::ServiceProxy(runtime::Host& host, const ServiceProxyOptions& options)
     : client_(host, options.masters, std::nullopt, options.token),
       worker_(host, client_, {.addressed = true, .changes = true},
-              apply_here(options, host.logger())) {}
+              apply_here(options, host.logger())),
+      barrier_(
+          agentlib::service_names_file(options.here.agent_directory),
+          [this, logger = host.logger().with_part("services")](const std::stop_token& stop) {
+            if (worker_.catch_up(stop) || stop.stop_requested()) return;
+            logger.warning("tasks start although the routes to services are not up to date");
+          },
+          host.logger().with_part("services")) {}
 
 }  // namespace cluster::proxy

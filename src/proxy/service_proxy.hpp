@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "admin/client.hpp"
+#include "agentlib/container/route_barrier.hpp"
 #include "proxy/instance_worker.hpp"
 #include "proxy/local_services.hpp"
 #include "runtime/host.hpp"
@@ -33,6 +34,7 @@ class ServiceProxy {
  private:
   admin::Client client_;
   InstanceWorker worker_;  // HAProxy and the packet filter may take a while.
+  agentlib::RouteBarrier barrier_;
 };
 
 }  // namespace cluster::proxy

@@ -10,6 +10,7 @@ import shutil
 import socket
 import subprocess
 import unittest
+import unittest.mock
 
 from harness import Cluster, ClusterTest, processes_of, until
 
@@ -44,6 +45,10 @@ kind = "tcp"
 purpose = "readiness"
 interval = "200ms"
 '''
+
+# Asks once, without a retry.
+ASK = ("import socket; to = socket.create_connection(('db', 5432), 10); "
+       "to.sendall(b'?\\n'); print(to.recv(100).decode())")
 
 # Asks over a new connection each time, and over one that lasts.
 CLIENT = """
@@ -229,6 +234,21 @@ class EndTest(unittest.TestCase):
             until(lambda: not os.path.exists(f"{cluster.directory}/agent-1/services/instances"), 30,
                   "templates do not name instances of long ago")
 
+    def test_a_new_task_reaches_a_ready_service_although_its_agent_is_slow_to_route(self) -> None:
+        cluster = Cluster("--masters", "1", "--agents", "1")
+        self.addCleanup(cluster.remove)
+        with open(f"{cluster.base}/haproxy", "w", encoding="utf-8") as file:
+            file.write(f'#!/bin/sh\nsleep 4\nexec {HAPROXY} "$@"\n')
+        os.chmod(file.name, 0o755)
+        cluster.kill("agent-1")
+        with unittest.mock.patch.dict(os.environ, PATH=f"{cluster.base}:{os.environ['PATH']}"):
+            cluster.up()
+        with open(f"{cluster.base}/db.toml", "w", encoding="utf-8") as file:
+            file.write(DB)
+        cluster("deploy", "--wait", file.name, check=True, timeout=120)
+        done = cluster("run", "--set", "network.names=true", "--", "python3", "-c", ASK)
+        self.assertIn("db.1.", done.stdout, done.stderr)
+
     def test_agents_of_one_machine_carry_out_allow_from_together(self) -> None:
         cluster = Cluster("--agents", "2")
         self.addCleanup(cluster.remove)
@@ -240,21 +260,17 @@ class EndTest(unittest.TestCase):
         with open(path, "w", encoding="utf-8") as file:
             file.write('allow_from = ["shop"]' + DB.replace("instances = 2", "instances = 1"))
         cluster("deploy", "--wait", path, check=True, timeout=120)
-        ask = ("import socket; to = socket.create_connection(('db', 5432), 10); "
-               "to.sendall(b'?\\n'); print(to.recv(100).decode())")
         tables = []
         for number, agent in enumerate(cluster.json("agents"), 1):
             directory = f"{cluster.directory}/agent-{number}"
-            until(lambda at=directory: os.path.exists(f"{at}/services/hosts"), 30, "db has an address")
             tables.append(f"cluster-guard-{os.stat(directory).st_dev}-{os.stat(directory).st_ino}")
             for mode in ("host", "bridge"):  # The second kind reaches 127.0.0.1 through HAProxy.
                 settings = ("--set", f'network={{ mode = "{mode}", names = true }}',
                             "--set", f'placement=[{{ attribute = "agent", value = "{agent["id"]}" }}]')
                 with self.subTest(agent=number, mode=mode):
-                    # The service has its address before the agent hears that the instance is ready.
-                    shop = ("run", "--name", "shop", *settings, "--", "python3", "-c", ask)
-                    until(lambda run=shop: "db.1." in cluster(*run).stdout, 60, "shop is allowed")
-                    other = cluster("run", "--name", "other", *settings, "--", "python3", "-c", ask)
+                    allowed = cluster("run", "--name", "shop", *settings, "--", "python3", "-c", ASK)
+                    self.assertIn("db.1.", allowed.stdout, allowed.stderr)
+                    other = cluster("run", "--name", "other", *settings, "--", "python3", "-c", ASK)
                     self.assertIn("ConnectionRefusedError", other.stderr)
 
         def present() -> list[str]:

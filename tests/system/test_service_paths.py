@@ -57,18 +57,31 @@ class ServicePathsTest(MachinesTest):
         self.cluster.end_services()
         self.assertEqual(processes_of(f"{self.cluster.base}/m3/tasks"), [])
 
-    def test_connections_and_errors_are_counted(self) -> None:
-        def counted() -> tuple[int, int]:
-            with urllib.request.urlopen(f"http://{address(254)}:5050/cluster/v1/traffic", timeout=30) as answer:
-                rows = [row for row in json.load(answer)["services"] if row["name"] == "counted"]
-            return (rows[0]["connections"], rows[0]["errors"]) if rows else (0, 0)
+    def counted(self, service: str) -> tuple[int, int]:
+        """Returns the connections and the errors."""
+        with urllib.request.urlopen(f"http://{address(254)}:5050/cluster/v1/traffic", timeout=30) as answer:
+            rows = [row for row in json.load(answer)["services"] if row["name"] == service]
+        return (rows[0]["connections"], rows[0]["errors"]) if rows else (0, 0)
 
+    def test_a_retransmitted_syn_is_not_another_connection(self) -> None:
+        self.serve("lossy", 1, "host", [])
+        # Drops every other SYN after its translation, and with it the conntrack entry.
+        command(*on(2), "nft", "table ip lossy { chain output { type filter hook output priority 0; "
+                "tcp dport 31000-31099 tcp flags == syn numgen inc mod 2 0 drop; }; }")
+        self.addCleanup(command, *on(2), "nft", "delete table ip lossy")
+        # The closed port comes last, so its error shows that the counters were read after the others.
+        self.assertEqual(self.probe("user", 2, "host", "lossy:5432", "lossy:5432", "lossy:9"), ["yes", "yes", "refused"])
+        until(lambda: self.counted("lossy")[1] == 1, 40, "the error is counted")
+        until(lambda: self.counted("lossy")[0] >= 3, 40, "the connections are counted")
+        self.assertEqual(self.counted("lossy"), (3, 1))
+
+    def test_connections_and_errors_are_counted(self) -> None:
         self.serve("counted", 1, "host", [])
         for machine in (2, 3):  # The kernel counts on one, and HAProxy on the other.
             self.assertEqual(self.probe("user", machine, "host", *["counted:5432"] * 3), ["yes"] * 3)
         self.serve("later", 1, "host", [])  # HAProxy is reloaded for it, and forgets its counters.
-        # The kernel counts a SYN again that is repeated, as after meeting an earlier connection in TIME_WAIT.
-        until(lambda: counted() in ((6, 0), (7, 0), (8, 0)), 40, "the connections are counted")
+        until(lambda: self.counted("counted")[0] >= 6, 40, "the connections are counted")
+        self.assertEqual(self.counted("counted"), (6, 0))
 
         # An instance that is not ready keeps the service's address.
         path = f"{self.cluster.base}/not-ready"
@@ -76,16 +89,15 @@ class ServicePathsTest(MachinesTest):
             'kind = "tcp"', f'command = ["test", "!", "-e", "{path}"]\nfailures_max = 1\ngrace = "0s"'))
         with open(path, "w", encoding="utf-8"):
             pass
+        until(lambda: not any(row["ready"] for row in self.cluster.instances("counted")), 30, "no instance is ready")
         for machine in (2, 3):
-            until(lambda at=machine: self.probe("user", at, "host", "counted:5432") == ["refused"], 30,
-                  "no instance is ready")
-        until(lambda: counted()[1] == 2, 40, "the errors are counted")
+            self.assertEqual(self.probe("user", machine, "host", "counted:5432"), ["refused"])
+        until(lambda: self.counted("counted") == (8, 2), 40, "the errors are counted")
 
     def test_a_killed_instance_gets_nothing_after_a_second(self) -> None:
         self.cluster.deploy("instances = 2" + server("busy", 1, "host", [], STUBBORN).replace('"1s"', '"4s"'))
         killed, other = (row["task"] for row in self.cluster.instances("busy"))
         for machine in (2, 3):
-            until(lambda at=machine: " busy " in self.read(f"m{at}/services/hosts"), 30, "it has an address")
             self.cluster.deploy(placed(f"load{machine}", machine, [LOAD]) + 'kind = "service"\n' + network("host"))
 
         def last_of(task: str) -> float:

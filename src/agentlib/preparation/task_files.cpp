@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "agentlib/container/decision.hpp"
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/remove_tree.hpp"
+#include "agentlib/container/route_barrier.hpp"
 #include "agentlib/container/translate.hpp"
 #include "agentlib/csi/external_volumes.hpp"
 #include "agentlib/files/copy_layers.hpp"
@@ -40,6 +42,14 @@ bool has_images(const TaskSettings& settings) {
   return !settings.image.empty() ||
          std::any_of(settings.containers.begin(), settings.containers.end(),
                      [](const TaskContainer& one) { return !one.image.empty(); });
+}
+
+// True if the task finds services by their names or through templates.
+bool uses_discovery(const TaskSettings& settings) {
+  const NetworkSettings& network = settings.network;
+  if (network.mode == NetworkMode::none) return false;
+  return has_images(settings) || has_private_network(network) || network.names ||
+         !network.hosts.empty() || !settings.templates.empty();
 }
 
 // Returns what the task would be if the container were its own command.
@@ -137,6 +147,10 @@ Result<PreparedTask> TaskFiles::prepare(PrepareRequest request, const PrepareCal
       return std::move(attached).error();
   }
   stages.begin("sandbox");
+  // A restart must not depend on the masters.
+  if (!request.is_restart && uses_discovery(settings)) {
+    await_routes(options_.service_names, call.cancel);
+  }
   if (!settings.templates.empty()) {
     auto made = make_template_files(
         request.run, {.order = prepared.order, .spec = request.spec, .services = options_.services},
