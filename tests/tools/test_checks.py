@@ -91,7 +91,7 @@ class NewFiles(Tree):
         self.put("build/Unity/unity.cxx", f'#include "{self.root}/src/new.cpp"\n')
         self.put("build/compile_commands.json", json.dumps([{
             "file": f"{self.root}/build/Unity/unity.cxx",
-            "command": "g++ -DTWO=2 -fno-ipa-modref -Wno-restrict -Werror -include pch.hxx -o a.o -c unity.cxx"}]))
+            "command": "g++ -DTWO=2 -std=gnu++20 -fno-ipa-modref -Wno-restrict -Werror -include pch.hxx -c unity.cxx"}]))
         self.git("init")
         self.commit()
         self.enterContext(mock.patch.object(tree, "BASELINE", self.git("rev-parse", "HEAD").strip()))
@@ -126,6 +126,12 @@ class NewFiles(Tree):
         self.expect(tidy.check(self.root, "build"))
         self.put("src/new.cpp", self.FAULT)
         self.expect(tidy.check(self.root, "build"), "integer-division")
+
+    @unittest.skipUnless(tidy.PROGRAM, "clang-tidy is not installed")
+    def test_tidy_checks_sources_that_include_capnproto(self):
+        self.put("src/new.cpp", "#include <capnp/message.h>\n")
+        self.put("src/bad.cpp", "#include <capnp/message.h>\n" + self.FAULT)
+        self.expect(tidy.check(self.root, "build"), "src/bad.cpp:2")
 
     def test_without_the_baseline_or_git_tidy_says_that_it_is_skipped(self):
         self.put("src/new.cpp", self.FAULT)

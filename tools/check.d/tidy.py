@@ -20,6 +20,8 @@ import sources
 import tree
 
 PROGRAM = shutil.which("clang-tidy-19") or shutil.which("clang-tidy")
+# clang 19 rejects two operators of Cap'n Proto 0.9. The checks run nevertheless.
+FOREIGN_ERROR = re.compile(r"\S*/capnp/blob\.h:.*invalid operands")
 
 
 def commands_by_source(database: pathlib.Path) -> dict[str, str]:
@@ -43,14 +45,15 @@ def flags_for(path: pathlib.Path, commands: dict[str, str]) -> list[str]:
 def problems_of(program: str, path: pathlib.Path, commands: dict[str, str], stamp: pathlib.Path) -> list[str]:
     done = subprocess.run([program, "--quiet", str(path), "--", "-xc++", "-w", *flags_for(path, commands)],
                           capture_output=True, text=True, check=False)
-    if done.returncode == 0:
-        stamp.touch()
-        return []
     if missing := re.search(r"'[^']+' file not found", done.stdout):  # Not generated yet, or not installed.
         tree.skip(f"{path}: {missing[0]}")
         return []
     errors = [line for line in done.stdout.splitlines() if ": error: " in line]
-    return errors or [f"{path}: clang-tidy failed: {done.stderr[-1000:]}"]
+    own = [line for line in errors if not FOREIGN_ERROR.match(line)]
+    if done.returncode == 0 or (errors and not own):
+        stamp.touch()
+        return []
+    return own or [f"{path}: clang-tidy failed: {done.stderr[-1000:]}"]
 
 
 def check(root: str, build: str) -> list[str]:
