@@ -8,6 +8,7 @@
 #include <functional>
 #include <string>
 
+#include "adapters/mesos/arena.hpp"
 #include "adapters/mesos/codec.hpp"
 #include "adapters/operator_api/master/master_messages.hpp"
 #include "adapters/operator_api/master/old_pages.hpp"
@@ -104,7 +105,7 @@ void measure_state(std::uint32_t agents, std::uint32_t tasks) {
     const bool is_json = format == mesos::Format::json;
     measure(is_json ? "get_state_json" : "get_state_protobuf", [&] {
       google::protobuf::Arena arena;
-      auto& response = *google::protobuf::Arena::CreateMessage<gateway::MasterResponse>(&arena);
+      auto& response = cluster::mesos::create_in<gateway::MasterResponse>(arena);
       write(gateway::ClusterIndex(view), *response.mutable_get_state());
       return mesos::encode(response, format).size();
     });

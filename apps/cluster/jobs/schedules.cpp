@@ -2,6 +2,7 @@
 #include "jobs/schedules.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <array>
 #include <chrono>

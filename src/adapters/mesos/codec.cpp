@@ -26,7 +26,8 @@ Result<void> decode(std::string_view bytes, Format format, Message& message) {
     if (std::string problem = read_json(bytes, message); !problem.empty()) return refuse(problem);
   } else if (bytes.size() > std::size_t{1} << 30 ||
              !message.ParsePartialFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return refuse("the bytes are not a protobuf message of the type " + message.GetTypeName());
+    return refuse("the bytes are not a protobuf message of the type " +
+                  std::string(message.GetTypeName()));
   }
   if (message.IsInitialized()) return {};
   std::vector<std::string> missing;

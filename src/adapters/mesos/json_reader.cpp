@@ -112,7 +112,7 @@ std::string read_one(const Json& json, const FieldDescriptor& field, Message& me
       if (value == nullptr) {
         return json.is_string() && !field.is_required()
                    ? std::string()
-                   : expected("a value of " + field.enum_type()->name(), json);
+                   : expected("a value of " + std::string(field.enum_type()->name()), json);
       }
       CLUSTER_SET(Enum, value);
       return {};

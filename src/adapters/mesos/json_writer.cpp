@@ -32,7 +32,7 @@ void append_double(double value, std::string& out) {
 }
 
 // The names in a schema need no escapes.
-void append_name(const std::string& name, std::string& out) {
+void append_name(std::string_view name, std::string& out) {
   out += '"';
   out += name;
   out += '"';

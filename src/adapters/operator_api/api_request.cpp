@@ -78,7 +78,7 @@ std::string problem_of_parts(const mesos::Message& call,
   const auto& reflection = *call.GetReflection();
   const auto* type = call.GetDescriptor()->FindFieldByName("type");
   if (!reflection.HasField(call, type)) return "Expecting 'type' to be present";
-  const std::string& name = reflection.GetEnum(call, type)->name();
+  const std::string name(reflection.GetEnum(call, type)->name());
   const std::string part = lower_case(name);
   const auto* field = call.GetDescriptor()->FindFieldByName(part);
   const bool is_needed = field != nullptr && std::ranges::find(optional, name) == optional.end();

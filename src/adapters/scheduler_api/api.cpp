@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "adapters/mesos/arena.hpp"
 #include "adapters/mesos/ids.hpp"
 #include "adapters/operator_api/api_request.hpp"
 #include "gateway/authentication.hpp"
@@ -66,7 +67,7 @@ SchedulerApi::~SchedulerApi() {
 void SchedulerApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
   if (auto elsewhere = parts_.redirect(request)) return reply->respond(*std::move(elsewhere));
   google::protobuf::Arena arena;  // A call may launch many tasks, each with dozens of parts.
-  auto& call = *google::protobuf::Arena::CreateMessage<SchedulerCall>(&arena);
+  auto& call = mesos::create_in<SchedulerCall>(arena);
   if (auto refused = read_call(request, call)) return reply->respond(*std::move(refused));
   std::string problem = problem_of_parts(call, {"REVIVE", "SUPPRESS"});
   if (problem.empty()) problem = problem_of_call(call);

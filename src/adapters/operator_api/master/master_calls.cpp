@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/mesos/arena.hpp"
 #include "adapters/operator_api/api_request.hpp"
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/master/master_changes.hpp"
@@ -174,7 +175,7 @@ void MasterEndpoints::run(const MasterCall& call, const Asked& asked, OnAnswer o
     if (reading == nullptr) return on_answer(503, "This master has stopped leading", nullptr);
     // Without an arena, most of the time would go into allocating and freeing the parts.
     google::protobuf::Arena arena;
-    auto& response = *google::protobuf::Arena::CreateMessage<MasterResponse>(&arena);
+    auto& response = mesos::create_in<MasterResponse>(arena);
     if (!answer_from(call, reading->cluster(), response)) {
       response.set_type(MasterResponse::GET_METRICS);
       write(master_metrics(&reading->cluster(), master, own, now),

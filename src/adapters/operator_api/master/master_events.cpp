@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "adapters/mesos/arena.hpp"
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/master/master_messages.hpp"
 #include "adapters/operator_api/task_facts.hpp"
@@ -23,7 +24,7 @@ constexpr std::array formats{mesos::Format::json, mesos::Format::protobuf};
 
 std::string subscribed_record(const ClusterIndex& cluster, mesos::Format format) {
   google::protobuf::Arena arena;
-  auto& event = *google::protobuf::Arena::CreateMessage<MasterEvent>(&arena);
+  auto& event = mesos::create_in<MasterEvent>(arena);
   event.set_type(MasterEvent::SUBSCRIBED);
   write(cluster, *event.mutable_subscribed()->mutable_get_state());
   event.mutable_subscribed()->set_heartbeat_interval_seconds(
