@@ -2,8 +2,10 @@
 // The build includes this file first for that combination (cmake/dependencies.cmake).
 #pragma once
 
+#include <capnp/common.h>
 #include <kj/string.h>
 
+#if defined(__clang__) && __clang_major__ >= 16 && CAPNP_VERSION < 10000
 namespace kj {
 
 inline bool operator==(const char* left, const StringPtr& right) {
@@ -14,3 +16,4 @@ inline bool operator!=(const char* left, const StringPtr& right) {
 }
 
 }  // namespace kj
+#endif
