@@ -34,6 +34,13 @@ std::optional<char> read_holder(int pipe, int timeout_ms) {
   return ::read(pipe, &report, 1) == 1 ? report : holder_has_exited;
 }
 
+// systemd-run removes single backslashes from a list, and names such as a\x2db.service have them.
+std::string escape_unit(const std::string& unit) {
+  std::string escaped;
+  for (const char c : unit) escaped.append(c == '\\' ? 2 : 1, c);
+  return escaped;
+}
+
 }  // namespace
 
 TaskScope::TaskScope(TaskScopeOptions options)
@@ -117,9 +124,8 @@ void TaskScope::order_shutdown() const {
       "--description=Shutdown order for the tasks of " + options_.agent,
       "--property=BindsTo=" + unit(),
       "--property=Before=" + unit(),
-      "--property=After=network.target network-online.target remote-fs.target "
-      "cluster-master.service " +
-          systemd.unit,
+      "--property=After=network.target network-online.target remote-fs.target",
+      "--property=After=cluster-master.service " + escape_unit(systemd.unit),
       "true",
   }));
 }
