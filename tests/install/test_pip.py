@@ -31,7 +31,7 @@ def options_of_build():
         raise unittest.SkipTest("without ccache this would compile the whole library again")
     return shlex.join(f"-D{name}={cache[name]}" for name in (
         "CMAKE_BUILD_TYPE", "CMAKE_CXX_FLAGS", "CLUSTER_COLD_FLAGS", "CLUSTER_UNITY", "CLUSTER_WERROR",
-        "CLUSTER_PRECOMPILE"))
+        "CLUSTER_GCC_FLAGS", "CLUSTER_PRECOMPILE"))
 
 
 def make_repository(folder):

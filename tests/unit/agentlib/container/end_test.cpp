@@ -151,7 +151,8 @@ TEST_CASE("SIGTERM reaches a task in a pid namespace, and SIGKILL one that ignor
   REQUIRE(eventually([&] { return deaf.output() == "up\n"; }));
   deaf.signal(terminate_signal);
   deaf.signal(destroy_signal);
-  CHECK(deaf.await_end() == ExitRecord{.kind = ExitRecord::Kind::signaled, .number = SIGKILL});
+  CHECK(deaf.await_end() ==
+        ExitRecord{.kind = ExitRecord::Kind::signaled, .number = SIGKILL, .was_stopped = true});
 }
 
 TEST_CASE("nothing of a task remains after its end or after its supervisor's death",
