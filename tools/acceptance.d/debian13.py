@@ -1,0 +1,41 @@
+"""What a new user does on a bare Debian 13: the demo, the unit tests, and the README's installation."""
+from __future__ import annotations
+
+import pathlib
+import tempfile
+
+import debian_root
+import installation
+import steps
+
+USE_PACKAGES = """
+apt-get -qy install /src/build/package/*.deb
+test -d /etc/cluster
+cluster up
+cluster run -- echo hello | grep -x hello
+cluster down
+python3 -c 'import pylibcluster'
+cmake -S /src/tests/install/outside -B /tmp/outside -G Ninja
+cmake --build /tmp/outside --target append
+/tmp/outside/append /tmp/log | grep 'one two three'
+"""
+NO_SERVERS = """
+if find /etc/systemd/system /etc/rc?.d -type l | grep -E '/(S[0-9]+)?(haproxy|nftables|rsync)'; then exit 1; fi
+if grep -sx haproxy /proc/[0-9]*/comm; then exit 1; fi
+"""
+
+
+def run(_build: pathlib.Path, cache: installation.Cache) -> None:
+    with tempfile.TemporaryDirectory(prefix="cluster-debian13-", dir="/var/tmp") as directory:
+        root = debian_root.DebianRoot(cache, "trixie", pathlib.Path(directory, "root"))
+        root.clone()
+        demo = root.run("tools/demo, which must leave no server", "cd /src; tools/demo" + NO_SERVERS)
+        print(demo.splitlines()[-1])
+        root.run("tools/setup --build", "/src/tools/setup --build")
+        root.install("libcatch2-dev")
+        targets = root.run("configuring the tests", "cd /src; cmake --preset dev; ninja -C build/dev -t targets all")
+        root.run("building the unit tests", f"ninja -C /src/build/dev -k 0 {' '.join(steps.unit_programs(targets))}")
+        steps.print_summary(root.run("the unit tests", "ctest --test-dir /src/build/dev -R ^unit_ --no-tests=error "
+                                     "--output-on-failure -j $((2 * $(nproc)))"))
+        root.run("building the packages", "cd /src; cmake --workflow --preset package")
+        root.run("installing and using them", USE_PACKAGES)

@@ -1,0 +1,63 @@
+"""A bare Debian system in a directory, made by mmdebstrap from the mirror that this machine's apt uses."""
+from __future__ import annotations
+
+import os
+import pathlib
+import shutil
+import subprocess
+
+import installation
+import steps
+
+# The command runs in mount and PID namespaces of its own, so that its mounts and processes end with it. After a
+# plain chroot the kernel would allow no user namespaces.
+ENTER = """set -e
+mount --bind "$0" "$0" && cd "$0"
+mount -t proc proc proc && mount --rbind /sys sys && mount --rbind /dev dev
+mkdir -p root/.cache/ccache && mount --bind "$1" root/.cache/ccache
+pivot_root . mnt && umount -l /mnt && cd /
+exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root LANG=C.UTF-8 DEBIAN_FRONTEND=noninteractive \\
+  http_proxy="$http_proxy" bash -ec "$2; exit"
+"""
+
+
+def mirror() -> list[str]:
+    """Returns apt's Debian mirror, or nothing for mmdebstrap's default."""
+    listed = subprocess.run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian"],
+                            capture_output=True, text=True, check=False)
+    return listed.stdout.split()[:1]
+
+
+class DebianRoot:
+    def __init__(self, cache: installation.Cache, release: str, path: pathlib.Path) -> None:
+        """Makes a new system at `path`. Its base and the compiler's cache are kept for later runs."""
+        if os.geteuid() != 0:
+            raise installation.Missing("it needs root")
+        installation.require(mmdebstrap="mmdebstrap")
+        self.path = path
+        self.compiler_cache = cache.path / f"{release}-ccache"
+        self.compiler_cache.mkdir(parents=True, exist_ok=True)
+        base = cache.path / f"{release}.tar"
+        if cache.offline:
+            raise installation.Missing("--offline, and it installs packages")
+        if not base.exists():
+            partial = base.with_suffix(".partial.tar")
+            steps.run(f"installing Debian {release}", "unshare", "--mount", "mmdebstrap", "--variant=apt",
+                      "--include=mount", "--dpkgopt=force-unsafe-io", release, partial, *mirror())
+            partial.rename(base)
+        path.mkdir()
+        subprocess.run(["tar", "--numeric-owner", "-xf", base, "-C", path], check=True)
+        for name in ("etc/hosts", "etc/resolv.conf"):
+            shutil.copy("/" + name, path / name)
+
+    def run(self, what: str, script: str) -> str:
+        return steps.run(what, "unshare", "--mount", "--pid", "--kill-child", "sh", "-c", ENTER, self.path,
+                         self.compiler_cache, script.strip())
+
+    def install(self, *packages: str) -> None:
+        self.run(f"installing {' '.join(packages)}",
+                 f"apt-get -q update && apt-get -qy --no-install-recommends install {' '.join(packages)}")
+
+    def clone(self) -> None:
+        """Puts the committed source into /src."""
+        steps.run("cloning HEAD", "git", "clone", "--quiet", "--no-hardlinks", steps.ROOT, self.path / "src")
