@@ -156,7 +156,7 @@ std::vector<PlannedTask> plan_tasks(const World& world) {
     std::string resources = "cpus:0.1;mem:64";
     TaskSettings& settings = task.spec.settings;
     switch (random.below(8)) {
-      case 0: settings.isolate = {LinuxNamespace::pid}; break;
+      case 0: settings.isolate = std::vector{LinuxNamespace::pid}; break;
       case 1: settings.isolate = {LinuxNamespace::pid, LinuxNamespace::network}; break;
       case 2:
         if (!world.has_own_network) break;

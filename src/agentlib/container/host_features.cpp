@@ -136,7 +136,7 @@ HostSupport find_host_support(const HostQuery& question) {
   };
   for (const auto& [value, name] : namespaces) {
     TaskSettings one;
-    one.isolate = {value};
+    one.isolate = std::vector{value};
     add(std::string("isolate.") + name, why_without(one));
   }
   TaskSettings read_only;

@@ -9,6 +9,7 @@
 #include <map>
 
 #include "agentlib/access/task_commands.hpp"
+#include "agentlib/files/subprocess.hpp"
 #include "agentlib/health/task_prober.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
@@ -181,6 +182,10 @@ TEST_CASE("a command runs where its task runs, and its streams and exit code are
 
 TEST_CASE("an archive replaces a volume as a whole, and the data before stays",
           "[agentlib][exec]") {
+  if (!has_program("zstd")) {
+    MARK_SKIPPED("zstd is not installed");
+    return;
+  }
   ExecWorld world;
   const TestDirectory volumes;
   const std::string volume = volumes.path() + "/data";

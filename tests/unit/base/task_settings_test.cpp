@@ -50,7 +50,7 @@ TEST_CASE("JSON of settings has sorted keys and no defaults", "[settings]") {
   TaskSettings settings{.image = "alpine:3", .user = "1000"};
   settings.checks.push_back(
       {.kind = CheckKind::http, .port = 80, .interval = std::chrono::seconds(90)});
-  settings.isolate = {LinuxNamespace::pid};
+  settings.isolate = std::vector{LinuxNamespace::pid};
   CHECK(to_json(settings) ==
         R"({"checks":[{"interval":"90s","kind":"http","port":80}],"image":"alpine:3",)"
         R"("isolate":["pid"],"user":"1000"})");

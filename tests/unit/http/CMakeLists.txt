@@ -1,1 +1,6 @@
 cluster_test(unit_http SOURCES *.cpp LINK cluster::http)
+if(cluster_has_llhttp)
+  file(STRINGS ${CLUSTER_LLHTTP_INCLUDE}/llhttp.h major REGEX "define LLHTTP_VERSION_MAJOR")
+  string(REGEX MATCH "[0-9]+" major "${major}")
+  target_compile_definitions(unit_http PRIVATE CLUSTER_LLHTTP_MAJOR=${major})
+endif()

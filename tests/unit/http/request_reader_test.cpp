@@ -123,18 +123,35 @@ TEST_CASE("all lines before a body may end with LF alone, as people write them b
   CHECK(refusal_of(limits, "GET / HTTP/1.1\n\nGET / HTTP/1.1\r\nA: b\nB: c\r\n\r\n") == 400);
 }
 
-TEST_CASE("folded lines, extensions of chunks and offers of other protocols are understood",
-          "[http]") {
+// RFC 9112, section 5.2, allows both.
+TEST_CASE("folded lines are understood by llhttp 8, and rejected by llhttp 9", "[http]") {
   const HttpLimits limits;
   RequestReader reader(limits);
   reader.read(
-      "POST /1 HTTP/1.1\r\nA: b\r\n c\r\nTransfer-Encoding:\r\n chunked\r\n\r\n"
+      "POST /1 HTTP/1.1\r\nA: b\r\n c\r\nTransfer-Encoding:\r\n "
+      "chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n");
+  const auto received = reader.next();
+  if (CLUSTER_LLHTTP_MAJOR < 9) {
+    REQUIRE(received);
+    CHECK(received->request.header("a") == "b c");
+    CHECK(received->request.body == "x");
+  } else {
+    CHECK(!received);
+    REQUIRE(reader.refusal());
+    CHECK(reader.refusal()->status == 400);
+  }
+}
+
+TEST_CASE("extensions of chunks and offers of other protocols are understood", "[http]") {
+  const HttpLimits limits;
+  RequestReader reader(limits);
+  reader.read(
+      "POST /1 HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n"
       "1;a=b\r\nx\r\n0\r\n\r\n"
       "GET /2 HTTP/1.1\r\nUpgrade: h2c\r\nConnection: Upgrade\r\n\r\n"
       "CONNECT h:1 HTTP/1.1\r\n\r\nGET /4 HTTP/1.1\r\n\r\n");
   const auto first = reader.next();
   REQUIRE(first);
-  CHECK(first->request.header("a") == "b c");
   CHECK(first->request.body == "x");
   CHECK(reader.next()->request.path == "/2");
   CHECK(reader.next()->request.method == "CONNECT");

@@ -47,7 +47,10 @@ class Lines final : public StateMachine {
     text_ = std::move(read);
     return {};
   }
-  std::string text() const { return std::lock_guard(mutex_), text_; }
+  std::string text() const {
+    const std::lock_guard lock(mutex_);
+    return text_;
+  }
 
  private:
   const bool has_positions_;

@@ -60,9 +60,18 @@ class CheckedLines final : public StateMachine {
     return {};
   }
 
-  std::string text() const { return std::lock_guard(mutex_), text_; }
-  int restores() const { return std::lock_guard(mutex_), restores_; }
-  int errors() const { return std::lock_guard(mutex_), errors_; }
+  std::string text() const {
+    const std::lock_guard lock(mutex_);
+    return text_;
+  }
+  int restores() const {
+    const std::lock_guard lock(mutex_);
+    return restores_;
+  }
+  int errors() const {
+    const std::lock_guard lock(mutex_);
+    return errors_;
+  }
   // The next snapshots are written once the future is ready.
   void delay_snapshots(std::shared_future<void> may_write) {
     std::lock_guard lock(mutex_);

@@ -158,7 +158,7 @@ TEST_CASE("a root agent runs isolated tasks as another user, and plain tasks as 
   }
   TaskSpec spec = shell_task("t", "id -u; touch mine && echo writes");
   CHECK(output_of(spec) == "0\nwrites\n");
-  spec.settings.isolate = {LinuxNamespace::ipc};
+  spec.settings.isolate = std::vector{LinuxNamespace::ipc};
   CHECK(output_of(spec) == "65534\nwrites\n");
   spec.settings.user = "root";
   CHECK(output_of(spec) == "0\nwrites\n");

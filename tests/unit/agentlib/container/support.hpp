@@ -94,7 +94,7 @@ class TestCgroups {
 // A shell with processes of its own.
 inline TaskSpec isolated_task(const std::string& id, const std::string& shell) {
   TaskSpec spec = shell_task(id, shell);
-  spec.settings.isolate = {LinuxNamespace::pid};
+  spec.settings.isolate = std::vector{LinuxNamespace::pid};
   return spec;
 }
 
