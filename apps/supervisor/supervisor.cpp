@@ -28,6 +28,9 @@ constexpr unsigned kill_rounds_max = 500;
 constexpr int life_pause_ms = 200;
 // A command that waits for its input does not start if nobody has connected by then.
 constexpr std::int64_t input_wait_ms = 60'000;
+// In a shutdown, an agent gets this time to stop the task itself. It has then recorded the reason
+// before an executor can report that its tasks have ended.
+constexpr std::int64_t agent_lead_ms = 2'000;
 // A record must fit into this size; its longest part is a path or the name of a program.
 constexpr std::size_t exit_size_max = 8192;
 constexpr std::size_t mark_size_max = 512;
@@ -52,8 +55,6 @@ bool is_pending(int number) {
   ::sigpending(&pending);
   return ::sigismember(&pending, number) == 1;
 }
-
-bool is_stop_pending() { return is_pending(terminate_signal) || is_pending(shutdown_signal); }
 
 ExitRecord record_of(int status) {
   if (WIFSIGNALED(status)) {
@@ -136,7 +137,7 @@ std::optional<ExitRecord> Supervisor::end_before_start() {
   if (is_pending(destroy_signal)) {
     return ExitRecord{.kind = ExitRecord::Kind::signaled, .number = SIGKILL};
   }
-  if (is_stop_pending()) {
+  if (is_pending(terminate_signal) || is_pending(shutdown_signal)) {
     return ExitRecord{.kind = ExitRecord::Kind::signaled, .number = SIGTERM, .was_stopped = true};
   }
   if (order_.life.empty()) return std::nullopt;
@@ -279,7 +280,7 @@ void Supervisor::end(ExitRecord how) {
   if (result_) return;
   result_ = std::move(how);
   // A shutdown without a scope signals all processes at once, so the task may have been faster.
-  result_->was_stopped = is_stopping_ || is_stop_pending();
+  result_->was_stopped = is_stopping_ || is_pending(terminate_signal);
   kill_at_ = now_ms() + order_.stop_grace_ms;
   for (const Member& member : members_) member.ask_to_end();
 }
@@ -292,8 +293,10 @@ bool Supervisor::is_busy() const {
 }
 
 void Supervisor::on_signal(int number) {
-  if (number == terminate_signal || number == shutdown_signal) {
-    return on_stop(number == shutdown_signal);
+  if (number == terminate_signal) return on_stop();
+  if (number == shutdown_signal && destroy_at_ == 0) {  // There may be no agent to do this.
+    stop_at_ = now_ms() + agent_lead_ms;
+    destroy_at_ = stop_at_ + order_.stop_grace_ms;
   }
   if (number != destroy_signal) return;
   order_.stop_grace_ms = 0;
@@ -302,10 +305,10 @@ void Supervisor::on_signal(int number) {
   end({.kind = ExitRecord::Kind::signaled, .number = SIGKILL});
 }
 
-// In a shutdown there may be no agent to enforce the grace period. If there is one, it asks too,
-// but the task gets one signal: many programs take a second one as an order to exit at once.
-void Supervisor::on_stop(bool is_shutdown) {
-  if (is_shutdown && destroy_at_ == 0) destroy_at_ = now_ms() + order_.stop_grace_ms;
+// In a shutdown both the agent and the supervisor's timer ask, but the task gets one signal: many
+// programs take a second one as an order to exit at once.
+void Supervisor::on_stop() {
+  stop_at_ = 0;
   if (std::exchange(is_stopping_, true) && destroy_at_ != 0) return;
   if (command().process() > 0) return command().ask_to_end();
   end({.kind = ExitRecord::Kind::signaled, .number = SIGTERM});
@@ -342,6 +345,7 @@ int Supervisor::next_signal() {
     }
     if (result_.has_value() != was_over) return 0;
     if (life_ >= 0 && !is_locked(life_)) return destroy_signal;
+    if (stop_at_ != 0 && stop_at_ <= now_ms()) return terminate_signal;
     if (destroy_at_ != 0 && destroy_at_ <= now_ms()) {
       destroy_at_ = 0;
       return destroy_signal;
@@ -362,6 +366,7 @@ int Supervisor::pause_ms() const {
     pause = pause < 0 ? left : std::min(pause, left);
   };
   if (result_) wait_until(kill_at_);
+  if (stop_at_ != 0) wait_until(stop_at_);
   if (destroy_at_ != 0) wait_until(destroy_at_);
   if (input_until_ != 0) wait_until(input_until_);
   for (const Member& member : members_) {

@@ -43,7 +43,7 @@ class Supervisor {
   void reap();
   void on_ended(Member& member, int status);
   void on_signal(int number);
-  void on_stop(bool is_shutdown);
+  void on_stop();
   void on_input();
   void end(cluster::agentlib::ExitRecord how);
   bool is_busy() const;
@@ -70,6 +70,7 @@ class Supervisor {
   std::optional<cluster::agentlib::ExitRecord> result_;  // Set once the task is to end.
   std::int64_t kill_at_ = 0;     // When to kill what has not ended after `result_` was set.
   bool is_stopping_ = false;     // The agent or the system has asked to stop the task.
+  std::int64_t stop_at_ = 0;     // When a shutdown asks the task to end; 0: not planned.
   std::int64_t destroy_at_ = 0;  // The end of the grace period in a shutdown; 0: no shutdown.
 };
 

@@ -99,7 +99,7 @@ void open_scope(const std::string& supervisor, const std::vector<CgroupPlace>& p
                                                             .agent = groups.agent,
                                                             .supervisor = supervisor});
   // If the scope is being stopped, the launcher creates it again afterwards.
-  if (auto held = scope->hold(); !held && !scope->exists()) {
+  if (auto held = scope->hold(); !held && held.error().code != Errc::closed) {
     isolation.scope_error = held.error().context;
     return;
   }

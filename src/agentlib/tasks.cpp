@@ -18,6 +18,7 @@ TaskState end_state(const TaskEnd& end, const TaskRow& row) {
   if (end.reason == "supervisor_died" || end.reason == reason_machine_restarted) {
     return TaskState::lost;
   }
+  if (end.reason == problem_shutdown && row.restarts > 0) return TaskState::lost;
   // A task that ran before was not dropped, even if it could not be restarted.
   if (is_of_agent(end.reason)) return row.restarts == 0 ? TaskState::dropped : TaskState::failed;
   if (end.reason.empty() && end.exit == TaskExit{}) return TaskState::finished;
@@ -323,7 +324,7 @@ void Tasks::on_ended(const Timestamp& at, const TaskKey& key, const TaskEnd& end
     return end_tasks_of(at, task, true, effects, told);
   }
   const TaskState state = end_state(end, task.row);
-  status.exit = end.exit;
+  if (state != TaskState::lost) status.exit = end.exit;  // Nobody must take it for a result.
   if (task.row.kill_requested || !is_ended_early(status)) {
     status.reason = end.reason;
     status.message = describe(end);

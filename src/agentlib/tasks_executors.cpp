@@ -200,6 +200,7 @@ void Tasks::take(const Timestamp& at, const TaskKey& executor, const wire::Execu
     const bool is_interrupted = tasks_.at(executor).row.status.reason == reason_machine_restarted &&
                                 !task.row.kill_requested;
     if (is_terminal(said.state) && is_interrupted) {
+      status.exit.reset();
       status.reason = reason_machine_restarted;
       status.message = stopped_by_shutdown;
       end(at, task, TaskState::lost, effects, told);

@@ -71,9 +71,12 @@ void Tasks::shut_down(const Timestamp& at, Effects& effects, Told& told) {
   for (auto& [key, task] : tasks_) {
     TaskStatus& status = task.row.status;
     if (is_terminal(status.state) || task.row.kill_requested || is_ended_early(status)) continue;
-    if (task.executor) continue;  // It ends with its executor.
-    status.ready = false;         // Clients go to other instances during the grace period.
-    end_early(at, task, reason_machine_restarted, stopped_by_shutdown, effects, told);
+    status.ready = false;  // Clients go to other instances during the grace period.
+    if (task.executor) {
+      advance(at, task, status.state, effects, told);  // It ends with its executor.
+    } else {
+      end_early(at, task, reason_machine_restarted, stopped_by_shutdown, effects, told);
+    }
   }
 }
 

@@ -123,6 +123,12 @@ class Story:
         self.guest.run("test ! -e /srv/finished; touch /srv/finish")
         self.guest.wait_for(f"cluster jobs {AT} | grep '^batch.* succeeded ' && test -e /srv/finished")
 
+    def leftover_scope(self) -> None:
+        self.guest.run("""scope=$(echo /sys/fs/cgroup/cluster.slice/*.scope)
+            systemctl stop cluster-agent; systemctl stop 'cluster-tasks-*.scope'
+            mkdir -p "$scope/cluster"; systemctl start cluster-agent""")
+        self.expect_new_attempts("INT saved start")
+
     def agent_in_a_starting_unit(self) -> None:
         self.guest.run("systemctl stop cluster-agent cluster-master")
         self.guest.run(r"systemd-run --unit='a\x2db' --service-type=oneshot --remain-after-exit "
@@ -164,7 +170,8 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
         try:
             guest.boot()
             for part in (story.logout, story.killed_agent, story.reboot, story.reboot_without_agent, story.power_cut,
-                         story.stopped_scope, story.agent_in_a_starting_unit, story.cluster_of_a_user):
+                         story.leftover_scope, story.stopped_scope, story.agent_in_a_starting_unit,
+                         story.cluster_of_a_user):
                 print(part.__name__.replace("_", " "), flush=True)
                 part()
         finally:

@@ -50,8 +50,10 @@ void ProcessLauncher::finish_shutdown() {
   const bool has_tasks = std::ranges::any_of(
       runs_, [](const auto& entry) { return entry.second.phase != Phase::ended; });
   if (has_tasks || !scope_problem_) scope_deadline_ = now + shutdown_report_max;
-  scope_problem_ = AgentProblem{
-      .kind = problem_shutdown, .message = "its machine is shutting down", .blocks_launches = true};
+  scope_problem_ =
+      AgentProblem{.kind = problem_shutdown,
+                   .message = "its machine is shutting down, or the scope of its tasks was stopped",
+                   .blocks_launches = true};
   if (!runs_.empty() && now < scope_deadline_) return;
   server_.end();
   options_.scope->release();

@@ -297,7 +297,7 @@ void ProcessLauncher::settle(const TaskKey& key, Run& run) {
       }
     }
     // Even the exit code 0 does not mean that an interrupted task has done its work.
-    if (record->was_stopped && !run.was_told_to_end && recorded->reason != reason_new_files) {
+    if (record->was_stopped && !run.was_told_to_end && why_restarted(directory).empty()) {
       recorded->reason = reason_machine_restarted;
       recorded->message = stopped_by_shutdown;
     }

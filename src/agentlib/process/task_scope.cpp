@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <filesystem>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -32,6 +33,15 @@ std::optional<char> read_holder(int pipe, int timeout_ms) {
   if (count <= 0) return std::nullopt;
   char report = 0;
   return ::read(pipe, &report, 1) == 1 ? report : holder_has_exited;
+}
+
+void remove_empty_cgroups(const std::filesystem::path& group) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(group, error), end; !error && at != end;
+       at.increment(error)) {
+    if (at->is_directory(error)) remove_empty_cgroups(at->path());
+  }
+  ::rmdir(group.c_str());
 }
 
 // systemd-run removes single backslashes from a list, and names such as a\x2db.service have them.
@@ -70,6 +80,9 @@ Result<void> TaskScope::enter() {
   if (auto started = start_holder({}); !started) return started;
   // If systemd began to stop the scope before, the holder has missed the signal.
   if (options_.systemd.run({"systemctl", "--quiet", "is-active", unit()})) return {};
+  // systemd leaves the directory of an ended scope behind if a process was still in it.
+  release();
+  remove_empty_cgroups(directory());
   return Error{Errc::closed, "systemd is stopping " + unit()};
 }
 

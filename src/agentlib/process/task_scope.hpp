@@ -31,7 +31,7 @@ class TaskScope {
   explicit TaskScope(TaskScopeOptions options);
 
   // Enters the scope that has the tasks of an earlier agent, or creates it. It waits for systemd,
-  // and fails during a shutdown.
+  // and fails during a shutdown: with `closed` while the scope is being stopped.
   Result<void> hold();
   // Lets the scope end with its last task.
   void release();
@@ -44,9 +44,9 @@ class TaskScope {
   std::string unit() const { return name_ + ".scope"; }
   std::string slice_directory() const { return options_.systemd.group + "/" + slice_; }
   std::string directory() const { return slice_directory() + "/" + unit(); }
-  bool exists() const;
 
  private:
+  bool exists() const;
   Result<void> enter();
   Result<void> create();
   Result<void> start_holder(SubprocessOptions command);

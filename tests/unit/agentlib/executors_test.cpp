@@ -302,6 +302,7 @@ TEST_CASE("the tasks of an executor are lost in a shutdown, whatever it reports"
   world.runs(3, spec_in_executor("silent"));
 
   world.tasks.shut_down(second(4), world.effects, world.told);
+  CHECK(world.status("silent").ready == false);
   world.updates(5, update_of("u1", "reported", TaskState::finished));
   world.tasks.on_ended(second(6), executor_key, {.exit = TaskExit{}}, world.effects, world.told);
   world.waits(600);

@@ -378,4 +378,15 @@ TEST_CASE("a task that a shutdown interrupts is lost, and is not restarted in pl
 
   CHECK(world.status().state == TaskState::lost);
   CHECK(world.status().reason == "machine_restarted");
+  CHECK_FALSE(world.status().exit);
+}
+
+TEST_CASE("a restart that a shutdown prevents is no failure", "[agentlib][shutdown]") {
+  UpkeepWorld world({.restart = {.restarts_max = 5}});
+  world.end(1s, {.exit = TaskExit{.code = 1}});
+  REQUIRE(actions<Launch>(world.at(100s).then).size() == 1);
+
+  world.end(101s, {.reason = "shutdown"});
+
+  CHECK(world.status().state == TaskState::lost);
 }
