@@ -59,7 +59,7 @@ class Pip(unittest.TestCase):
         if subprocess.run([cls.python, "-m", "pip", "download", "--no-deps", "-d", scratch("probe"), "cffi"],
                           capture_output=True, check=False).returncode != 0:
             raise unittest.SkipTest("pip reaches no package index, from which it takes setuptools and cffi")
-        run(cls.python, "-m", "pip", "install", cls.url, env={**os.environ, "CMAKE_ARGS": options})
+        run(cls.python, "-m", "pip", "install", cls.url, env={**os.environ, "CMAKE_ARGS": options}, timeout=1500)
 
     def test_the_demo_runs_by_both_names(self):
         for name in ("pylibcluster.demo", "cluster.demo"):
