@@ -48,10 +48,12 @@ FireAndForget forward_result(Op<std::string> op, std::promise<Result<std::string
   to->set_value(std::move(result));
 }
 
+#if defined(ASIO_HAS_CO_AWAIT)
 asio::awaitable<void> add_one(Op<int> op, std::promise<int>* to) {
   auto result = co_await cluster::async_wait(std::move(op), asio::use_awaitable);
   to->set_value(result.value() + 1);
 }
+#endif
 
 // Records when the object that holds it is destroyed.
 struct Ends {
@@ -284,6 +286,7 @@ TEST_CASE("async_wait calls an Asio handler on its executor, never inside the ca
 }
 
 TEST_CASE("async_wait serves coroutines and futures", "[op][asio]") {
+#if defined(ASIO_HAS_CO_AWAIT)
   asio::io_context io;
   Promise<int> promise;
   std::promise<int> sum;
@@ -292,6 +295,9 @@ TEST_CASE("async_wait serves coroutines and futures", "[op][asio]") {
   io.run();
   other.join();
   CHECK(sum.get_future().get() == 42);
+#else
+  MARK_SKIPPED("this version of Asio does not detect the coroutines of this compiler");
+#endif
 
   std::future<Result<int>> future = cluster::async_wait(Op<int>::ready(3), asio::use_future);
   CHECK(future.get().value() == 3);
