@@ -18,7 +18,8 @@ TaskState end_state(const TaskEnd& end, const TaskRow& row) {
   if (end.reason == "supervisor_died" || end.reason == reason_machine_restarted) {
     return TaskState::lost;
   }
-  if (end.reason == problem_shutdown && row.restarts > 0) return TaskState::lost;
+  const bool has_no_scope = end.reason == problem_shutdown || end.reason == problem_scope;
+  if (has_no_scope && row.restarts > 0) return TaskState::lost;
   // A task that ran before was not dropped, even if it could not be restarted.
   if (is_of_agent(end.reason)) return row.restarts == 0 ? TaskState::dropped : TaskState::failed;
   if (end.reason.empty() && end.exit == TaskExit{}) return TaskState::finished;

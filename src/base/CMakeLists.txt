@@ -1,4 +1,4 @@
-# What the log and the allocator use. It needs only the standard library.
+# The log and the allocator use this part. It needs only the standard library.
 cluster_layer(base_core LINK Threads::Threads SOURCES
   bytes/blocks.cpp bytes/crc32c.cpp check.cpp endpoint.cpp logger.cpp members.cpp metrics/metrics.cpp
   metrics/prometheus.cpp random.cpp resources.cpp result.cpp simulated.cpp task/task.cpp text/size_text.cpp

@@ -63,7 +63,7 @@ def expect(what: str, actual: object, expected: object) -> None:
 class Story:
     def __init__(self, guest: Guest) -> None:
         self.guest = guest
-        self.log = ""  # What the database should have noted so far.
+        self.log = ""  # The expected log of the database.
 
     def as_user(self, script: str) -> str:
         """Logs in, runs the script, and logs out."""

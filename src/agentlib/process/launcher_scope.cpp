@@ -33,9 +33,9 @@ void ProcessLauncher::look_at_scope() {
 
 // The holder was killed, or an operator has stopped the scope without shutting the machine down.
 void ProcessLauncher::hold_scope() {
-  if (scope_problem_ && OutputLimiter::Clock::now() < scope_deadline_) return;
+  if (scope_problem_ && OutputLimiter::Clock::now() < scope_retry_at_) return;
   const auto held = options_.scope->hold();
-  scope_deadline_ = OutputLimiter::Clock::now() + scope_retry_pause;
+  scope_retry_at_ = OutputLimiter::Clock::now() + scope_retry_pause;
   if (held) return scope_problem_.reset();
   if (scope_problem_) return;
   scope_problem_ = AgentProblem{.kind = problem_scope,
@@ -49,15 +49,15 @@ void ProcessLauncher::finish_shutdown() {
   const auto now = OutputLimiter::Clock::now();
   const bool has_tasks = std::ranges::any_of(
       runs_, [](const auto& entry) { return entry.second.phase != Phase::ended; });
-  if (has_tasks || !scope_problem_) scope_deadline_ = now + shutdown_report_max;
+  if (has_tasks || !scope_problem_) shutdown_deadline_ = now + shutdown_report_max;
   scope_problem_ =
       AgentProblem{.kind = problem_shutdown,
                    .message = "its machine is shutting down, or the scope of its tasks was stopped",
                    .blocks_launches = true};
-  if (!runs_.empty() && now < scope_deadline_) return;
+  if (!runs_.empty() && now < shutdown_deadline_) return;
   server_.end();
   options_.scope->release();
-  scope_deadline_ = now + scope_retry_pause;
+  scope_retry_at_ = now + scope_retry_pause;
 }
 
 }  // namespace cluster::agentlib

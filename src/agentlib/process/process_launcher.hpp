@@ -201,9 +201,10 @@ class ProcessLauncher final : public Launcher {
 
   std::optional<AgentProblem> scope_problem_;  // Set while no task can start in the scope.
   std::uint64_t scope_watch_ = 0;              // The loop's token.
-  // When to ask systemd for the scope again, or, during a shutdown, to stop waiting for the
-  // masters.
-  OutputLimiter::Clock::time_point scope_deadline_{};
+  // When to ask systemd for the scope again.
+  OutputLimiter::Clock::time_point scope_retry_at_{};
+  // When a shutdown stops waiting for the masters.
+  OutputLimiter::Clock::time_point shutdown_deadline_{};
 
   LifeMark life_;
   runtime::Lifeline lifeline_;

@@ -45,7 +45,7 @@ extern const int destroy_signal;    // The supervisor sends SIGKILL to the task'
 // ignore it by default. A supervisor asks its task to end, and kills it after its grace period.
 extern const int shutdown_signal;
 
-// What `cluster-supervisor hold` writes to its standard output.
+// `cluster-supervisor hold` writes these to its standard output.
 inline constexpr char scope_is_held = 'h';
 inline constexpr char scope_is_stopping = 's';
 

@@ -386,7 +386,7 @@ TEST_CASE("a restart that a shutdown prevents is no failure", "[agentlib][shutdo
   world.end(1s, {.exit = TaskExit{.code = 1}});
   REQUIRE(actions<Launch>(world.at(100s).then).size() == 1);
 
-  world.end(101s, {.reason = "shutdown"});
+  world.end(101s, {.reason = GENERATE(as<std::string>{}, "shutdown", "scope")});
 
   CHECK(world.status().state == TaskState::lost);
 }
