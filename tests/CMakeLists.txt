@@ -29,6 +29,9 @@ function(cluster_test name)
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 120)
   endif()
+  if(CLUSTER_SANITIZE)
+    math(EXPR ARG_TIMEOUT "${ARG_TIMEOUT} * 10")
+  endif()
   # SKIP_IS_FAILURE keeps Catch2 3 from replacing our SKIP_RETURN_CODE. Catch2 2 succeeds if it finds no test of
   # the given name, as happens to names with a semicolon.
   catch_discover_tests(${name} SKIP_IS_FAILURE TEST_PREFIX "${name}: " DISCOVERY_MODE PRE_TEST PROPERTIES

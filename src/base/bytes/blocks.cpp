@@ -34,6 +34,8 @@ struct Cleaner {
 // Sanitizers must see each operation's end, so blocks are not reused there.
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 constexpr bool is_keeping = false;
+#elif defined(__clang__)
+constexpr bool is_keeping = !__has_feature(address_sanitizer) && !__has_feature(thread_sanitizer);
 #else
 constexpr bool is_keeping = true;
 #endif

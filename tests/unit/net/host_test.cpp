@@ -240,8 +240,8 @@ TEST_CASE("a runtime may end with sessions open, and tells their handlers nothin
 
 TEST_CASE("two hundred runtimes leave no thread and no descriptor behind", "[net][host]") {
   auto cycle = [] {
-    Runtime runtime = Runtime::threads({.security = cluster::Insecure{}});
     Recorder server, client;
+    Runtime runtime = Runtime::threads({.security = cluster::Insecure{}});
     cluster::runtime::run_on_node(runtime.host(), [&] {
       auto& transport = runtime.host().transport();
       auto listener = transport.listen(any_port).value();

@@ -529,6 +529,7 @@ TEST_CASE("exits while its sessions are busy", "[.][program]") {
 }
 
 TEST_CASE("a program may exit while its sessions are busy", "[net][tls]") {
+  ::setenv("LSAN_OPTIONS", "detect_leaks=0", 1);  // The program frees nothing, on purpose.
   for (int round = 0; round < 10; ++round) {
     const pid_t program = ::fork();
     if (program == 0) {

@@ -341,7 +341,7 @@ TEST_CASE("a message over the limit closes its session, later", "[net]") {
 }
 
 TEST_CASE("a listener that stops closes its sessions without a word to their handler", "[net]") {
-  Recorder server, client;
+  Recorder server, client, late;
   World world;
   auto endpoint = world.serve(Lane::log, server);
   world.dial(endpoint, Lane::log, client);
@@ -351,7 +351,6 @@ TEST_CASE("a listener that stops closes its sessions without a word to their han
   CHECK(client.errors[0].code == Errc::closed);
   CHECK(server.closed.empty());
 
-  Recorder late;
   world.dial(endpoint, Lane::log, late);
   REQUIRE(late.wait_closed());
   CHECK(late.errors[0].code == Errc::unreachable);
