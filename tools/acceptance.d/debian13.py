@@ -32,7 +32,7 @@ def run(_build: pathlib.Path, cache: installation.Cache) -> None:
         demo = root.run("tools/demo, which must leave no server", "cd /src; tools/demo" + NO_SERVERS)
         print(demo.splitlines()[-1])
         root.run("tools/setup --build", "/src/tools/setup --build")
-        root.install("libcatch2-dev", "zstd", "libarchive-tools", "buildah", "docker-registry")
+        root.install("libcatch2-dev", "zstd", "libarchive-tools", "buildah", "netavark", "docker-registry")
         targets = root.run("configuring the tests", "cd /src; cmake --preset dev; ninja -C build/dev -t targets all")
         root.run("building the unit tests", f"ninja -C /src/build/dev -k 0 {' '.join(steps.unit_programs(targets))}")
         steps.print_summary(root.run("the unit tests", "ctest --test-dir /src/build/dev -R ^unit_ --no-tests=error "

@@ -197,6 +197,9 @@ TEST_CASE("an image that buildah makes from a program runs", "[images][docker]")
   // As docs/agent.md shows, but without the machine's own store.
   const std::string buildah = "buildah --root " + world.path() + "/store --runroot " +
                               world.path() + "/store/run --storage-driver vfs ";
+  if (std::system((buildah + "from scratch 2>&1 | grep -q 'not find .netavark'").c_str()) == 0) {
+    return MARK_SKIPPED("this version of buildah needs netavark");
+  }
   const std::string name = "oci:" + world.path() + "/web:1";
   const std::string script = "image=$(" + buildah + "from scratch) && " + buildah +
                              "copy -q $image /bin/busybox /bin/busybox && " + buildah +
