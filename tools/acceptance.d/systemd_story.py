@@ -35,7 +35,7 @@ sleep 99999 & wait'''
 BATCH = """
 name = "batch"
 kind = "batch"
-attempts_max = 10  # By default, the fifth loss fails a batch.
+attempts = 10  # By default, the fifth loss fails a batch.
 unreachable_max = "30m"
 shell = "trap 'exit 0' TERM; until [ -e /srv/finish ]; do sleep 3; done; touch /srv/finished"
 """

@@ -188,7 +188,9 @@ TEST_CASE("nothing of a task remains after its end or after its supervisor's dea
 
 // The pages of the program do not count: all supervisors of a machine share them.
 TEST_CASE("a supervisor of a container has less than 400 KiB of its own", "[container]") {
-  if (CLUSTER_TEST_SANITIZED) return MARK_SKIPPED("sanitizers take megabytes in each process");
+#if defined(CLUSTER_TEST_SANITIZED)
+  return MARK_SKIPPED("sanitizers take megabytes in each process");
+#endif
   OpenDirectory directory;
   ContainedTask task(directory.path(), isolated_task("t", "echo up; sleep 1000"));
   REQUIRE(eventually([&] { return task.output() == "up\n"; }));
