@@ -119,10 +119,16 @@ void Container::run_first_process(const StandardFiles& files, const LaunchReport
   ::prctl(PR_SET_DUMPABLE, 1, 0, 0, 0);
   die_with_supervisor();
   if ((plan.namespaces & CLONE_NEWPID) != 0) {
+    sigset_t ready;
+    ::sigemptyset(&ready);
+    ::sigaddset(&ready, init_ready_signal);
+    ::sigprocmask(SIG_BLOCK, &ready, nullptr);
     const pid_t task = ::fork();
     if (task < 0) report.fail(LaunchStep::container, "fork");
     if (task > 0) run_init(task);
     ::setsid();
+    while (::sigwaitinfo(&ready, nullptr) < 0 && errno == EINTR) {
+    }
   }
   run_command(order_, files.input, report);
 }
@@ -134,6 +140,7 @@ void Container::run_init(pid_t task) const {
   if (status_[1] != 3) ::dup2(status_[1], 3);
   ::syscall(SYS_close_range, 4u, ~0u, 0u);
   ::syscall(SYS_close_range, 0u, 2u, 0u);
+  ::kill(task, init_ready_signal);
   sigset_t all;
   ::sigfillset(&all);
   for (;;) {
