@@ -427,6 +427,8 @@ TEST_CASE("checks that are too many wait for others, and say when they begin", "
 
 TEST_CASE("a task that hangs is restarted in its sandbox until it is healthy", "[agentlib][exec]") {
   TestDirectory directory;
+  std::mutex mutex;
+  std::vector<TaskStatus> statuses;
   Runtime runtime = Runtime::threads({.security = cluster::Insecure{}});
   AgentOptions options;
   options.directory = directory.path();
@@ -435,8 +437,6 @@ TEST_CASE("a task that hangs is restarted in its sandbox until it is healthy", "
   options.cgroups = false;
   auto agent = Agent::start(runtime, options);
   REQUIRE(agent);
-  std::mutex mutex;
-  std::vector<TaskStatus> statuses;
   agent->on_task([&](const TaskStatus& status) {
     std::lock_guard lock(mutex);
     statuses.push_back(status);
@@ -460,5 +460,6 @@ TEST_CASE("a task that hangs is restarted in its sandbox until it is healthy", "
   CHECK(latest().state == TaskState::running);
   CHECK(contents_of(agent->sandbox_of(spec.id) + "/runs") == "run\nrun\n");
   CHECK(agent->stop(true).get());
-  CHECK(latest().state == TaskState::killed);
+  // The observer runs on the delivery thread, for which `get` does not wait.
+  CHECK(eventually([&] { return latest().state == TaskState::killed; }));
 }
