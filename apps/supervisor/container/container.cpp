@@ -20,6 +20,13 @@
 
 using namespace cluster::agentlib;
 
+namespace {
+
+// Tells the task that process 1 has closed its descriptors, so that the command may start.
+constexpr int init_ready_signal = SIGUSR1;
+
+}  // namespace
+
 Container::~Container() {
   for (const int file : {go_[0], go_[1], status_[0], status_[1]}) {
     if (file >= 0) ::close(file);
