@@ -40,12 +40,16 @@ nav:
       - Ingress: ingress.md
       - Batch jobs: batch.md
       - Stateful services: state.md
+      - Snapshots and backups: backups.md
       - CSI volumes: storage.md
       - Databases and data systems: systems.md
       - Importing files: import.md
       - Operating a cluster: operating.md
+      - Partitions and cloned agents: partitions.md
       - Running under systemd: systemd.md
       - Security: security.md
+      - Gangs: gangs.md
+      - Files of jobs: files.md
       - Quotas and priorities: sharing.md
       - Web UI: ui.md
       - Simulation testing: testing.md

@@ -26,6 +26,10 @@ struct RegisterAgentRequest {
   attributes @9 :List(Spec.Label);
   removesVolumes @10 :Bool;       # True if the agent knows `removeVolume`.
   reserved @11 :List(Registry.Reservation);  # Parts of `total`.
+  volumes @12 :Text;              # A VolumeReport as JSON. Empty: the agent sends none.
+  boot @13 :Text;                 # This and the next field are those of Registry.AgentHolder.
+  directory @14 :Text;
+  unreachedLeader @15 :Spec.Endpoint;  # Absent: no connection to a leader has failed.
 }
 
 struct AgentRegistered {
@@ -67,6 +71,7 @@ struct AgentUpdateAck {
 
 struct AgentCondition {
   problems @0 :List(Spec.AgentProblem);
+  volumes @1 :Text;               # As in RegisterAgentRequest.
 }
 
 struct AgentExecutorMessage {     # In both directions.
@@ -92,6 +97,7 @@ struct AccessVerdict {
   id @0 :UInt64;
   isEnforced @1 :Bool;
   refusal @2 :Text;
+  removedMembers @3 :List(UInt64);
 }
 
 struct VolumeRemoval {

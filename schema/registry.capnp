@@ -40,6 +40,13 @@ struct MaintenanceWindow {
   ends @1 :Int64;
 }
 
+struct AgentHolder {
+  boot @0 :Text;
+  directory @1 :Text;
+  origin @2 :Text;
+  log @3 :UInt64;
+}
+
 struct AgentRecord {
   id @0 :Text;
   hostname @1 :Text;
@@ -53,6 +60,7 @@ struct AgentRecord {
   volumes @9 :List(Volume);
   maintenance @10 :MaintenanceWindow; # Absent: there is none.
   attributes @11 :List(Spec.Label);   # Since format 8.
+  holder @12 :AgentHolder;            # Since format 10.
 
   enum State {
     registered @0;
@@ -166,6 +174,17 @@ struct StageRecord {
   outcome @0 :Outcome;
   beganAt @1 :Int64;
   endedAt @2 :Int64;
+  abort @3 :Abort;  # This and the following since format 10.
+  abortRank @4 :UInt32;
+  abortReason @5 :Text;
+
+  enum Abort {
+    none @0;
+    failed @1;
+    fatal @2;
+    lost @3;
+    interrupted @4;
+  }
 
   enum Outcome {
     open @0;
@@ -186,6 +205,7 @@ struct JobRecord {
   stages @7 :List(StageRecord);   # This and the following since format 9.
   waitsFor @8 :List(Text);
   retriedAt @9 :Int64;
+  attemptBase @10 :UInt32;        # Since format 10.
 
   struct Stage {
     tasks @0 :List(JobTask);
@@ -278,6 +298,11 @@ struct LoseAgent {
   agent @0 :Text;
   reason @1 :Text;
   at @2 :Int64;
+}
+
+struct ResumeTasks {
+  agent @0 :Text;
+  tasks @1 :List(Text);
 }
 
 struct RemoveFramework {
@@ -468,6 +493,7 @@ struct Command {
     setInstances @34 :SetInstances;
     retryJob @35 :RetryJob;
     failJob @36 :FailJob;
+    resumeTasks @37 :ResumeTasks;
   }
 }
 

@@ -91,6 +91,14 @@ struct NodeOptions {
   Duration digest_interval = std::chrono::seconds(60);
   // Offers that a framework keeps for longer are rescinded; 0: never.
   Duration offer_timeout{};
+  // So many ended jobs are kept, at most 10,000, and as many ended runs of schedules. The leader's
+  // value becomes that of the cluster. 0 keeps the cluster's value, which is 1,000 at first.
+  std::uint32_t job_history = 0;
+  // If most agents fall silent together, none is declared unreachable for this long, or for as long
+  // as no agent answers. 0: eight times `agent_timeout`.
+  Duration partition_timeout{};
+  // The member also starts while `secrets_key_file` is missing, and reads it once it exists.
+  bool is_secrets_key_optional = false;
 };
 
 struct LeaveOptions {

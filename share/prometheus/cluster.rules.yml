@@ -59,6 +59,20 @@ groups:
         annotations:
           summary: "{{ $value }} agents are unreachable"
           description: Their tasks count as lost. `cluster agents` names them.
+      - alert: ClusterMostAgentsSilent
+        expr: max(cluster_master_losses_suspended) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Most agents do not answer
+          description: Their tasks are not being replaced. `cluster doctor` says more.
+      - alert: ClusterAgentCloned
+        expr: max(cluster_master_agents_duplicate) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Two agents have the same id
+          description: The copy is rejected. `cluster doctor` names both.
       - alert: ClusterLaunchesFail
         expr: sum(increase(cluster_master_task_ends_total{state="dropped"}[10m])) > 10
         labels: {severity: warning}

@@ -72,3 +72,31 @@ tests:
             exp_annotations:
               summary: A master has 3 damaged entries that are not repaired
               description: Its disk returns other data than was written. Replace it before others fail too.
+
+  - interval: 1m
+    input_series:
+      - series: cluster_master_losses_suspended{process="master-1"}
+        values: 0x5 1x5
+    alert_rule_test:
+      - {eval_time: 5m, alertname: ClusterMostAgentsSilent, exp_alerts: []}
+      - eval_time: 9m
+        alertname: ClusterMostAgentsSilent
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: Most agents do not answer
+              description: Their tasks are not being replaced. `cluster doctor` says more.
+
+  - interval: 1m
+    input_series:
+      - series: cluster_master_agents_duplicate{process="master-1"}
+        values: 0x5 1x5
+    alert_rule_test:
+      - {eval_time: 5m, alertname: ClusterAgentCloned, exp_alerts: []}
+      - eval_time: 9m
+        alertname: ClusterAgentCloned
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: Two agents have the same id
+              description: The copy is rejected. `cluster doctor` names both.

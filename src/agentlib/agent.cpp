@@ -22,8 +22,12 @@
 #include "agentlib/limits/machine.hpp"
 #include "agentlib/lmdb_checkpoint.hpp"
 #include "agentlib/monitor/task_monitor.hpp"
+#include "agentlib/process/directory_holder.hpp"
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "agentlib/removed_masters.hpp"
+#include "agentlib/volumes/operations/staging.hpp"
+#include "agentlib/volumes/volume_inventory.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster {
@@ -86,6 +90,7 @@ struct Agent::Impl {
   std::unique_ptr<TaskMonitor> make_monitor(const AgentOptions& options);
   AskAgent make_asker() const;
   void watch_plugins();
+  void watch_volumes();
   void tell_external_volumes(const Identity& identity);
   CoreOptions core_options(const AgentOptions& options) const;
   void request_stop(bool kill_tasks);
@@ -104,10 +109,13 @@ struct Agent::Impl {
   std::atomic<bool> is_registered{false};
   const std::shared_ptr<VolumeHolds> volume_holds = std::make_shared<VolumeHolds>();
   std::shared_ptr<ExternalVolumes> external_volumes;  // Null if there is no plug-in and no volume.
+  std::shared_ptr<VolumeInventory> inventory;
+  std::vector<VolumeHold> blocked_volumes;  // Their interrupted switch could not be completed.
+  std::string supervisor_path;
 
   // These are used only on the node thread.
   std::shared_ptr<Checkpoint> checkpoint;
-  std::unique_ptr<admin::Client> agents;  // For files of earlier stages.
+  std::unique_ptr<admin::Client> agents;  // For the inputs of tasks, also from masters.
   std::unique_ptr<Launcher> launcher;
   std::unique_ptr<TaskCommands> commands;
   std::unique_ptr<TaskProber> prober;
@@ -166,6 +174,10 @@ Result<void> Agent::Impl::open(AgentOptions options, OpenedCheckpoint opened,
     features = external->plugins().with_features(std::move(features));
     support.files.volumes.external = external_volumes = std::move(external);
   }
+  supervisor_path = supervisor;
+  blocked_volumes = recover_volume_operations(directory, *volume_holds, logger);
+  inventory = std::make_shared<VolumeInventory>(directory + "/volumes", external_volumes);
+  support.files.volumes.inventory = inventory;
   tell_external_volumes(opened.saved.identity);
   for (const AgentFeature& feature : features) {
     if (feature.missing.empty()) continue;
@@ -176,7 +188,14 @@ Result<void> Agent::Impl::open(AgentOptions options, OpenedCheckpoint opened,
   runtime::run_on_node(host, [&] {
     commands = std::make_unique<TaskCommands>(host, options.directory, supervisor);
     prober = std::make_unique<TaskProber>(host, *commands);
-    agents = std::make_unique<admin::Client>(host, std::vector<Endpoint>());
+    agents = std::make_unique<admin::Client>(host, options.masters);
+    if (!options.masters.empty()) {
+      support.files.stage_copies.ask_masters =
+          [client = agents.get()](wire::AdminBody request,
+                                  std::function<void(Result<wire::AdminBody>)> on_answer) {
+            client->ask(std::move(request), agent_answer_max).then(std::move(on_answer));
+          };
+    }
     support.files.stage_copies.ask = make_asker();
     support.files.volumes.holds = volume_holds;
     launcher = make_launcher(host, options,
@@ -212,10 +231,12 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
     if (row.ends_with_agent) orphans.insert(row.key.task);
   }
   gate = std::make_unique<AccessGate>(
-      host, AccessGate::Master{
-                .ask = [this](const wire::AccessQuery& question) { return driver->ask(question); },
-                .has_no_permissions = [this] { return driver->core().has_no_permissions(); },
-                .problem = [this] { return driver->core().problem(); }});
+      host,
+      AccessGate::Master{
+          .ask = [this](const wire::AccessQuery& question) { return driver->ask(question); },
+          .has_no_permissions = [this] { return driver->core().has_no_permissions(); },
+          .problem = [this] { return driver->core().problem(); }},
+      load_removed_masters(directory));
   driver = std::make_unique<AgentDriver>(
       host, *launcher, *prober, checkpoint, core_options(options), std::move(saved),
       AgentDriver::Observers{
@@ -236,7 +257,14 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
               [this](const TaskKey& executor, bool is_running) {
                 is_running ? sockets->open(executor) : sockets->close(executor);
               },
-          .on_verdict = [this](const wire::AccessVerdict& verdict) { gate->on_verdict(verdict); },
+          .on_verdict =
+              [this](const wire::AccessVerdict& verdict) {
+                gate->on_verdict(verdict);
+                if (verdict.id != 0 ||
+                    save_removed_masters(directory, verdict.removed_members) == 0)
+                  return;
+                host.logger().with_part("agent").warning("cannot store which masters were removed");
+              },
           .remove_volume =
               [this](const std::string& volume, AgentDriver::Observers::VolumeDone done) {
                 monitor->serve(wire::RemoveVolume{volume}, [done = std::move(done)](auto answer) {
@@ -248,12 +276,15 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
   sockets = std::make_unique<ExecutorSockets>(host, directory, *driver);
   driver->report_again();
   watch_plugins();
+  watch_volumes();
   monitor = make_monitor(options);
-  copies = std::make_unique<VolumeCopies>(
-      host, *commands, *monitor,
-      VolumeCopyOptions{.directory = directory, .holds = volume_holds, .ask = make_asker()});
+  copies = std::make_unique<VolumeCopies>(host, *commands, *monitor,
+                                          VolumeCopyOptions{.directory = directory,
+                                                            .holds = volume_holds,
+                                                            .ask = make_asker(),
+                                                            .supervisor = supervisor_path});
   admin = std::make_unique<AdminService>(
-      host, *gate, *commands, *monitor, *copies, options.directory,
+      host, *gate, *launcher, *commands, *monitor, *copies, options.directory,
       [this](const TaskKey& key) {
         const TaskRow* row = driver->core().tasks().find(key);
         return row != nullptr && !is_terminal(row->status.state);
@@ -277,6 +308,7 @@ std::unique_ptr<TaskMonitor> Agent::Impl::make_monitor(const AgentOptions& optio
                      .total = resources,
                      .holds = volume_holds,
                      .external = external_volumes,
+                     .inventory = inventory,
                      .offers_unused = options.offer_unused,
                      .estimate_unused = options.estimate_unused},
       TaskMonitor::Hooks{
@@ -298,6 +330,14 @@ void Agent::Impl::watch_plugins() {
   const auto tell = lifeline->guard(
       [this] { driver->set_features(external_volumes->plugins().with_features(features)); });
   external_volumes->plugins().watch([&to = host, tell] { to.post(tell); });
+}
+
+void Agent::Impl::watch_volumes() {
+  const auto tell =
+      lifeline->guard([this](const std::string& report) { driver->set_volumes(report); });
+  driver->set_volumes(inventory->watch([&to = host, tell](const std::string& report) {
+    to.post([pass = tell, report]() mutable { pass(report); });
+  }));
 }
 
 // The volumes of an agent that serves no cluster are its own.
@@ -343,7 +383,8 @@ CoreOptions Agent::Impl::core_options(const AgentOptions& options) const {
           .isolation = isolation,
           .features = features,
           .directory = directory,
-          .stop_timeout = options.stop_timeout};
+          .stop_timeout = options.stop_timeout,
+          .holder = holder_of_directory(directory)};
 }
 
 Agent::Impl::~Impl() {

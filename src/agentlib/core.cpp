@@ -22,7 +22,7 @@ void AgentCore::on_link_open(const Timestamp& at, LinkId link, Effects& effects)
 
 void AgentCore::register_on(LinkId link, Effects& effects) {
   registered_with_ = all_problems();
-  has_new_description_ = false;
+  has_new_description_ = has_new_volumes_ = false;
   // These statuses too are sent only once they are durable.
   effects.then.push_back(Send{.link = link,
                               .message = wire::RegisterAgentRequest{
@@ -38,6 +38,10 @@ void AgentCore::register_on(LinkId link, Effects& effects) {
                                   .attributes = options_.attributes,
                                   .removes_volumes = true,
                                   .reserved = options_.reserved,
+                                  .volumes = options_.volumes,
+                                  .boot = options_.holder.boot,
+                                  .directory = options_.holder.directory,
+                                  .unreached_leader = link_.unreached_leader(),
                               }});
 }
 
@@ -52,6 +56,12 @@ void AgentCore::on_features(std::vector<AgentFeature> features, Effects& effects
   options_.features = features;
   tasks_.set_features(std::move(features));
   describe_again(effects);
+}
+
+void AgentCore::on_volumes(std::string report, Effects& effects) {
+  options_.volumes = std::move(report);
+  has_new_volumes_ = true;
+  tell_problems(effects);
 }
 
 // A registered agent may register again to describe itself anew. Its tasks go on.
@@ -162,6 +172,8 @@ void AgentCore::receive(const Timestamp& at, const wire::AgentRegistered& regist
   hears_access_ = registered.hears_access;
   bool is_new = !is_registered();
   link_.on_registered(at.now, registered.ping_interval);
+  // The request may have been made before the latest report, and sent after it.
+  if (has_new_volumes_) tell_problems(effects);
   if (!is_new || !is_registered()) return;
   registrations_ += 1;
   logger_.info("registered", "master", link_.master(), "term", registered.term, "agent",
@@ -185,7 +197,7 @@ void AgentCore::receive(const Timestamp& at, const wire::AgentRefused& refused, 
   std::string why = "the master at " + to_string(link_.master()) +
                     " refused this agent: " + refused.error.message();
   logger_.error("refused by the master", "why", why);
-  // The master has declared this agent gone for good: its tasks were given up and may run
+  // This agent was declared gone, or a copy has replaced it: its tasks were given up and may run
   // elsewhere.
   if (refused.error.code == Errc::closed) {
     Tasks::Told told;
@@ -376,8 +388,9 @@ std::vector<AgentProblem> AgentCore::all_problems() const {
 
 void AgentCore::tell_problems(Effects& effects) {
   if (!is_registered() || !hears_problems_) return;
-  effects.now.push_back(
-      Send{.link = link_.link(), .message = wire::AgentCondition{.problems = all_problems()}});
+  effects.now.push_back(Send{
+      .link = link_.link(),
+      .message = wire::AgentCondition{.problems = all_problems(), .volumes = options_.volumes}});
 }
 
 void AgentCore::on_time(const Timestamp& at, Effects& effects) {

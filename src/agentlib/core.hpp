@@ -12,6 +12,7 @@
 #include "agentlib/model.hpp"
 #include "agentlib/tasks.hpp"
 #include "cluster/logger.hpp"
+#include "model/agent_holder.hpp"
 
 namespace cluster::agentlib {
 
@@ -29,6 +30,8 @@ struct CoreOptions {
   Duration stop_timeout = std::chrono::seconds(10);
   // How long to refuse tasks after the checkpoint was full.
   Duration disk_pause = std::chrono::seconds(5);
+  std::string volumes{};  // A `VolumeReport` as JSON.
+  AgentHolder holder{};
 };
 
 class AgentCore {
@@ -53,6 +56,7 @@ class AgentCore {
   // The agent offers these resources from now on.
   void on_total(Resources total, Effects&);
   void on_features(std::vector<AgentFeature> features, Effects&);  // The same for its features.
+  void on_volumes(std::string report, Effects&);                   // The same for its volumes.
   void on_time(const Timestamp&, Effects&);
   // Receives the complete list of problems that the launcher has found with this machine.
   void on_problems(std::vector<AgentProblem>, Effects&);
@@ -142,6 +146,7 @@ class AgentCore {
   std::vector<AgentProblem> registered_with_;
   // Resources or features have changed since the last request to register.
   bool has_new_description_ = false;
+  bool has_new_volumes_ = false;  // The same for volumes.
   bool hears_problems_ = false;
   bool hears_executors_ = false;
   bool hears_access_ = false;

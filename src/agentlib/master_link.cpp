@@ -31,6 +31,7 @@ MasterLink::MasterLink(LinkOptions options, Time now)
 bool MasterLink::on_open(Time now, LinkId link) {
   if (link != link_ || state_ != State::dialing) return false;
   state_ = State::registering;
+  if (unreached_leader_ == target_) unreached_leader_.reset();
   deadline_ = now + options_.register_timeout;
   problem_ = "the master at " + to_string(target_) + " has not answered yet";
   return true;
@@ -49,10 +50,13 @@ void MasterLink::on_registered(Time now, Duration ping_interval) {
                  static_cast<Duration::rep>(silent_pings_max);
   finder_.on_served(target_);
   problem_.clear();
+  named_leader_.reset();
+  unreached_leader_.reset();
   deadline_ = now + silence_max_;
 }
 
 void MasterLink::on_redirect(Time now, const wire::AgentRedirect& redirect, Effects& effects) {
+  named_leader_ = redirect.leader;
   const bool is_named = redirect.leader && !redirect.leader->host.empty();
   problem_ = "the master at " + to_string(target_) +
              (is_named ? " names " + to_string(*redirect.leader) + " as the leader"
@@ -110,6 +114,7 @@ void MasterLink::retry(Time now, Duration pause, Effects& effects) {
 }
 
 void MasterLink::wait(Time now, Duration pause) {
+  if (state_ == State::dialing && named_leader_ == target_) unreached_leader_ = target_;
   state_ = State::waiting;
   link_ = LinkId();
   deadline_ = now + pause;

@@ -1,6 +1,7 @@
 // Finds and keeps the link to the leading master, and gives up on silent ones. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,8 @@ class MasterLink {
   LinkId link() const { return link_; }  // The current link; 0 if there is none.
   const Endpoint& master() const { return target_; }
   const std::string& problem() const { return problem_; }  // Empty when registered.
+  // Returns the leader that a master has named, if the last attempt to connect to it has failed.
+  const std::optional<Endpoint>& unreached_leader() const { return unreached_leader_; }
 
  private:
   enum class State { waiting, dialing, registering, registered, over };
@@ -51,7 +54,9 @@ class MasterLink {
   Time deadline_;  // When the current state ends: to dial, or to give up.
   LinkId link_;
   std::uint64_t links_ = 0;
-  Endpoint target_;  // The master that was dialed last.
+  Endpoint target_;                       // The master that was dialed last.
+  std::optional<Endpoint> named_leader_;  // By the last redirect since a registration.
+  std::optional<Endpoint> unreached_leader_;
   Duration silence_max_{};
   std::string problem_;
 };

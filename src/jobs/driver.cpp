@@ -6,6 +6,8 @@
 #include <utility>
 #include <variant>
 
+#include "registry/state/format.hpp"
+
 namespace cluster::jobs {
 
 namespace {
@@ -13,6 +15,9 @@ namespace {
 constexpr Duration connect_again_after = std::chrono::seconds(1);
 // The node thread must not be busy with one round for longer: it also keeps the leadership.
 constexpr Duration round_max = std::chrono::milliseconds(100);
+// A round that has placed so many tasks ends sooner, because proposing them takes time, too.
+constexpr std::size_t launches_of_full_round = 500;
+constexpr Duration full_round_max = std::chrono::milliseconds(15);
 
 SchedulerOptions job_client_options(const std::string& token) {
   return SchedulerOptions{.masters = {{"this process", 1}},
@@ -81,9 +86,11 @@ JobScheduler::JobScheduler(runtime::Host& host, const ClusterState& registry,
       registry_(registry),
       master_(master),
       logger_(host.logger().with_part("jobs")),
+      job_history_(std::min(tuning.job_history, registry::job_history_max)),
       core_(registry, host.now(), host.wall_now(), logger_, tuning),
       limits_(registry),
       bookings_(registry, logger_),
+      uploads_(registry, host.now()),
       seen_(registry.applied()),
       alarm_(host.make_alarm([this] { wake(); })) {
   master_.act(lifeline_.guard([this](master::Timestamp, master::Core* core, master::Effects&) {
@@ -93,6 +100,7 @@ JobScheduler::JobScheduler(runtime::Host& host, const ClusterState& registry,
     }));
   }));
   connect();
+  store_job_history();
 }
 
 JobScheduler::~JobScheduler() = default;
@@ -126,8 +134,10 @@ void JobScheduler::hear(const ClientTell& news) {
 
 void JobScheduler::on_applied(Position, const std::vector<ClusterEvent>& events) {
   seen_ = registry_.applied();
+  store_job_history();
   limits_.on(events);
   bookings_.on(events);
+  uploads_.on(host_.now(), events);
   JobEffects effects;
   core_.on(host_.now(), host_.wall_now(), events, effects);
   perform(effects);
@@ -137,6 +147,7 @@ void JobScheduler::wake() {
   if (host_.now() >= connect_at_) connect();
   end_late_jobs();
   keep_bookings();
+  collect_uploads();
   JobEffects effects;
   core_.on_time(host_.now(), effects);
   perform(effects);
@@ -150,6 +161,23 @@ void JobScheduler::end_late_jobs() {
           if (core != nullptr) effects.propose(one);
         });
   }
+}
+
+// All masters must forget the same jobs, so the leader's option takes effect through the log.
+void JobScheduler::store_job_history() {
+  if (job_history_ == 0 || registry_.format() < registry::format_of_job_history) return;
+  const std::string value = std::to_string(std::exchange(job_history_, 0));
+  const DocumentRecord* known = registry_.documents().get(registry::job_history_document);
+  if (known != nullptr && known->value.view() == value) return;
+  SetDocument set;
+  set.name = registry::job_history_document;
+  set.value = Bytes(ByteView(value));
+  set.replaces = known == nullptr ? 0 : known->revision;
+  set.at = host_.wall_now();
+  master_.act(
+      [set = std::move(set)](master::Timestamp, master::Core* core, master::Effects& effects) {
+        if (core != nullptr) effects.propose(set);
+      });
 }
 
 void JobScheduler::keep_bookings() {
@@ -173,10 +201,20 @@ void JobScheduler::keep_bookings() {
   }));
 }
 
+void JobScheduler::collect_uploads() {
+  auto removals = uploads_.take_due({.now = host_.now(), .wall = host_.wall_now()});
+  if (removals.empty()) return;
+  master_.act([removals = std::move(removals)](master::Timestamp, master::Core* core,
+                                               master::Effects& effects) {
+    if (core == nullptr) return;
+    for (const RemoveDocument& removal : removals) effects.propose(removal);
+  });
+}
+
 void JobScheduler::set_alarm() {
   const master::Timestamp at{.now = host_.now(), .wall = host_.wall_now()};
-  alarm_->set(
-      std::min({core_.deadline(), limits_.deadline(at), bookings_.deadline(at), connect_at_}));
+  alarm_->set(std::min({core_.deadline(), limits_.deadline(at), bookings_.deadline(at),
+                        uploads_.deadline(), connect_at_}));
 }
 
 void JobScheduler::perform(JobEffects& effects) {
@@ -199,6 +237,8 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
   if (std::exchange(seen_, registry_.applied()) != registry_.applied()) {
     return core.postpone_round();
   }
+  // No replacement is placed for a task that is about to continue. A round follows the result.
+  if (core.is_resuming_tasks()) return;
   if (core_.waits_for_master(at.now, master_.backlog())) return core.postpone_round();
   is_round_requested_ = false;
   const Time begun = host_.now();
@@ -207,10 +247,11 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
                       .has_problem = !core.caution(id).empty(),
                       .can_evict = core.can_evict(id)};
   };
-  const Market market{.allocator = core.allocator(), .facts_of = facts_of, .has_time = [&] {
-                        return host_.now() < begun + round_max;
-                      }};
   JobEffects wanted;
+  const Market market{.allocator = core.allocator(), .facts_of = facts_of, .has_time = [&] {
+                        const bool is_full = wanted.launches.size() >= launches_of_full_round;
+                        return host_.now() < begun + (is_full ? full_round_max : round_max);
+                      }};
   core_.place(at.now, market, wanted);
   for (const AgentId& agent : wanted.withdrawn) core.withdraw_offers(at, agent, effects);
   for (const JobLaunch* one : by_agent(wanted.launches)) {
@@ -229,8 +270,9 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
 
 PendingInstances JobScheduler::pending(const JobId& only, std::size_t limit,
                                        const HeldBackAgents& held_back,
-                                       const FeaturesOfAgents& features) const {
-  return core_.pending(host_.now(), only, limit, held_back, features);
+                                       const FeaturesOfAgents& features,
+                                       const std::set<std::string>& named) const {
+  return core_.pending(host_.now(), only, limit, held_back, features, named);
 }
 
 Metrics JobScheduler::metrics() const {

@@ -5,6 +5,7 @@
 #include "base/task/task_ports.hpp"
 #include "base/text/text_values.hpp"
 #include "jobs/core.hpp"
+#include "jobs/gangs.hpp"
 #include "jobs/task.hpp"
 #include "registry/state/holdings.hpp"
 #include "registry/state/task_secrets.hpp"
@@ -62,45 +63,90 @@ std::string missing_names(const Agents& agents, const Resources& need) {
   return text;
 }
 
+// True if one of the names is that of the job, its service or one of its tasks.
+bool is_job_named(const JobSpec& job, const std::set<std::string>& names) {
+  if (names.empty()) return false;
+  const std::string prefix = job.id.value() + ".";
+  const auto task = names.lower_bound(prefix);
+  return names.contains(job.id.value()) || names.contains(job.name) ||
+         names.contains(job.service) || (task != names.end() && task->starts_with(prefix));
+}
+
 }  // namespace
 
+// One call of `pending`. It runs on the node thread, so its time must not grow with the product of
+// stages and agents.
+struct JobCore::Listing {
+  // Takes so many steps from the budget. Returns false if it was used up before.
+  bool spend(std::size_t steps) {
+    return std::exchange(budget, budget - std::min(budget, steps)) > 0;
+  }
+
+  std::size_t limit = 0;
+  const HeldBackAgents& held_back;
+  const FeaturesOfAgents& features;
+  PendingInstances result{};
+  std::size_t budget = 50'000;  // A step examines one agent.
+  // The results of `why_no_agent`, by the resources and needs of a stage.
+  struct Survey {
+    std::string why{};
+    std::string away{};
+  };
+  std::map<std::string, Survey> surveys{};
+};
+
 PendingInstances JobCore::pending(Time now, const JobId& only, std::size_t limit,
-                                  const HeldBackAgents& held_back,
-                                  const FeaturesOfAgents& features) const {
-  PendingInstances result;
-  for (const auto& [order, book] : instances_.jobs()) {
-    if (!book.active || (!only.empty() && only != order.job)) continue;
-    const JobRecord& record = instances_.record(order);
-    for (std::uint32_t stage = 0; stage < book.stages.size(); ++stage) {
-      const auto& instances = book.stages[stage].instances;
-      // The reason is the same for all ready instances of a stage, and expensive to compute with
-      // many agents.
-      std::string ready_why;
-      result.total += not_yet_ready(record.tasks[stage], book.stages[stage]);
-      instances.for_each_used([&](std::uint32_t i) {
-        const Instance& instance = instances[i];
-        if (instance.state != Instance::State::ready &&
-            instance.state != Instance::State::resting &&
-            instance.state != Instance::State::launching) {
-          return;
-        }
-        ++result.total;
-        if (result.rows.size() >= limit) return;
-        const JobTask& task = record.tasks[stage][i];
-        wire::TaskRow row;
-        row.job = JobRef{order.job, stage, i, task.attempt + 1};
-        TaskSpec spec = task_of(record.spec, *row.job);
-        row.key = {jobs_framework(), spec.id};
-        row.name = std::move(spec.name);
-        row.resources = std::move(spec.resources);
-        row.status.task = spec.id;
-        row.status.at = waits_since(instance, task, record);
-        row.why = why(now, {order, stage}, i, ready_why, held_back, features);
-        result.rows.push_back(std::move(row));
-      });
+                                  const HeldBackAgents& held_back, const FeaturesOfAgents& features,
+                                  const std::set<std::string>& named) const {
+  Listing listing{.limit = limit, .held_back = held_back, .features = features};
+  for (const bool is_first : {true, false}) {
+    for (const auto& [order, book] : instances_.jobs()) {
+      if (!book.active || (!only.empty() && only != order.job)) continue;
+      if (is_job_named(instances_.record(order).spec, named) != is_first) continue;
+      for (std::size_t stage = 0; stage < book.stages.size(); ++stage) {
+        // Each stage of a named job has a row, which carries its reason.
+        listing.limit = is_first ? std::max(limit, listing.result.rows.size() + 1) : limit;
+        list_pending(now, {order, stage}, listing);
+      }
     }
   }
-  return result;
+  return std::move(listing.result);
+}
+
+void JobCore::list_pending(Time now, const StageKey& key, Listing& listing) const {
+  const JobRecord& record = instances_.record(key.first);
+  const auto stage = static_cast<std::uint32_t>(key.second);
+  const StageSpec& spec = record.spec.stages[stage];
+  const StageProgress& progress = instances_.jobs().at(key.first).stages[stage];
+  PendingInstances& result = listing.result;
+  result.total += not_yet_ready(record.tasks[stage], progress);
+  const std::size_t waiting = progress.ready.size() + progress.resting;
+  const bool is_full = result.rows.size() >= listing.limit;
+  const bool may_be_launching = progress.running > 0 && instances_.launching_count() > 0;
+  if (!may_be_launching && (waiting == 0 || is_full)) {
+    result.total += waiting;
+    return;
+  }
+  const std::string blocked = is_full || waiting == 0 ? "" : why_blocked(key);
+  std::string ready_why;  // It is the same for all ready instances.
+  progress.instances.for_each_used([&](std::uint32_t i) {
+    const Instance& instance = progress.instances[i];
+    if (instance.state != Instance::State::ready && instance.state != Instance::State::resting &&
+        instance.state != Instance::State::launching) {
+      return;
+    }
+    ++result.total;
+    if (result.rows.size() >= listing.limit) return;
+    const JobTask& task = record.tasks[stage][i];
+    wire::TaskRow& row = result.rows.emplace_back();
+    row.job = JobRef{key.first.job, stage, i, next_attempt(instances_.record(key.first), task)};
+    row.key = {jobs_framework(), task_id_of(record.spec, *row.job)};
+    row.name = task_name_of(record.spec, spec);
+    row.resources = spec.resources;
+    row.status.task = row.key.task;
+    row.status.at = waits_since(instance, task, record);
+    row.why = blocked.empty() ? why(now, key, i, ready_why, listing) : blocked;
+  });
 }
 
 // A new leader knows the time only of tasks that have run, or if all wait since the job came.
@@ -113,24 +159,41 @@ WallTime JobCore::waits_since(const Instance& instance, const JobTask& task,
   return task.ended_at != WallTime{} ? task.ended_at : record.submitted_at;
 }
 
+// Says what the whole stage waits for; empty if it may start.
+std::string JobCore::why_blocked(const StageKey& key) const {
+  const auto& [order, stage] = key;
+  const JobProgress& book = instances_.jobs().at(order);
+  const JobRecord& record = instances_.record(order);
+  const auto& specs = record.spec.stages;
+  if (book.waits) return "waits for job " + record.waits_for.front().value();
+  if (const auto before = JobInstances::blocked_by(book, book.stages[stage])) {
+    const bool has_begun = book.has_outcomes && record.stages[stage].began_at != WallTime{};
+    return "waits for stage " + specs[*before].name + " (" +
+           std::to_string(count_left(record.tasks[*before])) + " of " +
+           std::to_string(record.tasks[*before].size()) + " tasks left)" +
+           (has_begun ? ", which computes lost outputs again" : "");
+  }
+  const StageProgress& progress = book.stages[stage];
+  if (!progress.is_gang || progress.running == 0) return {};
+  return "its gang restarts as a whole when the other members have stopped (" +
+         std::to_string(progress.running) + " left)";
+}
+
 std::string JobCore::why(Time now, const StageKey& key, std::uint32_t index, std::string& ready_why,
-                         const HeldBackAgents& held_back, const FeaturesOfAgents& features) const {
+                         Listing& listing) const {
   const auto& [order, stage] = key;
   const JobProgress& book = instances_.jobs().at(order);
   const Instance& instance = book.stages[stage].instances[index];
   const JobRecord& record = instances_.record(order);
   const auto& specs = record.spec.stages;
-  if (book.waits) return "waits for job " + record.waits_for.front().value();
-  if (const auto before = JobInstances::blocked_by(book, book.stages[stage])) {
-    return "waits for stage " + specs[*before].name + " (" +
-           std::to_string(count_left(record.tasks[*before])) + " of " +
-           std::to_string(record.tasks[*before].size()) + " tasks left)";
-  }
   if (instance.state == Instance::State::launching) return "launching";
   if (instance.state == Instance::State::resting) {
     const Duration left = std::max(instance.since - now, Duration::zero());
     return "starts again in " + seconds_of(left) + " after " +
            end_of(instance, record.tasks[stage][index]);
+  }
+  if (book.stages[stage].is_gang && book.stages[stage].resting > 0) {
+    return "waits until all members of its gang may start again";
   }
   const std::uint32_t running_max = book.stages[stage].running_max;
   if (running_max > 0 && book.stages[stage].running >= running_max) {
@@ -138,14 +201,28 @@ std::string JobCore::why(Time now, const StageKey& key, std::uint32_t index, std
            " running tasks has ended (running_max)";
   }
   if (const std::optional<AgentId> home = homes_.home_of(record.spec, index)) {
-    return why_not_home(key, index, *home, held_back, features);
+    return why_not_home(key, index, *home, listing.held_back, listing.features);
   }
+  if (std::string why = why_unattachable(record.spec, index, listing.features); !why.empty())
+    return why;
+  if (!ready_why.empty()) return ready_why;
   const Executors executors = executors_of(record, specs[stage]);
-  if (executors && executors->empty()) {
-    return "waits until a task of stage " + specs[stage].settings.executor + ", its executor, runs";
-  }
-  if (ready_why.empty()) ready_why = why_ready(order, stage, held_back, features);
+  ready_why =
+      executors && executors->empty()
+          ? "waits until a task of stage " + specs[stage].settings.executor + ", its executor, runs"
+          : why_ready(order, stage, listing);
   return ready_why;
+}
+
+// Says why no agent can attach the instance's external volumes; empty if one can.
+std::string JobCore::why_unattachable(const JobSpec& job, std::uint32_t index,
+                                      const FeaturesOfAgents& features) const {
+  std::string why;
+  for (const auto& [agent, its] : features) {
+    why = homes_.why_inaccessible(job, index, its.get());
+    if (why.empty()) break;
+  }
+  return why.empty() ? why : "waits for an agent that can attach its volume: " + why;
 }
 
 // Says why an instance does not return to its volumes yet.
@@ -155,6 +232,11 @@ std::string JobCore::why_not_home(const StageKey& key, std::uint32_t index, cons
   const JobSpec& job = instances_.record(key.first).spec;
   const StageSpec& spec = job.stages[key.second];
   if (home.empty()) {
+    if (const VolumeHome* volume = homes_.find_blocking(job, index)) {
+      return "waits for its volume " + volume->volume +
+             (volume->agent.empty() ? "" : " on agent " + volume->agent) + ": " +
+             (volume->problem.empty() ? "it changes to another copy" : volume->problem);
+    }
     if (const VolumeMove* move = find_move(homes_.of(job.service).volumes, index)) {
       return "waits until its volumes have moved to agent " + move->to;
     }
@@ -190,7 +272,8 @@ std::string JobCore::why_not_home(const StageKey& key, std::uint32_t index, cons
   }
   if (std::string ending = room_maker_.what_for(key); !ending.empty()) return ending;
   if (const auto refused = refused_.find(key); refused != refused_.end()) return refused->second;
-  return waits + ", and too little is free there";
+  return waits + ", and too little is free there" +
+         reservations_.explain(job, spec.resources, home);
 }
 
 // Says when the stage has room at the latest; empty if none is held for it.
@@ -225,22 +308,19 @@ std::string JobCore::why_held(const StageKey& key) const {
   return why + (others == 0 ? "" : "; the same holds for " + std::to_string(others) + " more");
 }
 
-std::string JobCore::why_ready(const JobQueueKey& order, std::size_t stage,
-                               const HeldBackAgents& held_back,
-                               const FeaturesOfAgents& features) const {
-  const StageSpec& spec = instances_.record(order).spec.stages[stage];
-  if (auto missing = registry::missing_secret(registry_, spec.settings); !missing.empty()) {
-    return missing;
-  }
+// Says why no agent could run a task of the stage even if it were idle; empty if one could. `away`
+// names an agent that is large enough, but not connected.
+std::string JobCore::why_no_agent(const StageKey& key, const std::vector<std::string>& needs,
+                                  const Listing& listing, std::string& away) const {
+  const StageSpec& spec = instances_.record(key.first).spec.stages[key.second];
   const Resources& need = spec.resources;
-  const std::vector<std::string> needs = needs_of_stage(instances_.record(order).spec, stage);
+  const HeldBackAgents& held_back = listing.held_back;
   std::string unmet;   // Why an agent that is large enough does not fit.
   std::string paused;  // An agent that is large enough, but out of service.
   const AgentRecord* largest = nullptr;
   bool fits = false;
   bool has_ports = false;
   const HeldBackAgents::value_type* would_fit = nullptr;
-  std::string away;  // An agent that is large enough, but not connected.
   for (const auto& [id, agent] : registry_.agents()) {
     if (agent.state != AgentRecord::State::registered) continue;
     const bool is_large_enough = agent.total.contains(need);
@@ -251,7 +331,7 @@ std::string JobCore::why_ready(const JobQueueKey& order, std::size_t stage,
       }
       continue;
     }
-    if (std::string why = unmet_by(id, needs, features); !why.empty()) {
+    if (std::string why = unmet_by(id, needs, listing.features); !why.empty()) {
       if (is_large_enough) unmet = "agent " + id.value() + ": " + why;
     } else if (is_large_enough) {
       const auto problem = held_back.find(id);
@@ -280,12 +360,42 @@ std::string JobCore::why_ready(const JobQueueKey& order, std::size_t stage,
     return "needs " + need.to_string() + "; the largest agent has " + largest->total.to_string() +
            missing_names(registry_.agents(), need);
   }
-  const bool needs_ports = !spec.settings.network.ports.empty();
-  if (needs_ports && !has_ports) {
+  if (!spec.settings.network.ports.empty() && !has_ports) {
     return "needs a port for each of network.ports, and no agent offers ports: add "
            "ports:[31000-32000] to an agent's --resources";
   }
-  if (!away.empty()) away = "; " + away;
+  return {};
+}
+
+std::string JobCore::why_ready(const JobQueueKey& order, std::size_t stage,
+                               Listing& listing) const {
+  const JobSpec& job = instances_.record(order).spec;
+  const StageSpec& spec = job.stages[stage];
+  if (auto missing = registry::missing_secret(registry_, spec.settings); !missing.empty()) {
+    return missing;
+  }
+  const std::size_t agents = registry_.agents().size();
+  constexpr std::size_t stages_in_step = 16;  // `needs_of_stage` looks at each stage.
+  if (!listing.spend(1 + job.stages.size() / stages_in_step +
+                     (spec.settings.gang || !holds_.empty() ? agents : 0))) {
+    return "waits for a place; `cluster why " + job.id.value() + "` examines the agents";
+  }
+  const bool needs_ports = !spec.settings.network.ports.empty();
+  const std::vector<std::string> needs = needs_of_stage(job, stage);
+  std::string kind = spec.resources.to_string() + (needs_ports ? " ports" : "");
+  for (const std::string& need : needs) kind += " " + need;
+  const auto [known, is_new] = listing.surveys.try_emplace(std::move(kind));
+  Listing::Survey& survey = known->second;
+  if (is_new) {
+    listing.spend(agents);
+    survey.why = why_no_agent({order, stage}, needs, listing, survey.away);
+  }
+  if (!survey.why.empty()) return survey.why;
+  if (spec.settings.gang && job.kind == JobKind::batch) {
+    if (std::string never = why_gang_never_fits(registry_, spec); !never.empty()) return never;
+  }
+  std::string away = survey.away.empty() ? "" : "; " + survey.away;
+  away += reservations_.explain(job, spec.resources);
   if (!connected_) return "the job scheduler is connecting to its master";
   if (std::string ending = room_maker_.what_for({order, stage}); !ending.empty()) return ending;
   if (const auto refused = refused_.find({order, stage}); refused != refused_.end()) {
@@ -299,6 +409,11 @@ std::string JobCore::why_ready(const JobQueueKey& order, std::size_t stage,
       return "no agent that its placement rules allow has that much free at present" + away;
     }
     return "its placement rules allow no agent: " + forbidden->second;
+  }
+  if (const std::size_t members = instances_.jobs().at(order).stages[stage].ready.size();
+      spec.settings.gang && members > 1) {
+    return "too little is free at present for all " + std::to_string(members) +
+           " members of its gang" + away;
   }
   if (needs_ports) {
     return "no agent has that much, and a port for each of network.ports, free at present" + away;

@@ -7,6 +7,7 @@
 #include "base/task/task_ports.hpp"
 #include "jobs/compared_agents.hpp"
 #include "jobs/core.hpp"
+#include "jobs/gangs.hpp"
 #include "jobs/task.hpp"
 #include "registry/state/task_secrets.hpp"
 
@@ -52,7 +53,8 @@ struct RoleQueue {
 };
 
 // Returns the open rooms to which other instances of an ordered service are about to return. One
-// that begins there could keep them from their volumes for ever.
+// that begins there could keep them from their volumes for ever. Adds the rooms of agents that
+// cannot attach this instance's external volumes.
 std::vector<AgentRoom*> rooms_of_absent(const JobRecord& job, const StageProgress& progress,
                                         std::uint32_t index, const Homes& homes, auto& rooms) {
   std::vector<AgentRoom*> found;
@@ -65,6 +67,11 @@ std::vector<AgentRoom*> rooms_of_absent(const JobRecord& job, const StageProgres
     AgentRoom* room = home ? rooms.find(*home) : nullptr;
     if (room != nullptr && !room->is_closed) found.push_back(room);
   });
+  for (auto& [agent, room] : rooms.all()) {
+    const std::vector<AgentFeature>* features = rooms.features_of(agent);
+    if (room.is_closed || features == nullptr) continue;
+    if (!homes.why_inaccessible(job.spec, index, *features).empty()) found.push_back(&room);
+  }
   return found;
 }
 
@@ -74,7 +81,7 @@ bool JobCore::wants_places() const {
   // Also room that was kept, and is not needed any more, becomes free in a round.
   return connected_ && is_round_due_ &&
          (instances_.has_demand() || room_maker_.keeps_room() || holds_.is_due() ||
-          holds_.awaited());
+          reservations_.is_due() || holds_.awaited());
 }
 
 void JobCore::place(Time now, const Market& market, JobEffects& effects) {
@@ -82,6 +89,7 @@ void JobCore::place(Time now, const Market& market, JobEffects& effects) {
   wall_ = clock_.wall + std::chrono::duration_cast<WallTime::duration>(now - clock_.now);
   if (holds_.awaited() && !instances_.has_demand()) holds_.await(std::nullopt);
   effects.withdrawn = holds_.limit_offers(market.allocator);
+  update_reservations(market);
   if (!connected_) return;
   is_round_due_ = is_limited_ = false;
   next_round_ = time_never;
@@ -176,7 +184,15 @@ bool JobCore::place_next(Time now, const JobQueueKey& order, Round& round) {
     if (JobInstances::launchable(book, entry) == 0) continue;
     const StageKey stage{order, number};
     bool is_placed = false;
-    if (instances_.record(order).spec.stages[number].settings.gang) {
+    const StageSpec& spec = instances_.record(order).spec.stages[number];
+    const std::size_t together = spec.settings.gang ? entry.ready.size() : 1;
+    if (holds_.awaited() &&
+        holds_.review_guarantee(stage, gang_resources(spec, together), round.market.allocator)) {
+      round.agents.forget(stage);
+      round.were_starved.erase(stage);
+      starved_.erase(stage);
+    }
+    if (spec.settings.gang) {
       is_placed = place_gang(now, stage, round);
     } else if (auto place = find_next(now, stage, round)) {
       launch(now, *std::move(place), round);
@@ -190,7 +206,8 @@ bool JobCore::place_next(Time now, const JobQueueKey& order, Round& round) {
   return false;
 }
 
-// Places all instances of a gang or none. An instance that has to start again joins the others.
+// Places all instances of a gang or none. An instance of a service that has to start again joins
+// the others.
 bool JobCore::place_gang(Time now, const StageKey& stage, Round& round) {
   using State = Instance::State;
   const StageProgress& entry = instances_.jobs().at(stage.first).stages[stage.second];
@@ -202,6 +219,14 @@ bool JobCore::place_gang(Time now, const StageKey& stage, Round& round) {
     return is_found;
   };
   if (!has({State::launching, State::launched}) && has({State::resting})) return false;
+  const JobRecord& job = instances_.record(stage.first);
+  const StageSpec& spec = job.spec.stages[stage.second];
+  std::string limit =
+      why_gang_exceeds_limit(registry_, round.market.allocator, spec, entry.ready.size());
+  if (!limit.empty()) {
+    refused_[stage] = std::move(limit);
+    return false;
+  }
   std::vector<Place> places;
   for (const std::uint32_t index : entry.ready) {
     auto place = find_place(now, stage, index, round);
@@ -216,6 +241,12 @@ bool JobCore::place_gang(Time now, const StageKey& stage, Round& round) {
     places.push_back(*std::move(place));
   }
   round.gang.clear();
+  if (is_batch_gang(job, stage.second) && places.size() == spec.instances) {
+    std::vector<GangMember> members;
+    for (Place& place : places)
+      members.push_back({registry_.find(place.launch.agent), &place.launch.task});
+    add_gang_environment(members);
+  }
   for (Place& place : places) launch(now, std::move(place), round);
   return true;
 }
@@ -237,8 +268,40 @@ std::optional<JobCore::Place> JobCore::find_next(Time now, const StageKey& stage
   return std::nullopt;
 }
 
+void JobCore::update_reservations(const Market& market) {
+  const auto is_launching = [this](const std::string& service, std::uint32_t index) {
+    return std::ranges::any_of(instances_.names().called(service), [&](const JobQueueKey& order) {
+      const JobProgress& book = instances_.jobs().at(order);
+      if (instances_.record(order).spec.service != service || book.stages.empty()) return false;
+      const auto& all = book.stages.front().instances;
+      return index < all.size() && all[index].state == Instance::State::launching;
+    });
+  };
+  reservations_.update(market.allocator, {.is_launching = is_launching,
+                                          .is_preempting = [this](const AgentId& agent) {
+                                            return room_maker_.keeps_room_on(agent);
+                                          }});
+}
+
+// An instance that returns to its volumes may use what is reserved for it.
 std::optional<JobCore::Place> JobCore::find_place(Time now, const StageKey& stage,
                                                   std::uint32_t index, Round& round) {
+  const JobSpec& job = instances_.record(stage.first).spec;
+  const std::optional<AgentId> home = homes_.home_of(job, index);
+  Allocator& allocator = round.market.allocator;
+  const Resources own =
+      home ? reservations_.release(allocator, job.service, index, *home) : Resources();
+  if (own.empty()) return claim_place(now, stage, index, false, round);
+  rooms_.refresh(*home, round.market);
+  auto place = claim_place(now, stage, index, true, round);
+  if (!place) reservations_.restore(allocator, job.service, index, *home, own);
+  rooms_.refresh(*home, round.market);
+  return place;
+}
+
+std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& stage,
+                                                   std::uint32_t index, bool is_reserved,
+                                                   Round& round) {
   const JobRecord& record = instances_.record(stage.first);
   const StageSpec& spec = record.spec.stages[stage.second];
   const Account account = account_of(record.spec, stage.second);
@@ -269,7 +332,14 @@ std::optional<JobCore::Place> JobCore::find_place(Time now, const StageKey& stag
     const NetworkSettings& network = spec.settings.network;
     Resources need =
         network.ports.empty() ? spec.resources : *with_mapped_ports(spec.resources, network, free);
-    if (round.market.allocator.claim({jobs_framework(), agent->id, need, account})) {
+    if (is_batch_gang(record, stage.second)) need = with_gang_port(spec, need, free);
+    // No framework comes first on an agent that is kept from offers.
+    if (is_reserved) round.market.allocator.set_kept(agent->id, true);
+    const bool is_refused =
+        round.market.allocator.claim({jobs_framework(), agent->id, need, account}).has_value();
+    if (is_reserved)
+      round.market.allocator.set_kept(agent->id, room_maker_.keeps_room_on(agent->id));
+    if (is_refused) {
       rooms_.close(agent->id);
       continue;
     }
@@ -278,10 +348,11 @@ std::optional<JobCore::Place> JobCore::find_place(Time now, const StageKey& stag
     round.agents.add_tasks(*agent, record.spec, stage.second, 1);
 
     const auto number = static_cast<std::uint32_t>(stage.second);
-    const std::uint32_t attempt = record.tasks[number][index].attempt + 1;
+    const std::uint32_t attempt = next_attempt(record, record.tasks[number][index]);
     TaskSpec task = task_of(record.spec, JobRef{stage.first.job, number, index, attempt});
     add_outputs(task, record, instances_.jobs().at(stage.first).stages[stage.second].after,
-                registry_);
+                registry_, rooms_.features_of(agent->id));
+    images_.apply(registry_, record.spec, rooms_.features_of(agent->id), task);
     task.resources = std::move(need);
     if (const Executors executors = executors_of(record, spec)) {
       task.settings.executor = executors->at(agent->id).value();
@@ -418,13 +489,26 @@ void JobCore::make_room(Time now, Round& round) {
         }
         if (!registry::missing_secret(registry_, spec.settings).empty()) continue;
         std::set<AgentId> homes;
+        std::map<std::pair<std::uint32_t, AgentId>, Resources> released;
         for (const std::uint32_t index : book.stages[i].ready) {
           if (volumes_of(job, index).empty()) break;
-          if (auto home = homes_.home_of(job, index)) homes.insert(*std::move(home));
+          const std::optional<AgentId> home = homes_.home_of(job, index);
+          if (!home) continue;
+          homes.insert(*home);
+          // What is reserved for the instance need not be taken from other tasks.
+          Resources own = reservations_.release(round.market.allocator, job.service, index, *home);
+          if (own.empty()) continue;
+          released[{index, *home}] = std::move(own);
+          rooms_.refresh(*home, round.market);
         }
         StageAgents agents = agents_of(stage, true, homes);
         room_maker_.make(now, stage, job, waiting, agents, rooms_, round.market,
                          round.effects.evictions);
+        for (const auto& [place, own] : released) {
+          reservations_.restore(round.market.allocator, job.service, place.first, place.second,
+                                own);
+          rooms_.refresh(place.second, round.market);
+        }
         if (round.market.has_time()) continue;
         round.next = now;
         return;

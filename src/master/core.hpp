@@ -74,6 +74,8 @@ class Core {
   std::vector<wire::AgentProblem> problems_of(const AgentId&, Time now) const;
   std::string caution(const AgentId&) const;
   bool may_have_strays(const AgentId&) const;
+  VolumeReports& volume_reports();
+  bool is_resuming_tasks() const;
   bool can_evict(const AgentId&) const;
   Shared<std::vector<AgentFeature>> features(const AgentId&) const;
   std::map<AgentId, Shared<std::vector<AgentFeature>>> all_features() const;

@@ -34,6 +34,8 @@ std::vector<wire::AgentProblem> Core::problems_of(const AgentId& id, Time now) c
 }
 std::string Core::caution(const AgentId& id) const { return parts_.agents.caution(id); }
 bool Core::may_have_strays(const AgentId& id) const { return parts_.agents.may_have_strays(id); }
+VolumeReports& Core::volume_reports() { return parts_.agents.volumes(); }
+bool Core::is_resuming_tasks() const { return parts_.agents.is_resuming_tasks(); }
 bool Core::can_evict(const AgentId& id) const { return parts_.agents.can_evict(id); }
 Shared<std::vector<AgentFeature>> Core::features(const AgentId& id) const {
   return parts_.agents.shared_features(id);

@@ -6,12 +6,15 @@
 
 #include "base/endpoint.hpp"
 #include "master/follower.hpp"
+#include "master/handover.hpp"
 #include "master/parts/access.hpp"
 #include "master/parts/proposals.hpp"
 #include "master/parts/sessions.hpp"
 #include "model/caller.hpp"
 #include "registry/driver.hpp"
+#include "registry/state/access_control.hpp"
 #include "registry/state/command_codec.hpp"
+#include "replog/open.hpp"
 
 namespace cluster::master {
 namespace {
@@ -76,6 +79,7 @@ struct MasterDriver::Impl {
         logger(host.logger().with_part("master")) {
     alarm = host.make_alarm([this] {
       run([this] {
+        follow_removals();
         if (core) act([this](Effects& effects) { core->wake(moment(), effects); });
       });
     });
@@ -168,6 +172,12 @@ struct MasterDriver::Impl {
       if (session == inner.end()) return;  // It was closed, and the core does not know yet.
       return session->second(&std::get<wire::SchedulerMessage>(send.message));
     }
+    auto* to_agent = std::get_if<wire::AgentMessage>(&send.message);
+    auto* verdict = to_agent == nullptr ? nullptr : to_agent->get_if<wire::AccessVerdict>();
+    if (verdict != nullptr && verdict->id == 0) {
+      verdict->removed_members = replog::removed_members(log);
+      sessions.at(send.session).takes_verdicts = true;
+    }
     Bytes bytes =
         std::visit([](const auto& message) { return wire::encode(message); }, send.message);
     if (bytes.size() > runtime::message_size_max) {
@@ -230,6 +240,7 @@ struct MasterDriver::Impl {
 
   void leadership_changed(const Leadership& now) {
     leadership = now;
+    handover.reset(host.now());
     if (writer && (!now.is_self || now.term != writer->term())) step_down();
     begin();
   }
@@ -284,6 +295,36 @@ struct MasterDriver::Impl {
     }
     act([&](Effects& effects) { core->applied(moment(), events, effects); });
     proposals.on_applied(at, result_of(events));
+    follow_removals();
+  }
+
+  // Closes the sessions of members that have just been removed, and tells the agents.
+  void follow_removals() {
+    std::vector<NodeId> now = replog::removed_members(log);
+    if (now == announced_removals) return;
+    announced_removals = std::move(now);
+    const bool is_enforced = registry::AccessControl(registry.state()).is_enforced();
+    for (const auto& [id, open] : std::map(sessions)) {
+      if (close_if_removed(id) || !open.takes_verdicts) continue;
+      Effects effects;
+      effects.send(id, wire::AgentMessage(wire::AccessVerdict{.is_enforced = is_enforced}));
+      perform(effects);
+    }
+  }
+
+  // Returns true if the session is closed afterwards.
+  bool close_if_removed(SessionId id) {
+    const auto session = sessions.find(id);
+    if (session == sessions.end()) return true;
+    const Caller& caller = session->second.peer.caller;
+    if (caller.members.empty()) return false;
+    const std::string why = refusal_of_removed(caller, replog::removed_members(log));
+    if (why.empty()) return false;
+    act([&](Effects& effects) {
+      refuse(id, session->second.lane, Error{Errc::permission, why}, effects);
+      if (core) core->closed(moment(), id, effects);
+    });
+    return true;
   }
 
   SessionPeer peer_of(SessionId id, const Endpoint& from) {
@@ -308,7 +349,7 @@ struct MasterDriver::Impl {
   }
 
   void message(SessionId id, Lane lane, const Bytes& bytes) {
-    if (!sessions.contains(id)) return;
+    if (close_if_removed(id)) return;
     if (lane == Lane::agent) return handle(id, lane, wire::decode_agent_message(bytes.view()));
     handle(id, lane, wire::decode_scheduler_message(bytes.view()));
   }
@@ -318,6 +359,9 @@ struct MasterDriver::Impl {
     if constexpr (std::is_same_v<Message, wire::SchedulerMessage>) {
       const auto* call = message ? message->template get_if<wire::Subscribe>() : nullptr;
       if (core && call != nullptr) return subscribe(id, *call);
+    } else if (!core && message) {
+      const auto* request = message->template get_if<wire::RegisterAgentRequest>();
+      if (request != nullptr) consider_handover(id, *request);
     }
     act([&](Effects& effects) {
       if (core && message) return core->on(moment(), id, *message, effects);
@@ -326,6 +370,22 @@ struct MasterDriver::Impl {
       ++counters.protocol_errors;
       refuse(id, lane, message.error(), effects);
     });
+  }
+
+  void consider_handover(SessionId id, const wire::RegisterAgentRequest& request) {
+    const ClusterState& state = registry.state();
+    if (!request.unreached_leader || request.unreached_leader != leader()) return;
+    if (!refusal_of_agent(state, sessions.at(id).peer, request.agent).empty()) return;
+    if (!handover.on_report(host.now(), state, request.agent)) return;
+    // If the leader has died instead, an election is under way, and its winner should stay.
+    log.catch_up().then(on_node([this, term = leadership.term](const Result<LogRange>& confirmed) {
+      if (!confirmed || log.leadership().term != term) return;
+      logger.warning("most agents reach this master but not the leader, so it asks to lead");
+      log.transfer_leadership(options.self).then(on_node([this](const Result<Leadership>& done) {
+        if (!done) return logger.warning("handover failed", "error", done.error().message());
+        ++handovers;
+      }));
+    }));
   }
 
   // A master that was replaced without knowing it would tell a framework that running tasks are
@@ -369,11 +429,17 @@ struct MasterDriver::Impl {
   struct OpenSession {
     Lane lane{};
     SessionPeer peer;
+    bool takes_verdicts = false;  // The agent has asked whether there are permissions.
   };
+  std::vector<NodeId> announced_removals;
+  std::vector<NodeId> removed;  // The last result of `removed_members`.
   std::map<SessionId, OpenSession> sessions;
   std::map<SessionId, Receiver> inner;  // Schedulers in this process.
   std::uint64_t last_inner = first_inner_session;
   std::uint64_t sessions_refused = 0;
+
+  Handover handover{options.agent_timeout};
+  std::uint64_t handovers = 0;
 
   Leadership leadership;
   std::optional<Log::Writer> writer;  // Set while this member leads and no append has failed.
@@ -431,7 +497,7 @@ SessionId MasterDriver::open_scheduler(Receiver receive, bool is_private, Caller
 
 void MasterDriver::send(SessionId id, wire::SchedulerMessage message) {
   impl_->run([impl = impl_.get(), id, message = std::move(message)]() mutable {
-    if (!impl->sessions.contains(id)) return;
+    if (impl->close_if_removed(id)) return;
     impl->handle(id, Lane::scheduler, Result<wire::SchedulerMessage>(std::move(message)));
   });
 }
@@ -441,7 +507,13 @@ void MasterDriver::close(SessionId id) {
   impl_->run([impl = impl_.get(), id] { impl->session_closed(id); });
 }
 
+const std::vector<NodeId>& MasterDriver::removed_members() const {
+  return impl_->removed = replog::removed_members(impl_->log);
+}
+
 Result<Caller> MasterDriver::identify(Caller caller) const {
+  std::string why = caller.members.empty() ? "" : refusal_of_removed(caller, removed_members());
+  if (!why.empty()) return Error{Errc::permission, std::move(why)};
   return master::identify(impl_->registry.state(), impl_->options, std::move(caller),
                           impl_->host.wall_now());
 }
@@ -476,6 +548,9 @@ Metrics MasterDriver::metrics() const {
       counter("launches_refused_total", "Launches that the state refused.", of.launches_refused),
       counter("tasks_ended_total", "Committed ends of tasks.", of.tasks_ended),
       counter("agents_lost_total", "Agents declared lost.", of.agents_lost),
+      counter("tasks_resumed_total", "Lost tasks that returned and continued.", of.tasks_resumed),
+      counter("handovers_total", "Times that this master took over from a leader without agents.",
+              impl_->handovers),
       counter("agent_registrations_total", "Registrations requested.", of.agent_registrations),
       counter("subscriptions_total", "Subscriptions requested.", of.subscriptions),
       counter("updates_sent_total", "Updates sent to frameworks.", of.updates_sent),

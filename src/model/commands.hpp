@@ -230,6 +230,16 @@ struct FailJob {
   CLUSTER_FIELDS(job, stage, reason, at)
 };
 
+// Opens lost tasks of jobs again that an unreachable agent reports, unless they were replaced. It
+// precedes the agent's registration. Since format 10.
+struct ResumeTasks {
+  AgentId agent;
+  std::vector<TaskId> tasks;
+  CLUSTER_FIELDS(agent, tasks)
+};
+// The event of a resumed task is `task_launched` with this message.
+inline constexpr const char* launch_is_resumed = "resumed";
+
 struct AnyCommand;
 // A command that somebody requested. If it changes something, it is recorded in the audit trail.
 struct Audited {
@@ -257,7 +267,8 @@ struct Audited {
       F("setGrant", SetGrant), F("removeGrant", RemoveGrant), F("addToken", AddToken),         \
       F("removeToken", RemoveToken), F("recordRefusal", RecordRefusal),                        \
       F("setDocument", SetDocument), F("removeDocument", RemoveDocument),                      \
-      F("setInstances", SetInstances), F("retryJob", RetryJob), F("failJob", FailJob)
+      F("setInstances", SetInstances), F("retryJob", RetryJob), F("failJob", FailJob),         \
+      F("resumeTasks", ResumeTasks)
 
 #define CLUSTER_NAMED(name, Type) Named<name, Type>
 using ClusterCommands = NamedTypes<CLUSTER_COMMANDS(CLUSTER_NAMED)>;

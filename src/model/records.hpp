@@ -2,6 +2,7 @@
 // wrote them.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -11,11 +12,13 @@
 
 #include "base/bytes/secret_box.hpp"
 #include "base/fields.hpp"
+#include "base/task/spec_rules.hpp"
 #include "base/task/task_class_words.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
 #include "model/access.hpp"
+#include "model/agent_holder.hpp"
 #include "model/job.hpp"
 #include "model/job_tasks.hpp"
 #include "model/lazily_allocated.hpp"
@@ -62,9 +65,10 @@ struct AgentRecord {
   std::vector<Volume> volumes;            // Ordered by their ids.
   std::optional<MaintenanceWindow> maintenance;
   std::map<std::string, std::string> attributes{};  // "rack" -> "a7". Since format 8.
+  AgentHolder holder{};                             // Who has registered last. Since format 10.
 
   CLUSTER_FIELDS(id, hostname, endpoint, total, isolation, state, since, service | added_later,
-                 reservations, volumes, maintenance, attributes | added_later)
+                 reservations, volumes, maintenance, attributes | added_later, holder | added_later)
   friend bool operator==(const AgentRecord&, const AgentRecord&) = default;
 };
 constexpr AgentRecord::State last_value(AgentRecord::State) { return AgentRecord::State::gone; }
@@ -165,15 +169,31 @@ struct StageRecord {
     skipped = 3,  // Its condition was not met.
   };
 
+  // Why the latest run of a gang was aborted.
+  enum class Abort : std::uint8_t {
+    none = 0,
+    failed = 1,
+    fatal = 2,  // `retry_on` excludes this failure.
+    lost = 3,
+    interrupted = 4,  // A member was preempted, drained or not launched. This uses no attempt.
+  };
+
   Outcome outcome = Outcome::open;
   WallTime began_at{};  // When its first task was launched.
   WallTime ended_at{};
+  // These exist since format 10, and are cleared when the gang starts again.
+  Abort abort = Abort::none;
+  std::uint32_t abort_rank = 0;  // The end of this member is the cause.
+  std::string abort_reason{};
 
-  CLUSTER_FIELDS(outcome, began_at, ended_at)
+  CLUSTER_FIELDS(outcome, began_at, ended_at, abort | added_later, abort_rank, abort_reason)
   friend bool operator==(const StageRecord&, const StageRecord&) = default;
 };
 constexpr StageRecord::Outcome last_value(StageRecord::Outcome) {
   return StageRecord::Outcome::skipped;
+}
+constexpr StageRecord::Abort last_value(StageRecord::Abort) {
+  return StageRecord::Abort::interrupted;
 }
 
 struct JobRecord {
@@ -191,9 +211,21 @@ struct JobRecord {
   // The jobs of `JobSettings::after_jobs` that have not ended. Until then no task is launched.
   std::vector<JobId> waits_for;
   WallTime retried_at{};  // The last time.
+  // Attempts up to this one may have run before the masters were restored. Since format 10.
+  std::uint32_t attempt_base = 0;
 
   friend bool operator==(const JobRecord&, const JobRecord&) = default;
 };
+
+inline std::uint32_t next_attempt(const JobRecord& job, const JobTask& task) {
+  return std::max(job.attempt_base, task.attempt) + 1;
+}
+
+// True if the stage is a gang of a batch. Stored jobs may have larger gangs, which start in parts.
+inline bool is_batch_gang(const JobRecord& job, std::size_t stage) {
+  const StageSpec& spec = job.spec.stages[stage];
+  return !job.stages.empty() && spec.settings.gang && spec.instances <= rules::instances_max;
+}
 
 // A value that operators have stored for tasks. Only the masters can decrypt it.
 struct SecretRecord {

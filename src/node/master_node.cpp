@@ -75,6 +75,7 @@ MasterNode::~MasterNode() {
 }
 
 void MasterNode::begin(const MasterNodeOptions& options) {
+  job_tuning_.job_history = options.job_history;
   master_ = std::make_unique<master::MasterDriver>(
       host_, listener_, *log_, registry_,
       master::MasterOptions{.self = log_->self(),
@@ -83,6 +84,7 @@ void MasterNode::begin(const MasterNodeOptions& options) {
                             .ping_interval = ping_interval_of(options),
                             .agent_timeout = options.agent_timeout,
                             .agent_gone_after = options.agent_gone_after,
+                            .partition_timeout = options.partition_timeout,
                             .offer_timeout = options.offer_timeout,
                             .serves_tasks = options.leads_tasks,
                             .secrets = options.secrets,
@@ -110,10 +112,11 @@ void MasterNode::begin(const MasterNodeOptions& options) {
                 digests_->watch().read_state(request, std::move(done));
               },
           .waiting_tasks =
-              [this](const master::LiveView& live) {
+              [this](const master::LiveView& live, const std::set<std::string>& named) {
                 if (!jobs_) return std::vector<wire::TaskRow>();
                 return jobs_
-                    ->pending({}, pending_rows_max, master_->held_back_agents(), live.features)
+                    ->pending({}, pending_rows_max, master_->held_back_agents(), live.features,
+                              named)
                     .rows;
               },
           .count_service =
@@ -212,7 +215,7 @@ void MasterNode::lead(bool leading) {
   services_.reset();
   jobs_.reset();
   if (!leading) return;
-  jobs_ = std::make_unique<jobs::JobScheduler>(host_, registry_.state(), *master_);
+  jobs_ = std::make_unique<jobs::JobScheduler>(host_, registry_.state(), *master_, job_tuning_);
   if (!agents_) agents_ = std::make_unique<admin::Client>(host_, std::vector<Endpoint>());
   services_ = std::make_unique<services::ServiceManager>(
       host_, registry_.state(), *master_,

@@ -38,6 +38,7 @@ struct MasterNodeOptions {
   bool leads_tasks = true;
   Duration agent_timeout = std::chrono::seconds(15);
   Duration agent_gone_after{};
+  Duration partition_timeout{};
   Duration ping_interval{};
   Duration digest_interval = std::chrono::seconds(60);
   std::string version;
@@ -45,6 +46,7 @@ struct MasterNodeOptions {
   std::shared_ptr<SecretBox> secrets;
   std::optional<MemberKeeperOptions> keeper;  // None: members are changed by hand.
   Duration offer_timeout{};
+  std::uint32_t job_history = 0;
 };
 
 class MasterNode {
@@ -92,6 +94,7 @@ class MasterNode {
   std::unique_ptr<forming::Keeper> keeper_;
   std::unique_ptr<master::MasterDriver> master_;
   std::unique_ptr<operators::Service> operators_;
+  jobs::JobTuning job_tuning_;
   std::unique_ptr<jobs::JobScheduler> jobs_;
   HttpRequests http_{host_};
   std::unique_ptr<admin::Client> agents_;  // Asks agents to copy volumes.

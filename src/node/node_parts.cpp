@@ -101,12 +101,14 @@ Result<void> Node::Impl::open_log(const LogOptions& log) {
                                  .leads_tasks = options.leads_tasks,
                                  .agent_timeout = options.agent_timeout,
                                  .agent_gone_after = options.agent_gone_after,
+                                 .partition_timeout = options.partition_timeout,
                                  .ping_interval = options.ping_interval,
                                  .digest_interval = options.digest_interval,
                                  .version = options.version,
-                                 .offer_timeout = options.offer_timeout};
+                                 .offer_timeout = options.offer_timeout,
+                                 .job_history = options.job_history};
   if (!options.secrets_key_file.empty()) {
-    auto keys = net::open_secret_keys(options.secrets_key_file);
+    auto keys = net::open_secret_keys(options.secrets_key_file, options.is_secrets_key_optional);
     if (!keys) return std::move(keys).error();
     member.secrets = *std::move(keys);
   }

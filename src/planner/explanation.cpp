@@ -8,6 +8,8 @@
 
 #include "base/text/text_values.hpp"
 #include "jobs/homes.hpp"
+#include "model/importance.hpp"
+#include "model/task_ends.hpp"
 #include "planner/remedies.hpp"
 #include "registry/state/access_objects.hpp"
 #include "services/instances.hpp"
@@ -31,11 +33,33 @@ std::string end_text(const TaskStatus& status) {
                                     : "exit code " + std::to_string(status.exit->code);
   }
   if (!status.reason.empty()) text += " (" + status.reason + ")";
-  return text + (status.message.empty() ? "" : ": " + status.message);
+  const std::string detail = detail_of(status);
+  return detail.empty() ? text : text + ": " + detail;
 }
 
 void add_once(std::vector<std::string>& lines, std::string line) {
   if (std::ranges::find(lines, line) == lines.end()) lines.push_back(std::move(line));
+}
+
+std::size_t count_waiting(const JobTasks& tasks) {
+  std::size_t waiting = 0;
+  tasks.for_each_run([&](std::size_t, std::size_t count, const JobTask& task) {
+    if (task.state == JobTask::State::waiting && is_wanted(task)) waiting += count;
+  });
+  return waiting;
+}
+
+void add_aborted_gangs(const JobRecord& job, Explanation& answer) {
+  using Abort = StageRecord::Abort;
+  for (std::size_t i = 0; i < job.stages.size(); ++i) {
+    const StageRecord& stage = job.stages[i];
+    if (stage.abort == Abort::none || stage.outcome != StageRecord::Outcome::open) continue;
+    const bool is_free = stage.abort == Abort::interrupted || stage.abort == Abort::lost;
+    answer.reasons.push_back("the gang of stage " + job.spec.stages[i].name +
+                             " was stopped after the end of rank " +
+                             std::to_string(stage.abort_rank) + " (" + stage.abort_reason + ")" +
+                             (is_free ? "; this is no failed attempt" : ""));
+  }
 }
 
 class Explainer {
@@ -120,6 +144,12 @@ class Explainer {
     for (const auto& [id, job] : facts_.state.jobs) {
       if (job.spec.service != service.name || is_terminal(job.state)) continue;
       const std::size_t its = add_tasks(job, answer);
+      add_volume_failures(job, its, answer);
+      const ServiceVersion* known = find_version(service, job.spec.version);
+      const bool is_wanted_version = job.spec.version == (version == 0 ? service.current : version);
+      if (is_wanted_version && known != nullptr && !known->image_problem.empty()) {
+        answer.reasons.push_back("at the latest deployment: " + known->image_problem);
+      }
       if (version == 0 || job.spec.version == version) ready += its;
     }
     answer.summary = std::to_string(ready) + " of " + count_text(service.instances, "instance") +
@@ -128,6 +158,9 @@ class Explainer {
     if (service.is_stopping) answer.summary += "; the service is being removed";
     if (service.deployment) add_deployment(service, answer);
     add_moves(service.name, answer);
+    for (const VolumeHome& home : find_volumes(service.name).homes) {
+      if (!home.note.empty()) add_once(answer.reasons, "volume " + home.volume + ": " + home.note);
+    }
     return answer;
   }
 
@@ -138,6 +171,32 @@ class Explainer {
       if (auto known = parse_service_volumes(document.value.view())) return *std::move(known);
     }
     return {};
+  }
+
+  // Says why instances with volumes have failed. A full volume ends a task only after it has run
+  // for a moment, so that is also said while all instances are ready.
+  void add_volume_failures(const JobRecord& job, std::size_t ready, Explanation& answer) const {
+    if (job.spec.stages.front().settings.volumes.empty()) return;
+    const JobTasks& tasks = job.tasks.front();
+    const bool is_complete = std::cmp_greater_equal(ready, std::ranges::count_if(tasks, is_wanted));
+    std::set<std::uint32_t> seen;
+    const TaskHistory& history = facts_.state.history;
+    for (auto task = history.rbegin(); task != history.rend() && seen.size() < tasks_named_max;
+         ++task) {
+      if (!task->job || task->job->job != job.spec.id) continue;
+      const std::uint32_t index = task->job->index;
+      if (index >= tasks.size() || !is_wanted(tasks[index]) || !seen.insert(index).second) continue;
+      const TaskStatus& end = task->status;
+      const bool is_full = end.reason == "disk_limit";
+      if (end.message.find("volume ") == std::string::npos || (is_complete && !is_full)) continue;
+      add_once(answer.reasons,
+               "instance " + std::to_string(index) + " last ended with " + end_text(end));
+      for (const std::string& volume : volumes_of(job.spec, index)) {
+        if (!is_full || end.message.find(" " + volume + " ") == std::string::npos) continue;
+        add_once(answer.changes,
+                 "give the volume a larger size: `cluster volumes grow " + volume + " SIZE`");
+      }
+    }
   }
 
   void add_moves(const std::string& service, Explanation& answer) const {
@@ -211,7 +270,7 @@ class Explainer {
     const TaskHistory& history = facts_.state.history;
     const auto last = std::find_if(history.rbegin(), history.rend(), [&](const TaskRecord& task) {
       return task.job && task.job->job == job.spec.id && task.status.state != TaskState::killed &&
-             task.status.state != TaskState::finished;
+             task.status.state != TaskState::finished && task.status.reason != "evicted";
     });
     const bool says_more = last != history.rend() && !last->status.message.empty();
     if (says_more) {
@@ -243,23 +302,34 @@ class Explainer {
                                " further tasks are not ready either; `cluster tasks --job " +
                                job.spec.id.value() + "` lists them");
     }
+    add_lost_tasks(job, answer);
     // Tasks of a stage wait for few different reasons.
     std::map<std::pair<std::uint32_t, std::string>, std::vector<std::uint32_t>> reasons;
+    std::map<std::uint32_t, std::vector<std::uint32_t>> listed;  // By stage.
     for (const wire::TaskRow& row : facts_.waiting) {
       if (!row.job || row.job->job != job.spec.id) continue;
       reasons[{row.job->stage, row.why}].push_back(row.job->index);
+      listed[row.job->stage].push_back(row.job->index);
     }
     std::optional<std::uint32_t> last;
     std::size_t explained = 0;
     for (const auto& [key, tasks] : reasons) {
       const auto& [stage, why] = key;
-      const std::size_t count = tasks.size();
+      std::size_t count = tasks.size();
+      // Only the first tasks of a large stage are listed. The others wait like the last of them.
+      if (const auto& rows = listed[stage]; rows.back() == tasks.back()) {
+        count += std::max(count_waiting(job.tasks[stage]), rows.size()) - rows.size();
+      }
       const std::string name =
           job.spec.stages.size() == 1 ? "" : " of stage " + job.spec.stages[stage].name;
       answer.reasons.push_back(count_text(count, "task") + name +
                                (count == 1 ? " waits: " : " wait: ") + why);
       if (why.starts_with("role ") || why.find("guarantee") != why.npos) {
         add_once(answer.changes, "see what each role has and uses: `cluster quota show`");
+      }
+      if (why.starts_with("it can never fit")) {
+        add_once(answer.changes, "add agents, or submit it with fewer or smaller members");
+        continue;
       }
       if (add_home(job, tasks.front(), answer)) continue;
       if (std::exchange(last, stage) != stage && ++explained <= stages_explained_max) {
@@ -269,12 +339,39 @@ class Explainer {
     return ready;
   }
 
+  // Names the unreachable agents with lost tasks that have no replacement yet.
+  void add_lost_tasks(const JobRecord& job, Explanation& answer) const {
+    std::map<AgentId, std::size_t> lost;
+    for (const auto& [key, task] : facts_.state.tasks) {
+      if (!task.job || task.job->job != job.spec.id) continue;
+      if (task.status.reason == reason_agent_lost && !registered_.contains(task.agent)) {
+        ++lost[task.agent];
+      }
+    }
+    std::size_t named = 0;
+    for (const auto& [agent, count] : lost) {
+      if (++named > tasks_named_max) return;
+      answer.reasons.push_back("agent " + agent.value() + " is unreachable with " +
+                               count_text(count, "lost task") +
+                               ", which may continue if it returns before a replacement starts");
+    }
+  }
+
   std::string problem_of_running(const JobRecord& job, const TaskRecord& task,
                                  const TaskStatus& status) const {
     const std::string on = "on agent " + task.agent.value();
     if (!registered_.contains(task.agent)) {
       return "may still run " + on + ", which is unreachable; it counts as lost " +
              to_text(task.details->unreachable_max) + " after that";
+    }
+    if (const auto its = facts_.live.problems.find(task.agent); its != facts_.live.problems.end()) {
+      for (const wire::AgentProblem& problem : its->second) {
+        if (problem.kind != wire::problem_partition) continue;
+        return "may still run " + on + ", which does not answer; " + problem.message;
+      }
+    }
+    if (!std::ranges::binary_search(facts_.live.agents, task.agent)) {
+      return "may still run " + on + ", which is not connected";
     }
     if (task.kill_requested) return "is being stopped " + on;
     if (status.state != TaskState::running) {
@@ -298,6 +395,15 @@ class Explainer {
     if (move != nullptr && holds_back(*move)) return true;
     const VolumeHome* home = find_home(volumes, index, its.front());
     if (home == nullptr) return false;
+    if (!home->problem.empty()) return true;  // It says what to do.
+    if (home->agent.empty()) {
+      if (home->csi.topology.empty()) return false;
+      add_once(answer.changes,
+               "if its storage is lost for good, start without data: `cluster volumes use " +
+                   home->volume + " --empty`");
+      return false;
+    }
+    const bool is_ordered = job.spec.stages.front().settings.ordered;
     const AgentRecord* agent = nullptr;
     for (const auto& [id, record] : facts_.state.agents) {
       if (id.value() == home->agent) agent = &record;
@@ -307,15 +413,18 @@ class Explainer {
     if (agent == nullptr || agent->state != AgentRecord::State::registered) {
       add_once(answer.changes, "start " + name + " again");
       add_once(answer.changes,
-               "if its machine is lost for good, let the instance begin with an empty volume: "
-               "`cluster agents gone " +
-                   home->agent + "`");
+               "if its machine is lost for good, let the instance " +
+                   std::string(home->csi.driver.empty() ? "begin with an empty volume"
+                                                        : "attach its volume elsewhere") +
+                   ": `cluster agents gone " + home->agent + "`");
+      if (!is_ordered || !home->csi.driver.empty()) return true;
       add_once(answer.changes,
                "let instances begin anew after some time: deploy the job file with volume_lost = "
                "\"30m\"");
     } else if (agent->service != AgentRecord::Service::active) {
       add_once(answer.changes,
                "let " + name + " serve again: `cluster agents reactivate " + home->agent + "`");
+      if (!is_ordered) return true;
       add_once(answer.changes,
                "move the instance with its volumes: `cluster volumes move " + home->volume + "`");
     } else {
@@ -356,6 +465,22 @@ class Explainer {
       add_once(answer.reasons, std::move(reason));
     for (std::string& change : remedies_for(check, findings))
       add_once(answer.changes, std::move(change));
+    if (is_overtaken(job, spec, findings)) {
+      add_once(answer.changes,
+               "submit it with class = \"batch\": room is then held for it, so that smaller tasks "
+               "do not overtake it for ever");
+    }
+  }
+
+  // True if no room is held for the stage, and smaller tasks wait that take whatever becomes free.
+  bool is_overtaken(const JobRecord& job, const StageSpec& spec,
+                    const std::vector<Finding>& findings) const {
+    if (job.spec.kind != JobKind::batch || spec.settings.gang || may_evict(spec)) return false;
+    return std::ranges::count(findings, Obstacle::room, &Finding::obstacle) > 0 &&
+           std::ranges::any_of(facts_.waiting, [&](const wire::TaskRow& row) {
+             return row.job && row.job->job != job.spec.id &&
+                    !row.resources.contains(spec.resources);
+           });
   }
 
   Explanation of_job(const JobRecord& job) {
@@ -381,7 +506,10 @@ class Explainer {
                        id + " have succeeded, and " + std::to_string(running) + " run";
     }
     if (!job.message.empty()) answer.reasons.push_back(job.message);
-    if (job.state == JobState::active) add_tasks(job, answer);
+    if (job.state == JobState::active) {
+      add_aborted_gangs(job, answer);
+      add_tasks(job, answer);
+    }
     for (std::string& end : ends_of(job)) add_once(answer.reasons, std::move(end));
     return answer;
   }

@@ -10,6 +10,8 @@ namespace {
 
 namespace agent = schema::agent;
 
+constexpr std::size_t holder_size_max = 256;
+
 void write_agent_task(agent::AgentTask::Builder out, const FrameworkId& framework,
                       const TaskStatus& status) {
   out.setFramework(to_text(framework.value()));
@@ -45,6 +47,10 @@ void write_message(agent::AgentMessage::Builder out, const RegisterAgentRequest&
   if (!message.attributes.empty()) {
     write(body.initAttributes(list_size(message.attributes)), message.attributes);
   }
+  if (!message.volumes.empty()) body.setVolumes(to_text(message.volumes));
+  if (!message.boot.empty()) body.setBoot(to_text(message.boot));
+  if (!message.directory.empty()) body.setDirectory(to_text(message.directory));
+  if (message.unreached_leader) write(body.initUnreachedLeader(), *message.unreached_leader);
   body.setRemovesVolumes(message.removes_volumes);
   write_items([&](unsigned n) { return body.initReserved(n); }, message.reserved);
 }
@@ -96,7 +102,9 @@ void write_message(agent::AgentMessage::Builder out, const AgentUpdateAck& messa
 void write_message(agent::AgentMessage::Builder out, const AgentPing&) { out.setPing(); }
 void write_message(agent::AgentMessage::Builder out, const AgentPong&) { out.setPong(); }
 void write_message(agent::AgentMessage::Builder out, const AgentCondition& message) {
-  write(out.initCondition().initProblems(list_size(message.problems)), message.problems);
+  auto body = out.initCondition();
+  if (!message.volumes.empty()) body.setVolumes(to_text(message.volumes));
+  write(body.initProblems(list_size(message.problems)), message.problems);
 }
 void write_message(agent::AgentMessage::Builder out, const AgentExecutorMessage& message) {
   auto body = out.initExecutorMessage();
@@ -123,6 +131,8 @@ void write_message(agent::AgentMessage::Builder out, const AccessVerdict& messag
   body.setId(message.id);
   body.setIsEnforced(message.is_enforced);
   body.setRefusal(to_text(message.refusal));
+  auto removed = body.initRemovedMembers(list_size(message.removed_members));
+  for (unsigned i = 0; i < removed.size(); ++i) removed.set(i, message.removed_members[i].value());
 }
 
 void write_message(agent::AgentMessage::Builder out, const RemoveAgentVolume& message) {
@@ -147,6 +157,13 @@ RegisterAgentRequest read_register(Decoding& decoding, agent::RegisterAgentReque
                                .attributes = read(decoding, in.getAttributes()),
                                .removes_volumes = in.getRemovesVolumes(),
                                .reserved = read_items<Reservation>(decoding, in.getReserved())};
+  request.volumes = from_text(in.getVolumes());
+  request.boot = from_text(in.getBoot());
+  request.directory = from_text(in.getDirectory());
+  if (request.boot.size() + request.directory.size() > holder_size_max) {
+    decoding.fail("the ids of the agent's boot and directory are too long");
+  }
+  if (in.hasUnreachedLeader()) request.unreached_leader = read(decoding, in.getUnreachedLeader());
   request.tasks.reserve(in.getTasks().size());
   for (auto task : in.getTasks()) request.tasks.push_back(read_agent_task(decoding, task));
   return request;
@@ -234,13 +251,19 @@ AgentMessage read_agent_message(agent::AgentMessage::Reader in, Decoding& decodi
     case Wire::PING: return AgentPing{};
     case Wire::PONG: return AgentPong{};
     case Wire::CONDITION:
-      return AgentCondition{.problems = read(decoding, in.getCondition().getProblems())};
+      return AgentCondition{.problems = read(decoding, in.getCondition().getProblems()),
+                            .volumes = from_text(in.getCondition().getVolumes())};
     case Wire::EXECUTOR_MESSAGE: return read_executor_message(decoding, in.getExecutorMessage());
     case Wire::ACCESS_QUESTION: return read_access_query(decoding, in.getAccessQuestion());
-    case Wire::ACCESS_VERDICT:
-      return AccessVerdict{.id = in.getAccessVerdict().getId(),
-                           .is_enforced = in.getAccessVerdict().getIsEnforced(),
-                           .refusal = from_text(in.getAccessVerdict().getRefusal())};
+    case Wire::ACCESS_VERDICT: {
+      AccessVerdict verdict{.id = in.getAccessVerdict().getId(),
+                            .is_enforced = in.getAccessVerdict().getIsEnforced(),
+                            .refusal = from_text(in.getAccessVerdict().getRefusal())};
+      for (const std::uint64_t id : in.getAccessVerdict().getRemovedMembers()) {
+        verdict.removed_members.emplace_back(id);
+      }
+      return verdict;
+    }
     case Wire::REMOVE_VOLUME: return RemoveAgentVolume{.volume = from_text(in.getRemoveVolume())};
     case Wire::VOLUME_REMOVAL:
       return VolumeRemoval{.volume = from_text(in.getVolumeRemoval().getVolume()),

@@ -61,6 +61,11 @@ struct RegisterAgentRequest {
   bool removes_volumes = false;                     // It knows RemoveAgentVolume.
   // The parts of `total` that the agent itself reserves, each for one role (static reservations).
   std::vector<Reservation> reserved{};
+  std::string volumes{};  // A `VolumeReport` as JSON. Empty: the agent sends none.
+  std::string boot{};     // This and the next field are those of `AgentHolder`.
+  std::string directory{};
+  // A master has named this leader, and the agent could not connect to it.
+  std::optional<Endpoint> unreached_leader{};
   friend bool operator==(const RegisterAgentRequest&, const RegisterAgentRequest&) = default;
 };
 
@@ -130,6 +135,7 @@ struct AgentUpdateAck {
 // All current problems of the agent. Sent when they change, also when the last one has ended.
 struct AgentCondition {
   std::vector<AgentProblem> problems;
+  std::string volumes{};  // As in the registration. Also sent when this changes.
   friend bool operator==(const AgentCondition&, const AgentCondition&) = default;
 };
 
@@ -158,6 +164,7 @@ struct AccessVerdict {
   std::uint64_t id = 0;
   bool is_enforced = false;  // False: there is no grant, so everybody may do everything.
   std::string refusal;       // Names the missing right; empty: it is allowed.
+  std::vector<NodeId> removed_members{};  // Only without an id: former masters, sorted.
   friend bool operator==(const AccessVerdict&, const AccessVerdict&) = default;
 };
 

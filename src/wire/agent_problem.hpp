@@ -16,6 +16,11 @@ inline constexpr std::string_view dropped_unclear = "agent";
 // files come, did not answer. Other tasks can start on the agent.
 inline constexpr std::string_view dropped_source = "source";
 
+// The leader finds these kinds of problems.
+inline constexpr const char* problem_partition = "partition";  // It is silent, like most others.
+inline constexpr const char* problem_returning = "returning";  // It waits for others to return.
+inline constexpr const char* problem_duplicate = "duplicate";  // A copy of it is being rejected.
+
 struct AgentProblem {
   // "disk", "supervisor", "memory", "scope", "shutdown" or "launches". Readers must accept others.
   std::string kind;

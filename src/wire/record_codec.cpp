@@ -191,6 +191,7 @@ void write(registry::JobRecord::Builder out, const JobRecord& value) {
     auto records = out.initStages(list_size(value.stages));
     for (unsigned i = 0; i < records.size(); ++i) write_fields(records[i], value.stages[i]);
   }
+  out.setAttemptBase(value.attempt_base);
   out.setRetriedAt(to_wire(value.retried_at));
   if (value.waits_for.empty()) return;
   auto waits = out.initWaitsFor(list_size(value.waits_for));
@@ -208,6 +209,7 @@ JobRecord read(Decoding& decoding, registry::JobRecord::Reader in) {
                    .stages = {},
                    .waits_for = {},
                    .retried_at = read_wall_time(decoding, in.getRetriedAt())};
+  record.attempt_base = in.getAttemptBase();
   for (auto stage : in.getTasks()) record.tasks.push_back(read_tasks(decoding, stage));
   for (auto stage : in.getStages()) {
     record.stages.push_back(read_fields<StageRecord>(decoding, stage));

@@ -17,6 +17,7 @@
 #include "input_file.hpp"
 #include "job_files/job_file.hpp"
 #include "login.hpp"
+#include "registry/state/ended_jobs.hpp"
 #include "replog/storage/directory.hpp"
 #include "text.hpp"
 #include "wire/service_messages.hpp"
@@ -45,8 +46,10 @@ struct MasterCommand {
   LoginOptions login;
   Duration agent_timeout = std::chrono::seconds(15);
   Duration agent_gone_after{};
+  Duration partition_timeout{};
   Duration ping_interval{};
   Duration offer_timeout{};
+  std::uint32_t job_history = 0;
   Duration election_timeout = std::chrono::milliseconds(600);
   std::uint64_t snapshot_entries = SnapshotPolicy{}.after_entries;
   Duration digest_interval = std::chrono::seconds(60);
@@ -118,9 +121,7 @@ Result<void> read_founding(const MasterCommand& command, LogOptions& log) {
 std::string secrets_key_of(const MasterCommand& command) {
   const std::string& certificates = command.daemon.security.directory;
   if (!command.secrets_key.empty() || certificates.empty()) return command.secrets_key;
-  const std::string key = secrets_key_in(certificates);
-  std::error_code ignored;
-  return std::filesystem::exists(key, ignored) ? key : "";
+  return secrets_key_in(certificates);
 }
 
 Error wrong(std::string what) { return Error{Errc::invalid_argument, std::move(what)}; }
@@ -163,7 +164,9 @@ Result<NodeOptions> master_of(const MasterCommand& command) {
                      .agent_gone_after = command.agent_gone_after,
                      .ping_interval = command.ping_interval,
                      .digest_interval = command.digest_interval,
-                     .offer_timeout = command.offer_timeout};
+                     .offer_timeout = command.offer_timeout,
+                     .job_history = command.job_history,
+                     .partition_timeout = command.partition_timeout};
   bool is_founder = command.id != 0 || !command.members.empty() || !command.cluster_id.empty();
   if (!command.join.empty()) {
     if (is_founder) {
@@ -207,6 +210,7 @@ Result<NodeOptions> master_of(const MasterCommand& command) {
     master.listen = *std::move(listen);
   }
   master.secrets_key_file = secrets_key_of(command);
+  master.is_secrets_key_optional = command.secrets_key.empty();
   master.log.snapshots.after_entries = command.snapshot_entries;
   // At this rate, a new master gets the state of a million tasks within seconds.
   master.log.catch_up_bytes_per_second = 128u << 20;
@@ -284,11 +288,18 @@ void add_master(CliCommand program) {
       "--agent-gone-after", options->agent_gone_after,
       "How long an agent may be unreachable before it is declared gone for good; 0s: only an "
       "operator does that");
+  command.duration("--partition-timeout", options->partition_timeout,
+                   "How long no tasks are replaced when most agents fall silent together; 0s: "
+                   "eight agent timeouts");
   command.duration(
       "--ping-interval", options->ping_interval,
       "Time between two pings of an agent; 0s: a fifth of the agent timeout, at most 1s");
   command.duration("--offer-timeout", options->offer_timeout,
                    "How long a framework may keep an offer before it is rescinded; 0s: for ever");
+  command.number("--job-history", options->job_history,
+                 "Keep this many ended jobs, and as many ended runs of schedules; 0: keep the "
+                 "cluster's setting, which is 1000 at first",
+                 0, registry::job_history_max);
   command.duration("--election-timeout", options->election_timeout,
                    "How long a leader may be silent before the other masters elect a new one",
                    {.least = election_timeout_min});

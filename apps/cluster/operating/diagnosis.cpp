@@ -1,12 +1,15 @@
 #include "diagnosis.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
 
+#include "agent_findings.hpp"
 #include "shell_word.hpp"
 #include "text.hpp"
+#include "volume_findings.hpp"
 
 namespace cluster::app {
 namespace {
@@ -127,6 +130,35 @@ void look_at_members(const Evidence& seen, std::vector<Finding>& findings) {
   }
 }
 
+void look_at_running_member(const SeenMember& member, NodeId leader,
+                            std::vector<Finding>& findings) {
+  const std::string name =
+      fmt::format("Member {} ({})", member.id.value(), to_string(member.endpoint));
+  const std::string lag = count_of(member.behind, "entry") + " behind";
+  if (member.is_cut_off) {
+    findings.push_back(
+        {.weight = counts(member) ? Weight::broken : Weight::soon,
+         .what = fmt::format("{} is cut off from the leader, member {}{}.", name, leader.value(),
+                             member.behind == 0 ? "" : ", and is " + lag),
+         .todo = {"Check the network between them in both directions, and their logs for \"cannot "
+                  "reach member\". It catches up by itself."}});
+  } else if (member.behind > 0) {
+    findings.push_back({.weight = Weight::soon,
+                        .what = fmt::format("{} is {} the leader.", name, lag),
+                        .todo = {"Watch `cluster masters`. If the gap does not shrink, check its "
+                                 "disk and its network."}});
+  }
+  if (member.missing_keys.empty()) return;
+  findings.push_back(
+      {.weight = member.id == leader ? Weight::broken : Weight::soon,
+       .what = fmt::format("{} lacks the key {} of stored secrets. While it leads, tasks with "
+                           "these secrets cannot start.",
+                           name, fmt::join(member.missing_keys, ", ")),
+       .todo = {"Copy secrets.key into its directory of --certs, or to its --secrets-key FILE. It "
+                "needs a restart only if it has neither option.",
+                "If the key is lost, set the secrets again: `cluster secrets` lists them."}});
+}
+
 void look_at_versions(const Evidence& seen, std::vector<Finding>& findings) {
   std::vector<std::string> versions;
   for (const SeenMember& member : seen.members) {
@@ -194,6 +226,9 @@ void look_at_directory(const SeenDirectory& directory, std::vector<Finding>& fin
 std::string advice_for(const wire::AgentProblem& problem) {
   if (problem.kind == "disk") return "Make room on its disk: it goes on by itself.";
   if (problem.kind == "supervisor") return "Install the program again on its machine.";
+  if (problem.kind == "registry") {
+    return "Check the registry and `--registry-auth`. `cluster tasks` shows the pulls that wait.";
+  }
   if (problem.kind == "memory") return "See what uses the memory of its machine.";
   if (problem.kind == "scope") return "See `systemctl status cluster.slice` on its machine.";
   if (problem.kind == "shutdown") return "It gets tasks again when its machine is back.";
@@ -205,6 +240,8 @@ std::string advice_for(const wire::AgentProblem& problem) {
 std::vector<Finding> diagnose(const Evidence& seen) {
   std::vector<Finding> findings;
   look_at_members(seen, findings);
+  for (const SeenMember& member : seen.members)
+    look_at_running_member(member, seen.leader, findings);
   const bool speaks_for_itself =
       std::any_of(seen.directories.begin(), seen.directories.end(),
                   [](const SeenDirectory& directory) { return directory.node.has_value(); });
@@ -216,12 +253,9 @@ std::vector<Finding> diagnose(const Evidence& seen) {
                                  "doctor DIR...` reads what stands in them."}});
   }
   for (const SeenDirectory& directory : seen.directories) look_at_directory(directory, findings);
-  for (const std::string& agent : seen.silent_agents) {
-    findings.push_back({.weight = Weight::soon,
-                        .what = "Agent " + agent + " is not connected. Its tasks run on.",
-                        .todo = {"Start it on its own directory: it finds them again."}});
-  }
+  look_at_absent_agents(seen, findings);
   for (const auto& [agent, problem] : seen.agent_problems) {
+    if (is_about_absence(problem)) continue;
     findings.push_back(
         {.weight = problem.blocks_launches ? Weight::broken : Weight::soon,
          .what =
@@ -230,6 +264,13 @@ std::vector<Finding> diagnose(const Evidence& seen) {
                          problem.message),
          .todo = {advice_for(problem)}});
   }
+  for (const auto& [agent, outputs] : seen.outputs_at_risk) {
+    findings.push_back(
+        {.weight = Weight::advice,
+         .what = fmt::format("Agent {} is out of service, and later tasks need its outputs of {}.",
+                             agent, outputs),
+         .todo = {"If it does not run when these tasks start, the outputs are computed again."}});
+  }
   if (seen.agents > 0 && seen.active_agents == 0) {
     findings.push_back({.weight = Weight::soon,
                         .what = "No agent gets new tasks: all are draining or deactivated.",
@@ -237,7 +278,7 @@ std::vector<Finding> diagnose(const Evidence& seen) {
                                  "gives one back its tasks."}});
   }
   for (const SeenService& service : seen.unready_services) {
-    findings.push_back({.weight = Weight::advice,
+    findings.push_back({.weight = service.ready == 0 ? Weight::broken : Weight::advice,
                         .what = fmt::format("Service {} has {} of {} ready{}.", service.name,
                                             service.ready, count_of(service.wanted, "instance"),
                                             service.message.empty() ? "" : ": " + service.message),
@@ -248,6 +289,7 @@ std::vector<Finding> diagnose(const Evidence& seen) {
                         .what = "You may not see everything in this cluster, so more may be wrong.",
                         .todo = {seen.refusal}});
   }
+  look_at_volumes(seen, findings);
   look_at_versions(seen, findings);
   std::stable_sort(findings.begin(), findings.end(),
                    [](const Finding& a, const Finding& b) { return a.weight < b.weight; });

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "cluster/node_status.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
+#include "model/service_volumes.hpp"
 #include "wire/agent_problem.hpp"
 
 namespace cluster::app {
@@ -37,6 +39,9 @@ struct SeenMember {
   bool is_up = false;
   std::string problem;  // Why the member does not answer.
   std::string version;
+  bool is_cut_off = false;   // It answers this program, but has no contact with the leader.
+  std::uint64_t behind = 0;  // The entries that it lacks, although it had time to get them.
+  std::vector<std::string> missing_keys{};  // Stored secrets need these keys.
 };
 
 struct SeenAgentProblem {
@@ -56,10 +61,15 @@ struct Evidence {
   std::vector<SeenMember> members;  // The members according to the best source.
   NodeId leader;                    // None: no member leads.
   std::vector<std::string> silent_agents;
+  std::map<std::string, std::size_t> unreachable_agents;  // With the numbers of their open tasks.
   std::vector<SeenAgentProblem> agent_problems;
+  // Agents that are out of service or lost, with the outputs that later tasks need from them.
+  std::map<std::string, std::string> outputs_at_risk;
   std::size_t agents = 0;         // Registered agents.
   std::size_t active_agents = 0;  // Agents that get new tasks.
   std::vector<SeenService> unready_services;
+  std::vector<ServiceVolumes> volumes;  // Those of deployed services.
+  std::vector<VolumeHome> unassigned_volumes;
   // Why the person who asks may not see all of this; empty: they may.
   std::string refusal;
   // True if a member reported that too few others are running. This program alone may just be

@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <thread>
 
 #include "base/text/json_text.hpp"
 #include "cli.hpp"
@@ -16,6 +17,7 @@
 #include "node/admin_socket.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "text.hpp"
+#include "transfers/outputs.hpp"
 #include "wire/access_messages.hpp"
 #include "wire/member_messages.hpp"
 #include "wire/resource_messages.hpp"
@@ -86,6 +88,40 @@ bool misses_quorum(const wire::MasterStatus& member, const std::vector<MemberInf
   return !is_majority(reachable, voters);
 }
 
+void ask_for_outputs(Client& client, const wire::AgentRows& agents, Evidence& seen) {
+  const auto serves = [](const wire::AgentRow& row) {
+    return row.record.state == AgentRecord::State::registered &&
+           row.record.service == AgentRecord::Service::active;
+  };
+  if (std::ranges::all_of(agents.rows, serves)) return;
+  const auto needed = transfers::needed_outputs(client.admin(), client.timeout());
+  for (const wire::AgentRow& row : agents.rows) {
+    const AgentId& id = row.record.id;
+    if (needed && needed->contains(id) && !serves(row))
+      seen.outputs_at_risk[id.value()] = needed->at(id);
+  }
+}
+
+// A healthy member is behind for a moment after each entry or election, so it is asked repeatedly.
+void compare_with_leader(Client& client, const wire::MasterStatus& leader,
+                         wire::MasterStatus status, SeenMember& member) {
+  const auto deadline = std::chrono::steady_clock::now() + answer_patience;
+  while (true) {
+    const auto row = std::ranges::find(status.members, leader.self, &wire::MasterRow::id);
+    const bool reaches_leader = row == status.members.end() || row->reachable;
+    member.is_cut_off = !status.leader || status.term < leader.term ||
+                        (status.term == leader.term && !reaches_leader);
+    member.behind = leader.log_end - std::min(leader.log_end, status.log_end);
+    if ((!member.is_cut_off && member.behind == 0) || std::chrono::steady_clock::now() >= deadline)
+      return;
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    auto again = admin::expect<wire::MasterStatus>(
+        client.admin().ask_at(member.endpoint, wire::GetStatus{}, answer_patience).get());
+    if (!again) return;
+    status = *std::move(again);
+  }
+}
+
 // Collects what the members report about themselves and each other.
 void ask_cluster(std::unique_ptr<Client> client, Evidence& seen) {
   auto answers = ask_all_members(client, answer_patience);
@@ -103,6 +139,7 @@ void ask_cluster(std::unique_ptr<Client> client, Evidence& seen) {
   if (leader != nullptr) {
     const auto access = client->ask<wire::AccessAnswer>(wire::CheckAccess{.right = Right::view});
     if (access) seen.refusal = access->refusal;  // Masters of earlier versions know no rights.
+    if (!access && access.error().code == Errc::permission) seen.refusal = access.error().context;
   }
   auto known = admin::expect<wire::MembersAnswer>(
       client->admin().ask_at(*witness, wire::GetMembers{}, answer_patience).get());
@@ -117,6 +154,9 @@ void ask_cluster(std::unique_ptr<Client> client, Evidence& seen) {
     if (auto answer = by_endpoint.find(member.endpoint); answer != by_endpoint.end()) {
       one.is_up = answer->second->has_value();
       if (one.is_up) one.version = (**answer->second).version;
+      if (one.is_up) one.missing_keys = (**answer->second).missing_keys;
+      if (one.is_up && leader != nullptr)
+        compare_with_leader(*client, *leader, **answer->second, one);
       if (!one.is_up) one.problem = answer->second->error().context;
     }
     seen.members.push_back(std::move(one));
@@ -124,17 +164,26 @@ void ask_cluster(std::unique_ptr<Client> client, Evidence& seen) {
   if (leader == nullptr) return;
   auto agents = client->ask<wire::AgentRows>(wire::GetAgents{});
   if (!agents) return;
+  ask_for_outputs(*client, *agents, seen);
   for (const auto& row : agents->rows) {
     const std::string name = row.record.id.value();
     if (row.record.state == AgentRecord::State::gone) continue;
     ++seen.agents;
     seen.active_agents += row.record.service == AgentRecord::Service::active ? 1 : 0;
-    if (!row.connected) seen.silent_agents.push_back(name);
+    if (row.record.state == AgentRecord::State::unreachable) {
+      seen.unreachable_agents[name] = row.tasks;
+    } else if (!row.connected) {
+      seen.silent_agents.push_back(name);
+    }
     for (const auto& problem : row.problems) seen.agent_problems.push_back({name, problem});
   }
-  const auto services = client->ask<wire::ServiceRows>(wire::GetServices{});
+  const auto services = client->ask<wire::ServiceRows>(wire::GetServices{.volumes = true});
   if (!services) return;  // Masters of earlier versions know none.
+  seen.unassigned_volumes = services->unassigned;
   for (const wire::ServiceRow& row : services->rows) {
+    const auto volumes =
+        std::ranges::find(services->volumes, row.record.name, &ServiceVolumes::service);
+    if (volumes != services->volumes.end()) seen.volumes.push_back(*volumes);
     std::uint32_t ready = 0;
     for (const wire::VersionCount& count : row.counts) ready += count.ready;
     if (row.record.is_stopping || ready >= row.record.instances) continue;

@@ -9,6 +9,7 @@
 
 #include "agentlib/model.hpp"
 #include "cluster/task.hpp"
+#include "model/task_ends.hpp"
 
 namespace cluster::agentlib {
 
@@ -19,7 +20,6 @@ inline constexpr const char* reason_restarting = "restarting";
 inline constexpr const char* reason_evicted = "evicted";
 inline constexpr const char* reason_not_subscribed = "executor_timeout";
 inline constexpr const char* reason_machine_restarted = "machine_restarted";  // Launchers, too.
-inline constexpr const char* stopped_by_shutdown = "it was stopped by a shutdown of its machine";
 
 // Kinds of problems that a launcher reports: systemd gives its tasks no scope, or is stopping it.
 inline constexpr const char* problem_scope = "scope";

@@ -11,6 +11,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -26,6 +27,7 @@
 #include "agentlib/limits/machine_watch.hpp"
 #include "agentlib/preparation/disk_watch.hpp"
 #include "agentlib/preparation/task_files.hpp"
+#include "agentlib/process/directory_holder.hpp"
 #include "agentlib/process/launch_loop.hpp"
 #include "agentlib/process/launch_stages.hpp"
 #include "agentlib/process/life_mark.hpp"
@@ -69,6 +71,7 @@ class ProcessLauncher final : public Launcher {
   void restart_container(const TaskKey& key, const std::string& name) override;
   void set_limits(const TaskKey& key, const Bytes& spec, const Resources& for_tasks) override;
   void forget(const TaskKey& key) override;
+  void resolve_image(const std::string& image, const TaskId& task, OnDigest done) override;
   std::string isolation() const override { return options_.isolation; }
 
  private:
@@ -175,6 +178,7 @@ class ProcessLauncher final : public Launcher {
 
   runtime::Host& host_;
   const ProcessLauncherOptions options_;
+  const LocalAgentMark mark_{options_.cgroups.get()};
   LaunchObserver* observer_ = nullptr;
   std::uint64_t starts_ = 0;   // Calls of `start`; node thread only.
   std::uint64_t current_ = 0;  // The one whose tasks `runs_` has.
@@ -182,7 +186,8 @@ class ProcessLauncher final : public Launcher {
   LaunchLoop loop_;
   SupervisorServer server_;
   TaskFiles files_;
-  std::map<TaskKey, Run> runs_;               // Destroyed before `files_`, which their threads use.
+  std::list<std::jthread> lookups_;  // They resolve images. Only the node thread uses the list.
+  std::map<TaskKey, Run> runs_;      // Destroyed before `files_`, which their threads use.
   std::map<std::uint64_t, TaskKey> watched_;  // By the loop's tokens.
   std::uint64_t last_preparation_ = 0;
   std::set<TaskKey> starting_;  // Containers of these run, and their commands do not yet.

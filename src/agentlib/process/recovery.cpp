@@ -143,7 +143,8 @@ void ProcessLauncher::clean_up() {
     }
   }
   collect_at_ = {};  // There may be too many sandboxes now.
-  if (!options_.cgroups) return;
+  // The groups that a copy does not know belong to the tasks of the original.
+  if (!options_.cgroups || mark_.is_duplicate()) return;
   std::set<std::string> wanted;
   for (const auto& [key, run] : runs_) {
     if (run.phase != Phase::ended) wanted.insert(cgroup_name(key));

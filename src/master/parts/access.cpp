@@ -32,18 +32,6 @@ bool is_same_token(const std::string& a, const std::string& b) {
   return of_a.bytes() == of_b.bytes();
 }
 
-// True for the ids that agents create for themselves: "agent-" and 16 hexadecimal digits.
-bool is_created_id(std::string_view name) {
-  constexpr std::string_view prefix = "agent-";
-  return name.starts_with(prefix) && name.size() == prefix.size() + 16 &&
-         name.find_first_not_of("0123456789abcdef", prefix.size()) == std::string_view::npos;
-}
-
-// True if whoever shows the certificate "cluster:agent:NAME" may be this agent.
-bool may_be(std::string_view name, const AgentId& agent) {
-  return !is_created_id(name) || name == agent.value();
-}
-
 std::string text_of(const wire::AccessQuery& question, const AgentId& agent) {
   const std::string right(to_string(question.right));
   if (question.task.empty()) return right + " on agent " + agent.value();
@@ -78,7 +66,7 @@ bool copies_for_task(const ClusterState& state, const Caller& caller,
                      const wire::AccessQuery& question) {
   if (question.reader.empty() || question.right != Right::output || !is_agent(caller)) return false;
   const TaskRecord* reader = state.find(TaskKey{question.framework, question.reader});
-  if (reader == nullptr || !may_be(caller.name.substr(agent_principal.size()), reader->agent)) {
+  if (reader == nullptr || !may_be_agent(caller, reader->agent.value())) {
     return false;
   }
   const auto spec = wire::decode_task_spec(reader->spec.view());
@@ -93,16 +81,16 @@ bool copies_for_move(const ClusterState& state, const Caller& caller, const Agen
   const auto owned = registry::find_owned_volume(state, question.volume);
   const VolumeMove* move = owned ? move_under_way(owned->volumes, owned->instance) : nullptr;
   return move != nullptr && move->from == asking.value() && !move->to.empty() &&
-         may_be(caller.name.substr(agent_principal.size()), AgentId(move->to));
+         may_be_agent(caller, move->to);
 }
 
 }  // namespace
 
 // Without TLS nobody can show a certificate, and every claim is believed.
-std::string refusal_of_agent(const Parts& parts, const Session& session, const AgentId& agent) {
-  const SessionPeer& peer = session.peer;
+std::string refusal_of_agent(const ClusterState& state, const SessionPeer& peer,
+                             const AgentId& agent) {
   if (!peer.has_certificate || peer.caller.is_trusted ||
-      !registry::AccessControl(parts.state).is_enforced()) {
+      !registry::AccessControl(state).is_enforced()) {
     return "";
   }
   std::string_view name = peer.caller.name;
@@ -110,7 +98,7 @@ std::string refusal_of_agent(const Parts& parts, const Session& session, const A
     return "its certificate is not that of an agent; `cluster certs agent` makes one";
   }
   name.remove_prefix(agent_principal.size());
-  if (!may_be(name, agent)) {
+  if (!may_be_agent(peer.caller, agent.value())) {
     return "its certificate belongs to agent " + std::string(name) + ", not to " + agent.value();
   }
   return "";

@@ -9,14 +9,14 @@
 
 namespace cluster::master {
 
-struct Session;
+struct SessionPeer;
 
 // Returns the caller as its token describes it; without a token, the caller as it is. Trusts
 // `MasterOptions::own_token`. Fails with `permission` if the token is not valid.
 Result<Caller> identify(const ClusterState&, const MasterOptions&, Caller, WallTime now);
 
 // Returns why the other end of the session may not be this agent; "" if it may.
-std::string refusal_of_agent(const Parts&, const Session&, const AgentId&);
+std::string refusal_of_agent(const ClusterState&, const SessionPeer&, const AgentId&);
 
 // Answers an agent that asks whether somebody may do something with one of its tasks.
 wire::AccessVerdict decide(Timestamp, const Parts&, const AgentId&, const wire::AccessQuery&,

@@ -1,4 +1,4 @@
-// Agents: registration, comparison of tasks, health, pings, loss.
+// Agents: registration, comparison of tasks, health, maintenance.
 
 #include "master/parts/agents.hpp"
 
@@ -8,7 +8,7 @@
 
 #include "base/check.hpp"
 #include "master/allocator_input.hpp"
-#include "master/parts/absences.hpp"
+#include "master/parts/absent_tasks.hpp"
 #include "master/parts/access.hpp"
 #include "master/parts/activity.hpp"
 #include "master/parts/frameworks.hpp"
@@ -21,13 +21,12 @@
 #include "master/parts/validation.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/format.hpp"
-#include "registry/state/lifecycle.hpp"
 
 namespace cluster::master {
 namespace {
 
-AgentRecord record_of(const wire::RegisterAgentRequest& request, WallTime since,
-                      std::uint32_t format) {
+AgentRecord record_of(const wire::RegisterAgentRequest& request, const AgentHolder& holder,
+                      WallTime since, std::uint32_t format) {
   AgentRecord record{.id = request.agent,
                      .hostname = request.hostname,
                      .endpoint = request.endpoint,
@@ -38,6 +37,7 @@ AgentRecord record_of(const wire::RegisterAgentRequest& request, WallTime since,
   if (format >= registry::format_of_attributes) record.attributes = request.attributes;
   // Masters that read only earlier formats would offer the resources to everybody.
   if (format >= registry::format_of_reservations) record.reservations = request.reserved;
+  if (format >= registry::format_of_agent_holders) record.holder = holder;
   return record;
 }
 
@@ -45,10 +45,11 @@ bool is_static(const Reservation& one) { return one.holders.back().is_static; }
 
 // Returns true if the record has the agent's description. The record's other fields do not come
 // from the agent.
-bool is_recorded(const ClusterState& state, const wire::RegisterAgentRequest& request) {
+bool is_recorded(const ClusterState& state, const wire::RegisterAgentRequest& request,
+                 const AgentHolder& holder) {
   const AgentRecord* record = state.find(request.agent);
   if (!record) return false;
-  AgentRecord said = record_of(request, record->since, state.format());
+  AgentRecord said = record_of(request, holder, record->since, state.format());
   said.service = record->service;
   std::ranges::copy_if(record->reservations, std::back_inserter(said.reservations),
                        [](const Reservation& one) { return !is_static(one); });
@@ -58,26 +59,15 @@ bool is_recorded(const ClusterState& state, const wire::RegisterAgentRequest& re
   return *record == said;
 }
 
-// Ends the tasks that have waited long enough for their agent. Nobody waits for a task that is to
-// be killed anyway.
-void end_overdue_tasks(const Parts& parts, Timestamp at, const AgentId& agent, Effects& effects) {
-  const TasksOfAgent* its = parts.state.tasks_of(agent);
-  if (its == nullptr || its->held.empty()) return;  // All have ended.
-  for (const TaskKey& key : its->keys) {
-    const TaskRecord& task = *parts.state.find(key);
-    if (is_terminal(task.status.state) || parts.tasks.is_ending(key)) continue;
-    const bool is_over = parts.absences.of(agent, at.now) >= task.details->unreachable_max;
-    if (!is_over && !task.kill_requested) continue;
-    effects.propose(
-        EndTask{.key = key,
-                .status = {.task = key.task,
-                           .state = TaskState::lost,
-                           .sequence = task.status.sequence + registry::lost_sequence_step,
-                           .reason = "agent_lost",
-                           .message = "agent " + agent.value() + " did not come back in time",
-                           .at = at.wall},
-                .steps = {}});
-  }
+Claimant claimant_on(const Parts& parts, const Session& session,
+                     const wire::RegisterAgentRequest& request) {
+  const std::string& from = session.peer.caller.from;
+  const ClusterUid log = parts.options.cluster;
+  AgentHolder holder{.boot = request.boot,
+                     .directory = request.directory,
+                     .origin = from.substr(0, from.rfind(':')),
+                     .log = log == parts.cluster() ? ClusterUid() : log};
+  return {std::move(holder), request.hostname, request.endpoint};
 }
 
 }  // namespace
@@ -85,12 +75,15 @@ void end_overdue_tasks(const Parts& parts, Timestamp at, const AgentId& agent, E
 void Agents::start(Timestamp at) {
   for (const auto& [id, record] : parts_.state.agents()) {
     if (record.state != AgentRecord::State::registered) continue;
-    agents_[id].heard = at.now;
+    on_heard(at, id);
     add_to_allocator(record);
   }
 }
 
-void Agents::on_heard(Timestamp at, const AgentId& id) { agents_[id].heard = at.now; }
+void Agents::on_heard(Timestamp at, const AgentId& id) {
+  Agent& link = agents_[id];
+  link.heard = link.last_message = at.now;
+}
 
 void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& request,
                 Effects& effects) {
@@ -106,7 +99,8 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   if (std::string problem = problem_of(request); !problem.empty()) {
     return refuse(Errc::invalid_argument, std::move(problem));
   }
-  if (std::string why = refusal_of_agent(parts_, *parts_.sessions.find(id), request.agent);
+  if (std::string why =
+          refusal_of_agent(parts_.state, parts_.sessions.find(id)->peer, request.agent);
       !why.empty()) {
     return refuse(Errc::permission, std::move(why));
   }
@@ -118,6 +112,15 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   Session& session = *parts_.sessions.find(id);
   if (session.agent && session.agent != request.agent) {
     return refuse(Errc::protocol, "the session belongs to agent " + session.agent.value());
+  }
+  const bool is_new_session = !session.agent;
+  Claimant claimant = claimant_on(parts_, session, request);
+  if (is_new_session) {
+    // It dials again, and is then compared with the committed holder.
+    if (changing_holders_.contains(request.agent)) return parts_.sessions.drop(at, id, effects);
+    if (auto refusal = refusal_of_claim(at, request, claimant)) {
+      return refuse(refusal->code, std::move(refusal->context));
+    }
   }
   if (parts_.sessions.drop_if_older(at, id, agents_[request.agent].newest_session, effects)) return;
 
@@ -131,7 +134,8 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   Agent& agent = agents_[request.agent];
   agent.session = id;
   agent.newest_session = session.number;
-  agent.heard = at.now;
+  agent.heard = agent.last_message = at.now;
+  agent.claimant = std::move(claimant);
   agent.reconciled = false;
   agent.told_enforced.reset();
   agent.strays.clear();
@@ -143,30 +147,85 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   agent.health.report(request.problems, at.now);
   agent.health.end_pause(at.now);
   ++parts_.counters.agent_registrations;
-  if (!agent.losing && is_recorded(parts_.state, request)) {
+  if (is_new_session) prepare_registration(at, agent, effects);
+  if (!agent.losing && !changing_holders_.contains(request.agent) &&
+      is_recorded(parts_.state, request, agent.claimant.holder)) {
     return complete_registration(at, request.agent, effects);
   }
   propose_registration(at, agent, effects);
 }
 
+std::optional<Error> Agents::refusal_of_claim(Timestamp at,
+                                              const wire::RegisterAgentRequest& request,
+                                              const Claimant& claimant) {
+  const AgentRecord* record = parts_.state.find(request.agent);
+  const auto link = agents_.find(request.agent);
+  const bool is_connected = link != agents_.end() && link->second.session;
+  if (!is_connected && record == nullptr) return std::nullopt;
+  AgentClaims::Incumbent incumbent{
+      .claimant = is_connected ? link->second.claimant : claimant_of(*record),
+      .is_connected = is_connected};
+  if (link != agents_.end()) incumbent.heard = link->second.last_message;
+  const std::string why = claims_.refusal_of(at.now, request.agent, incumbent, claimant);
+  if (why.empty()) return std::nullopt;
+  parts_.activity.on_agent(request.agent);
+  // An agent kills its tasks if it is refused with `closed`.
+  const bool is_replaced = session_of(request.agent) && runs_only_strays(parts_.state, request);
+  return Error{is_replaced ? Errc::closed : Errc::already_exists,
+               why + "; an additional agent needs an empty directory"};
+}
+
+void Agents::prepare_registration(Timestamp at, Agent& link, Effects& effects) {
+  const wire::RegisterAgentRequest& request = *link.registering;
+  const AgentRecord* record = parts_.state.find(request.agent);
+  if (record == nullptr) return;
+  const bool is_restored = record->holder.log != link.claimant.holder.log;
+  if (is_restored || is_other_holder(claimant_of(*record), link.claimant)) {
+    const LossCause restored{
+        "masters_restored",
+        "the masters were restored from a backup, and its agent no longer has it"};
+    const LossCause replaced{
+        "agent_replaced",
+        "its agent does not have it after a reboot, or in a copy of its directory"};
+    lose_unreported_tasks(at, parts_, request, is_restored ? restored : replaced, effects);
+    changing_holders_.insert(request.agent);
+  }
+  if (record->state != AgentRecord::State::unreachable && !link.losing) return;
+  link.lost_at = link.losing ? at.wall : record->since;
+  link.awaits_until = at.now + parts_.options.agent_timeout;
+  ResumeTasks resume = tasks_to_resume(parts_, request);
+  if (resume.tasks.empty()) return;
+  ++resumptions_;
+  effects.propose(std::move(resume), [this](Timestamp later, const Result<void>&, Effects&) {
+    --resumptions_;
+    parts_.offers.on_change(later);
+  });
+}
+
 void Agents::propose_registration(Timestamp at, const Agent& link, Effects& effects) {
-  effects.propose(RegisterAgent{record_of(*link.registering, at.wall, parts_.state.format())},
-                  if_refused([this, session = link.session, id = link.registering->agent](
-                                 Timestamp later, const std::string& why, Effects& then) {
-                    on_registration_refused(later, session, id, why, then);
-                  }));
+  const AgentId& id = link.registering->agent;
+  effects.propose(RegisterAgent{record_of(*link.registering, link.claimant.holder, at.wall,
+                                          parts_.state.format())},
+                  [this, id, session = link.session, is_change = changing_holders_.contains(id)](
+                      Timestamp later, const Result<void>& result, Effects& then) {
+                    if (is_change) changing_holders_.erase(id);
+                    if (result || result.error().outcome == Outcome::maybe) return;
+                    on_registration_refused(later, session, id, result.error().context, then);
+                  });
 }
 
 void Agents::on_registered(Timestamp at, const AgentId& id, Effects& effects) {
   const AgentRecord* record = parts_.state.find(id);
   if (!record || record->state != AgentRecord::State::registered) return;
   auto [entry, is_new] = agents_.try_emplace(id);
-  if (is_new) entry->second.heard = at.now;
+  if (is_new) on_heard(at, id);
+  if (std::exchange(entry->second.is_storing_holder, false) && entry->second.reconciled) return;
   // Existing offers are based on the agent's old description.
   parts_.offers.rescind_of(at, id, effects);
   add_to_allocator(*record);
   Agent& link = entry->second;
-  if (link.registering && !link.losing && is_recorded(parts_.state, *link.registering)) {
+  if (link.registering && !link.losing &&
+      is_recorded(parts_.state, *link.registering, link.claimant.holder)) {
     complete_registration(at, id, effects);
   } else if (link.reconciled) {
     set_offered(at, id);
@@ -178,7 +237,8 @@ void Agents::set_offered(Timestamp at, const AgentId& id) {
   bool serves = record && record->service == AgentRecord::Service::active;
   if (auto link = agents_.find(id); link != agents_.end()) {
     link->second.is_held_back = link->second.health.is_blocked(at.now);
-    serves = serves && !link->second.is_held_back && link->second.strays.empty();
+    serves = serves && !link->second.is_held_back && link->second.strays.empty() &&
+             !link->second.is_awaiting;
   }
   set_active(id, serves && session_of(id));
   if (serves) parts_.offers.on_change(at);
@@ -194,6 +254,11 @@ void Agents::on(Timestamp at, const AgentId& id, const wire::AgentCondition& con
   for (const wire::AgentProblem& problem : condition.problems) {
     parts_.logger.warning("agent has a problem", "agent", id, "kind", problem.kind, "what",
                           problem.message);
+  }
+  if (auto& request = agents_.at(id).registering) {
+    request->volumes = condition.volumes;
+  } else {
+    volumes_.set(id, condition.volumes);
   }
   agents_.at(id).health.report(condition.problems, at.now);
   parts_.activity.on_agent(id);
@@ -262,15 +327,20 @@ void Agents::on_changed(Timestamp at, const AgentId& id, Effects& effects) {
 }
 
 void Agents::on_format_raised(Timestamp at, Effects& effects) {
-  for (const auto& [id, link] : agents_) {
+  for (auto& [id, link] : agents_) {
     // Its command was made for the earlier format, and would not complete the registration.
     if (link.registering) propose_registration(at, link, effects);
     const AgentRecord* record = parts_.state.find(id);
     if (!link.reconciled || !record) continue;
     const bool reserves =
         !link.reserved.empty() && parts_.state.format() >= registry::format_of_reservations;
-    if (record->attributes == link.attributes && !reserves) continue;
     AgentRecord described = *record;
+    if (parts_.state.format() >= registry::format_of_agent_holders) {
+      described.holder = link.claimant.holder;
+    }
+    const bool is_described = record->attributes == link.attributes && !reserves;
+    if (is_described && described.holder == record->holder) continue;
+    link.is_storing_holder = is_described;
     described.attributes = link.attributes;
     if (reserves) described.reservations = link.reserved;  // The others stay.
     effects.propose(RegisterAgent{std::move(described)});
@@ -288,8 +358,8 @@ std::map<AgentId, std::string> Agents::held_back(Timestamp at) const {
       agents.emplace(
           id, "it still runs task " + link.strays.begin()->task.value() + ", which was given up");
     }
-    if (!link.is_held_back || !link.reconciled) continue;
-    for (const wire::AgentProblem& problem : link.health.problems(at.now)) {
+    if (!(link.is_held_back || link.is_awaiting) || !link.reconciled) continue;
+    for (const wire::AgentProblem& problem : problems_of(id, link, at.now)) {
       if (problem.blocks_launches) agents.emplace(id, problem.message);
     }
   }
@@ -311,8 +381,13 @@ void Agents::add_to_allocator(const AgentRecord& record) {
 void Agents::complete_registration(Timestamp at, const AgentId& id, Effects& effects) {
   Agent& link = agents_.at(id);
   const std::vector<wire::AgentTask> known = std::move(link.registering->tasks);
+  volumes_.set(id, link.registering->volumes);
   link.registering.reset();
+  CLUSTER_CHECK(parts_.state.format() < registry::format_of_agent_holders ||
+                    parts_.state.find(id)->holder == link.claimant.holder,
+                "only the committed holder of an id gets tasks", id);
   link.reconciled = true;
+  link.is_awaiting = awaits_neighbours(link, at.now);
   parts_.activity.on_agent(id);
   effects.send(link.session, wire::AgentMessage(wire::AgentRegistered{
                                  .cluster = parts_.cluster(),
@@ -352,6 +427,7 @@ void Agents::compare_tasks(Timestamp at, const AgentId& id,
 
 void Agents::on_away(Timestamp at, const AgentId& id, Effects& effects) {
   Agent& link = agents_.at(id);
+  volumes_.remove(id);
   link.session = SessionId();
   link.reconciled = false;
   link.registering.reset();
@@ -370,6 +446,7 @@ void Agents::on_away(Timestamp at, const AgentId& id, Effects& effects) {
 void Agents::on_lost(Timestamp at, const AgentId& id, const std::string& why, Effects& effects) {
   parts_.offers.rescind_of(at, id, effects);
   parts_.allocator.remove_agent(id);
+  volumes_.remove(id);
   parts_.reserves.on_removed(id);
   ++parts_.counters.agents_lost;
   parts_.logger.warning("agent lost", "agent", id, "why", why);
@@ -404,7 +481,7 @@ void Agents::check_rights(Timestamp at, Effects& effects) {
   const bool is_enforced = registry::AccessControl(parts_.state).is_enforced();
   for (auto& [id, link] : agents_) {
     if (!link.session) continue;
-    std::string why = refusal_of_agent(parts_, *parts_.sessions.find(link.session), id);
+    std::string why = refusal_of_agent(parts_.state, parts_.sessions.find(link.session)->peer, id);
     if (!why.empty()) {
       refused.emplace_back(link.session, std::move(why));
     } else if (link.told_enforced && link.told_enforced != is_enforced) {
@@ -425,42 +502,8 @@ void Agents::check(Timestamp at, Effects& effects) {
   check_silence(at, effects);
   check_maintenance(at, effects);
   check_unreachable(at, effects);
-}
-
-void Agents::check_silence(Timestamp at, Effects& effects) {
-  std::vector<SessionId> silent;
-  for (auto& [id, link] : agents_) {
-    health_changed(at, id, effects);  // A pause may have ended.
-    const bool is_silent = link.heard + parts_.options.agent_timeout <= at.now;
-    if (link.session && is_silent) {
-      silent.push_back(link.session);
-    } else if (link.reconciled) {
-      effects.send(link.session, wire::AgentMessage(wire::AgentPing{}));
-    }
-    if (!is_silent || link.losing || link.registering ||
-        last_loss_ > at.now - parts_.options.agent_loss_interval) {
-      continue;
-    }
-    link.losing = true;
-    last_loss_ = at.now;
-    effects.propose(LoseAgent{.agent = id, .reason = "agent_lost", .at = at.wall},
-                    if_refused([this, lost = id](Timestamp, const std::string&, Effects&) {
-                      if (auto entry = agents_.find(lost); entry != agents_.end()) {
-                        entry->second.losing = false;
-                      }
-                    }));
-  }
-  for (const auto& [id, session] :
-       parts_.sessions.all()) {  // Finds sessions whose peer never identified itself.
-    if (session.lane == Lane::agent && !session.agent &&
-        session.heard + parts_.options.agent_timeout <= at.now) {
-      silent.push_back(id);
-    }
-  }
-  for (SessionId session : silent) {
-    parts_.logger.warning("agent silent", "session", session);
-    parts_.sessions.drop(at, session, effects);
-  }
+  check_returned(at);
+  for (const AgentId& id : claims_.expire(at.now)) parts_.activity.on_agent(id);
 }
 
 // Drains an agent when its maintenance window begins, and returns it to service at the end. It must
@@ -485,25 +528,6 @@ void Agents::check_maintenance(Timestamp at, Effects& effects) {
   }
 }
 
-// Ends the tasks of unreachable agents whose `unreachable_max` is over. Removes the agents later,
-// one at a time, because their reservations and volumes are lost with them.
-void Agents::check_unreachable(Timestamp at, Effects& effects) {
-  const auto& unreachable = parts_.state.unreachable_agents();
-  for (const auto& [since, id] : unreachable) {
-    const bool is_coming_back = agents_.contains(id);
-    if (!is_coming_back) end_overdue_tasks(parts_, at, id, effects);
-  }
-  const Duration limit = parts_.options.agent_gone_after;
-  if (limit <= Duration::zero()) return;
-  for (const auto& [since, id] : unreachable) {
-    const bool is_coming_back = agents_.contains(id);
-    if (is_coming_back || parts_.absences.of(id, at.now) < limit) continue;
-    return effects.propose(
-        audited("the masters' own rule", "declare agent " + id.value() + " gone", at.wall,
-                DeclareGone{.agent = id, .reason = "unreachable for too long", .at = at.wall}));
-  }
-}
-
 SessionId Agents::session_of(const AgentId& id) const {
   auto entry = agents_.find(id);
   return entry != agents_.end() && entry->second.reconciled ? entry->second.session : SessionId();
@@ -512,16 +536,17 @@ SessionId Agents::session_of(const AgentId& id) const {
 void Agents::add_to(LiveView& view, Time now) const {
   for (const auto& [id, agent] : agents_) {
     if (agent.reconciled) view.agents.push_back(id);
-    auto problems = agent.health.problems(now);
+    auto problems = problems_of(id, agent, now);
     if (!problems.empty()) view.problems.emplace(id, std::move(problems));
   }
+  view.volumes = volumes_.all();
   view.features = all_features();
 }
 
 std::vector<wire::AgentProblem> Agents::problems_of(const AgentId& id, Time now) const {
   auto entry = agents_.find(id);
   if (entry == agents_.end()) return {};
-  return entry->second.health.problems(now);
+  return problems_of(id, entry->second, now);
 }
 
 const std::vector<AgentFeature>& Agents::features(const AgentId& id) const {
@@ -564,7 +589,10 @@ std::string Agents::caution(const AgentId& id) const {
 }
 
 void Agents::forgive_silence(Time until) {
-  for (auto& [id, agent] : agents_) agent.heard = std::max(agent.heard, until);
+  for (auto& [id, agent] : agents_) {
+    agent.heard = std::max(agent.heard, until);
+    agent.last_message = std::max(agent.last_message, until);
+  }
 }
 
 std::size_t Agents::connected_count() const {

@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "master/live_view.hpp"
+#include "master/loss_policy.hpp"
+#include "master/parts/agent_claims.hpp"
 #include "master/parts/agent_health.hpp"
 #include "master/parts/parts.hpp"
 
@@ -73,8 +75,14 @@ class Agents {
   std::map<AgentId, std::string> held_back(Timestamp) const;
   // Returns what keeps the agent from getting tasks, or fewer than others.
   std::vector<wire::AgentProblem> problems_of(const AgentId&, Time now) const;
+  VolumeReports& volumes() { return volumes_; }
   std::size_t size() const { return agents_.size(); }
   std::size_t connected_count() const;
+  std::size_t silent_count() const { return losses_.census().silent; }
+  std::size_t duplicate_count() const { return claims_.rejected_count(); }
+  bool are_losses_suspended() const { return is_suspended_; }
+  // True while a `ResumeTasks` command is in progress.
+  bool is_resuming_tasks() const { return resumptions_ > 0; }
   void add_to(LiveView&, Time now) const;
 
  private:
@@ -84,6 +92,7 @@ class Agents {
     bool reconciled = false;           // AgentRegistered was sent on `session`.
     std::optional<wire::RegisterAgentRequest> registering;  // Set while its command is in progress.
     Time heard{};         // When it was last heard, or when it went away.
+    Time last_message{};  // Unlike `heard`, the end of its session does not change it.
     bool losing = false;  // A LoseAgent command is in progress.
     AgentHealth health;
     Shared<std::vector<AgentFeature>> features;     // As of its last registration.
@@ -95,26 +104,53 @@ class Agents {
     std::set<TaskKey> strays;   // See `on_stray`.
     // Whether there are permissions, as the agent was told. None: it did not ask on this session.
     std::optional<bool> told_enforced;
+    Claimant claimant;               // The process on `session`.
+    bool is_storing_holder = false;  // A command is in progress that changes nothing else.
+    // These describe its last return from being unreachable: see `awaits_neighbours`.
+    WallTime lost_at{};
+    Time awaits_until = Time::min();
+    bool is_awaiting = false;
   };
 
+  // Returns why the process may not take the place of whoever has its id.
+  std::optional<Error> refusal_of_claim(Timestamp, const wire::RegisterAgentRequest&,
+                                        const Claimant&);
+  // Proposes what must precede the registration of a new session.
+  void prepare_registration(Timestamp, Agent&, Effects&);
   void propose_registration(Timestamp, const Agent&, Effects&);
   void complete_registration(Timestamp, const AgentId&, Effects&);
   void on_registration_refused(Timestamp, SessionId, const AgentId&, const std::string& why,
                                Effects&);
   void compare_tasks(Timestamp, const AgentId&, const std::vector<wire::AgentTask>&, Effects&);
   void health_changed(Timestamp, const AgentId&, Effects&);
-  void check_silence(Timestamp, Effects&);
   void check_maintenance(Timestamp, Effects&);
-  void check_unreachable(Timestamp, Effects&);
   void add_to_allocator(const AgentRecord&);
   void set_active(const AgentId&, bool is_active);
   // Offers the agent's free resources if it is connected and in service; otherwise stops offering
   // them.
   void set_offered(Timestamp, const AgentId&);
 
+  // agents_silence.cpp
+  bool is_silent(const Agent&, Time now) const;
+  void take_census(Timestamp);
+  void check_silence(Timestamp, Effects&);
+  void check_suspended(Timestamp, Effects&);
+  void check_unreachable(Timestamp, Effects&);
+  bool awaits_neighbours(const Agent&, Time now) const;
+  void check_returned(Timestamp);
+  std::vector<wire::AgentProblem> problems_of(const AgentId&, const Agent&, Time now) const;
+
   const Parts& parts_;
   std::map<AgentId, Agent> agents_;
-  Time last_loss_ = Time::min();
+  VolumeReports volumes_;
+  AgentClaims claims_{parts_.options.agent_timeout};
+  std::set<AgentId> changing_holders_;  // Their new holders are being committed.
+  LossPolicy losses_{parts_.options};
+  bool is_suspended_ = false;  // As of the last check.
+  std::size_t resumptions_ = 0;
+  // Checks that read many tasks continue here.
+  AgentId next_suspended_;
+  TaskId next_lost_;
 };
 
 }  // namespace cluster::master

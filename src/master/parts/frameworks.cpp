@@ -19,6 +19,7 @@
 #include "master/parts/validation.hpp"
 #include "master/saturating.hpp"
 #include "registry/state/format.hpp"
+#include "registry/state/resumption.hpp"
 
 namespace cluster::master {
 namespace {
@@ -185,6 +186,7 @@ void Frameworks::complete_subscription(Timestamp at, const FrameworkId& id, Effe
     for (auto key = ended.lower_bound(TaskKey{id, {}}); key != ended.end() && key->framework == id;
          ++key) {
       if (id == jobs_framework()) {
+        if (registry::is_resumable(parts_.state, *parts_.state.find(*key))) continue;
         effects.propose(AcknowledgeTask{*key});
         continue;
       }
@@ -462,7 +464,9 @@ void Frameworks::queue_update(const TaskKey& key, TaskStatus status, Effects& ef
   // The job scheduler reads the state instead, which shows it the end of a task at once.
   if (key.framework == jobs_framework()) {
     const bool is_over = link->second.is_caught_up && is_terminal(status.state);
-    if (is_over) effects.propose(AcknowledgeTask{key});
+    if (is_over && !registry::is_resumable(parts_.state, *parts_.state.find(key))) {
+      effects.propose(AcknowledgeTask{key});
+    }
     return;
   }
   UpdateStream& stream = link->second.streams[key.task];

@@ -20,6 +20,7 @@ struct Counters {
   std::uint64_t launches_refused = 0;
   std::uint64_t tasks_ended = 0;
   std::uint64_t agents_lost = 0;
+  std::uint64_t tasks_resumed = 0;
   std::uint64_t agent_registrations = 0;
   std::uint64_t subscriptions = 0;
   std::uint64_t updates_sent = 0;

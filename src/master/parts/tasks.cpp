@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.hpp"
 #include "master/parts/activity.hpp"
 #include "master/parts/agents.hpp"
 #include "master/parts/frameworks.hpp"
@@ -56,6 +57,12 @@ LivingTask* Tasks::find_alive(const TaskKey& key) {
 
 void Tasks::on_launched(Timestamp at, const ClusterEvent& event, Effects& effects) {
   const TaskKey& key = event.task;
+  // The registration that follows charges the resources of a resumed task, and compares it.
+  if (event.message == launch_is_resumed) {
+    CLUSTER_CHECK(!tasks_.contains(key), "a lost task is not launched again", key.task);
+    ++parts_.counters.tasks_resumed;
+    return parts_.logger.info("task resumed", "task", key.task, "agent", event.agent);
+  }
   parts_.activity.on_committed(at, key);
   if (const TaskRecord* record = parts_.state.find(key)) {
     send_task(at, parts_, *record, false, effects);

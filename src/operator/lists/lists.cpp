@@ -125,7 +125,9 @@ Cell share_cell(double share) {
 
 Cell why_cell(const wire::TaskRow& row) {
   if (!row.why.empty()) return row.why;
-  if (row.status.message.empty()) return row.status.reason;
+  if (row.status.message.empty() || row.status.message == row.status.reason) {
+    return row.status.reason;
+  }
   if (row.status.reason.empty()) return row.status.message;
   return row.status.reason + ": " + row.status.message;
 }
@@ -439,15 +441,20 @@ Listing versions_of(const ServiceRecord& service, WallTime now) {
                 {"state", "STATE"},
                 {"job", "JOB"},
                 {"deployed", "DEPLOYED"},
-                {"by", "BY"}});
+                {"by", "BY"},
+                {"images", "IMAGES"}});
   for (const ServiceVersion& version : service.versions) {
+    std::string images;
+    for (const auto& [name, digest] : version.images) {
+      images += (images.empty() ? "" : " ") + name + "@" + digest;
+    }
     const bool is_next = service.deployment && !has_ended(service.deployment->state) &&
                          service.deployment->to == version.number;
     list.add({Cell::number(version.number),
               version.number == service.current ? "current"
               : is_next                         ? "being deployed"
                                                 : std::string(to_string(version.outcome)),
-              version.job, time_cell(version.deployed_at, now), version.by});
+              version.job, time_cell(version.deployed_at, now), version.by, images});
   }
   return list;
 }

@@ -68,6 +68,7 @@ void RegistryApply::refuse(ClusterEvent named, std::string message) {
 
 void RegistryApply::on(const BeginTerm& command) {
   if (!state_.cluster_) state_.cluster_ = command.cluster;
+  skip_attempts_if_restored(command.cluster);
 }
 
 void RegistryApply::on(const RaiseFormat& command) {

@@ -63,6 +63,7 @@ struct RegistryApply {
   // Before format 8, entries must have the effect that they had in the version that wrote them.
   bool has_format_8() const { return state_.format_ >= 8; }
   bool has_format_9() const { return state_.format_ >= 9; }
+  bool has_format_10() const { return state_.format_ >= 10; }
 
   // Agents (apply_agents.cpp).
   void change_agent(const AgentId&, auto change);
@@ -82,7 +83,11 @@ struct RegistryApply {
   std::string problem_of_ref(const JobRef&) const;
   void instance_launched(const JobRef&, const TaskRecord&);
   void instance_ended(const TaskRecord&);
-  void change_instance(JobRecord&, std::size_t stage, std::size_t index, auto change);
+  void change_instance(JobRecord& job, std::size_t stage, std::size_t index, auto body) {
+    registry::subtract(state_.digest_, registry::row_of(job, stage, index));
+    job.tasks[stage].change(index, body);
+    registry::add(state_.digest_, registry::row_of(job, stage, index));
+  }
   void settle(const JobId&, WallTime);  // Ends the job if it has reached its end.
   void end_job(const JobId&, JobState, WallTime);
   // The job comes from `tables_.jobs.change`.
@@ -118,8 +123,19 @@ struct RegistryApply {
   void release_waiting(const JobId& ended);
   void stop_waiting(const JobId&);  // The job waits for no other any more.
   std::string problem_of_retry(const RetryJob&) const;
-  static void reset_stages(JobRecord&, const std::string& named);
+  void reset_stages(JobRecord&, const std::string& named);
   void review_stages(const JobId&, const std::string& named, WallTime);
+
+  void skip_attempts_if_restored(ClusterUid log);  // apply_recovery.cpp
+
+  // Lost outputs (apply_outputs.cpp).
+  // If the task has failed for lack of its inputs, lets their tasks run again and returns true.
+  bool recompute_inputs(JobRecord&, const JobRef&, const TaskStatus&);
+
+  // Gangs (apply_gangs.cpp).
+  // Records an end that aborts the run of a gang, or follows such an end. Returns false for others.
+  bool gang_member_ended(JobRecord&, const TaskRecord&, const TaskStatus&);
+  void end_gang_run(JobRecord&, std::uint32_t stage, WallTime);
 
   // Roles, reservations and volumes (apply_operations.cpp).
   void change_role(const std::string& name, auto change);

@@ -46,6 +46,7 @@ void RegistryApply::on(const RegisterAgent& command) {
   }
   AgentRecord row = agent;
   if (!has_format_8()) row.attributes.clear();
+  if (!has_format_10()) row.holder = {};
   row.state = State::registered;
   row.service = known == nullptr ? Service::active : known->service;
   row.maintenance = known == nullptr ? std::nullopt : known->maintenance;

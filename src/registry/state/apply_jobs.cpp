@@ -14,16 +14,11 @@
 #include "base/check.hpp"
 #include "base/task/retry_rules.hpp"
 #include "base/task/spec_rules.hpp"
+#include "model/task_ends.hpp"
 #include "registry/state/apply.hpp"
+#include "registry/state/format.hpp"
 
 namespace cluster {
-
-void RegistryApply::change_instance(JobRecord& job, std::size_t stage, std::size_t index,
-                                    auto body) {
-  registry::subtract(state_.digest_, registry::row_of(job, stage, index));
-  job.tasks[stage].change(index, body);
-  registry::add(state_.digest_, registry::row_of(job, stage, index));
-}
 
 std::string RegistryApply::problem_of_ref(const JobRef& ref) const {
   const JobRecord* job = state_.find(ref.job);
@@ -35,7 +30,7 @@ std::string RegistryApply::problem_of_ref(const JobRef& ref) const {
   const JobTask& instance = job->tasks[ref.stage][ref.index];
   if (!is_wanted(instance)) return "this instance is not wanted any more";
   if (instance.state != JobTask::State::waiting) return "this instance of the job does not wait";
-  if (ref.attempt == 0 || ref.attempt - 1 != instance.attempt) {
+  if (ref.attempt == 0 || ref.attempt != next_attempt(*job, instance)) {
     return "the next attempt of this instance is another one";
   }
   return job->stages.empty() ? "" : problem_of_stage(*job, ref.stage);
@@ -51,7 +46,14 @@ void RegistryApply::instance_launched(const JobRef& ref, const TaskRecord& task)
   ClusterState::JobCounts& counts = state_.job_counts_[ref.job];
   ++counts.launched;
   if (!job.stages.empty()) {
-    ++counts.stages[ref.stage].launched;
+    const bool is_first = ++counts.stages[ref.stage].launched == 1;
+    if (is_first && job.stages[ref.stage].abort != StageRecord::Abort::none) {
+      change_stage(ref.job, ref.stage, [](StageRecord& stage) {
+        stage.abort = StageRecord::Abort::none;
+        stage.abort_rank = 0;
+        stage.abort_reason.clear();
+      });
+    }
     if (job.stages[ref.stage].began_at == WallTime{}) {
       change_stage(ref.job, ref.stage,
                    [&](StageRecord& stage) { stage.began_at = task.launched_at; });
@@ -104,6 +106,8 @@ void end_instance(JobTask& instance, const InstanceEnd& end) {
   if (is_evicted || is_lost || status.state == TaskState::dropped) {
     ++instance.losses;
     if (!has_format_8 || !is_lost) return;
+    // The limit is for tasks that crash their machines.
+    if (end.format >= 10 && is_stopped_by_shutdown(status)) return;
     ++instance.lost_runs;
     if (end.is_batch && instance.lost_runs >= losses_max(attempts_max)) {
       instance.state = JobTask::State::failed;
@@ -120,9 +124,11 @@ void end_instance(JobTask& instance, const InstanceEnd& end) {
 }
 
 // Keeps what later stages need of a task that has succeeded.
-void keep_output(JobTask& instance, const StageSpec& stage, const TaskStatus& status) {
+void keep_output(JobTask& instance, const StageSpec& stage, const TaskStatus& status,
+                 bool may_restart) {
   // An array has so many tasks that nothing else is kept of them.
-  if (is_array(stage)) instance = JobTask{.state = instance.state, .attempt = instance.attempt};
+  if (is_array(stage) && !may_restart)
+    instance = JobTask{.state = instance.state, .attempt = instance.attempt};
   const bool has_files = !stage.settings.outputs.empty();
   instance.output =
       StageOutput{.agent = has_files ? status.agent : AgentId(), .result = status.data};
@@ -167,6 +173,13 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
     status.message = "the results of this job have over 4 MiB together; use outputs instead";
   }
 
+  if (is_active && recompute_inputs(*job, ref, status)) status.state = TaskState::dropped;
+  if (is_active && gang_member_ended(*job, task, status)) {
+    settle(ref.job, status.at);
+    tell(Kind::job_changed, ref.job);
+    return trim_ended_jobs();
+  }
+
   change_instance(*job, ref.stage, ref.index, [&](JobTask& instance) {
     const StageSpec& stage = job->spec.stages[ref.stage];
     end_instance(instance, {.status = status,
@@ -176,7 +189,10 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
                             .is_draining = state_.draining_.contains(task.agent),
                             .format = state_.format_});
     if (has_stages && instance.state == JobTask::State::succeeded) {
-      keep_output(instance, stage, status);
+      const std::uint32_t lost_runs = instance.lost_runs;
+      keep_output(instance, stage, status, has_format_10() && is_batch_gang(*job, ref.stage));
+      // It also limits how often lost outputs are computed again.
+      if (has_format_10() && instance.output->agent) instance.lost_runs = lost_runs;
     }
   });
   const JobTask& instance = job->tasks[ref.stage][ref.index];
@@ -185,6 +201,7 @@ void RegistryApply::instance_ended(const TaskRecord& task) {
   if (instance.state == JobTask::State::succeeded) --counts.open;
   if (has_stages) counts.result_size += instance.output->result.size();
 
+  if (has_failed && has_format_10()) status.message = detail_of(status);
   change_job(*job, [&](JobRecord& row) {
     if (!has_failed) return;
     if (!has_stages) row.state = JobState::stopping;
@@ -231,7 +248,7 @@ void RegistryApply::end_job(const JobId& id, JobState state, WallTime now) {
     row.state = state;
     row.ended_at = now;
   });
-  state_.ended_jobs_.emplace(now, id);
+  state_.ended_jobs_.insert({now, id});
   state_.job_counts_.erase(id);
 }
 
@@ -374,14 +391,21 @@ void RegistryApply::on(const StopJob& command) {
 }
 
 void RegistryApply::trim_ended_jobs() {
-  while (state_.ended_jobs_.size() > state_.limits_.ended_jobs_kept) {
-    const auto job = tables_.jobs.erase(state_.ended_jobs_.begin()->second);
+  const bool has_history = state_.format_ >= registry::format_of_job_history;
+  registry::EndedJobs& ended = state_.ended_jobs_;
+  std::size_t limit = state_.limits_.ended_jobs_kept;
+  static const std::string setting = registry::job_history_document;
+  if (const DocumentRecord* set = has_history ? tables_.documents.get(setting) : nullptr) {
+    limit = registry::parse_job_history(set->value.view()).value_or(limit);
+  }
+  while (const auto oldest = has_history ? ended.excess(limit) : ended.excess_of_all(limit)) {
+    const auto job = tables_.jobs.erase(oldest->second);
     CLUSTER_CHECK(job.has_value(), "an ended job is there until here");
     registry::subtract(state_.digest_, registry::rows_of(*job));
     // Whoever keeps rows removes this one.
     events_.push_back(
         ClusterEvent{.kind = Kind::job_changed, .job = job->spec.id, .role = role_of(job->spec)});
-    state_.ended_jobs_.erase(state_.ended_jobs_.begin());
+    ended.erase(*oldest);
   }
 }
 

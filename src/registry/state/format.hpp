@@ -14,6 +14,14 @@
 //      Reservations have labels and a principal. Volumes have a target, are ready at once, give
 //      their disk back at once when they are destroyed, and can get another size. Roles limit how
 //      important their jobs are. Log entries may be compressed
+//  10  adds the following:
+//      - jobs have uploads, tasks get results as files, and lost outputs are computed again
+//      - versions of services pin image digests; schedules have more forms of times
+//      - gangs of batches restart as a whole, and stages have the condition `none_failed`
+//      - ended runs of schedules have a limit of their own, and a document can change both limits
+//      - volumes of services have ids, generations, roles and CSI handles; `parallel_start`
+//      - agents have a holder; lost tasks can be resumed; attempts are skipped after a restore; a
+//        clean shutdown is no lost run; the message of a failed job names the exit status once
 //
 // Masters of different versions write the newest format that all of them read. Only a log entry
 // raises the format: docs/registry.md, "Formats".
@@ -50,6 +58,14 @@ inline constexpr std::uint32_t format_of_compressed_entries = 9;
 inline constexpr std::uint32_t format_of_conditions = 9;    // Batches have all that 9 adds.
 inline constexpr std::uint32_t format_of_importance = 9;    // `ImportanceLimit` is stored.
 inline constexpr std::uint32_t format_of_reservations = 9;  // These and volumes can be changed.
+inline constexpr std::uint32_t format_of_volume_identities = 10;
+inline constexpr std::uint32_t format_of_image_pins = 10;
+inline constexpr std::uint32_t format_of_iso_schedules = 10;
+inline constexpr std::uint32_t format_of_agent_holders = 10;
+inline constexpr std::uint32_t format_of_resumption = 10;
+inline constexpr std::uint32_t format_of_gangs = 10;
+inline constexpr std::uint32_t format_of_task_inputs = 10;
+inline constexpr std::uint32_t format_of_job_history = 10;
 
 // Fails with `unsupported` if this program cannot read the format. `by` is the version that raised
 // the format.

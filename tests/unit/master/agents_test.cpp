@@ -182,10 +182,13 @@ TEST_CASE("an agent that disconnects keeps its tasks and has its time to come ba
 TEST_CASE("a new leader gives every agent its time, and declares the rest lost one by one",
           "[master][agents]") {
   World world;
-  for (const char* name : {"a", "b", "c"}) world.agent(name);
+  for (const char* name : {"a", "b", "c", "d", "e", "f"}) world.agent(name);
   world.lead();
-  world.advance(14s);
+  world.advance(7s);
+  for (const char* name : {"d", "e", "f"}) world.agent(name);
+  world.advance(7s);
   CHECK(world.proposed.empty());
+  for (const char* name : {"d", "e", "f"}) world.agent(name);
   world.advance(1500ms);
   CHECK(world.proposals<LoseAgent>().size() == 1);
   world.advance(1s);

@@ -345,6 +345,52 @@ std::vector<ClusterCommand> commands_of_format_9() {
   return commands;
 }
 
+std::vector<ClusterCommand> commands_of_format_10() {
+  std::vector<ClusterCommand> commands = commands_of_format_9();
+  commands.push_back(RaiseFormat{.format = 10, .by = "the version after that"});
+  // A gang whose run is aborted while one member still runs.
+  StageSpec gang = stage("gang", 2);
+  gang.settings.gang = true;
+  StageSpec join = stage("join", 1);
+  join.after = {"gang"};
+  join.settings.when = StageCondition::none_failed;
+  commands.insert(commands.end(),
+                  {RegisterAgent{agent_record("agent-gang", wall(10'900))},
+                   SubmitJob{.job = job_spec("train", {gang, join}), .at = wall(10'901)},
+                   launch(key("spark", "rank-0"), "agent-gang", JobRef{JobId("train"), 0, 0, 1}),
+                   launch(key("spark", "rank-1"), "agent-gang", JobRef{JobId("train"), 0, 1, 1}),
+                   end_of(key("spark", "rank-1"), TaskState::failed),
+                   SetDocument{registry::job_history_document, Bytes("500"), 0, {}, wall(10'902)}});
+  // A stage that runs again because its outputs are lost.
+  StageSpec make = stage("make", 1);
+  make.settings.outputs = {"file"};
+  StageSpec use = stage("use", 1);
+  use.after = {"make"};
+  const TaskStatus no_inputs{.task = TaskId("use"),
+                             .state = TaskState::failed,
+                             .reason = "files",
+                             .message =
+                                 "cannot copy the files of task lost.make.0.1 from the agent at "
+                                 "a:1: the task's files are not kept any more",
+                             .at = wall(10'951)};
+  commands.insert(commands.end(),
+                  {SubmitJob{.job = job_spec("lost", {make, use}), .at = wall(10'950)},
+                   launch(key("spark", "make"), "agent-gang", JobRef{JobId("lost"), 0, 0, 1}),
+                   end_of(key("spark", "make"), TaskState::finished),
+                   launch(key("spark", "use"), "agent-gang", JobRef{JobId("lost"), 1, 0, 1}),
+                   EndTask{key("spark", "use"), no_inputs, {}}});
+  AgentRecord held = agent_record("agent-held", wall(11'000));
+  held.holder = {.boot = "b", .directory = "d", .origin = "10.0.0.1", .log = ClusterUid(5)};
+  commands.insert(commands.end(),
+                  {RegisterAgent{held},
+                   SubmitJob{.job = job_spec("cut-off", {stage("s", 1)}), .at = wall(11'001)},
+                   launch(key("jobs", "resumed"), "agent-held", JobRef{JobId("cut-off"), 0, 0, 1}),
+                   LoseAgent{.agent = held.id, .reason = "silent", .at = wall(11'002)},
+                   ResumeTasks{.agent = held.id, .tasks = {TaskId("resumed")}},
+                   BeginTerm{.term = 1u << 30, .leader = NodeId(1), .cluster = ClusterUid(5)}});
+  return commands;
+}
+
 // Returns the bytes of a stored file. With CLUSTER_REWRITE_STORED=1, a missing file is created from
 // `made`. Use this only for a new version, never for an old one.
 std::string stored_file(const std::string& name, const std::string& made) {
@@ -495,8 +541,10 @@ struct StoredFormat {
 };
 
 std::vector<StoredFormat> stored_formats() {
-  return {
-      {"4", commands_of_format_4()}, {"8", commands_of_format_8()}, {"9", commands_of_format_9()}};
+  return {{"4", commands_of_format_4()},
+          {"8", commands_of_format_8()},
+          {"9", commands_of_format_9()},
+          {"10", commands_of_format_10()}};
 }
 
 }  // namespace

@@ -1,0 +1,117 @@
+#include "master/parts/absent_tasks.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "master/parts/tasks.hpp"
+#include "model/task_ends.hpp"
+#include "registry/state/format.hpp"
+#include "registry/state/lifecycle.hpp"
+#include "registry/state/resumption.hpp"
+#include "registry/state/task_volumes.hpp"
+
+namespace cluster::master {
+namespace {
+
+constexpr std::size_t lost_tasks_read_max = 2'000;
+
+// A failure is not taken over, because the outage may have caused it, and it would use an attempt.
+bool is_worth_resuming(const TaskStatus& status) {
+  if (!is_terminal(status.state)) return status.state != TaskState::killing;
+  return status.state == TaskState::finished ||
+         (status.state == TaskState::lost && is_stopped_by_shutdown(status));
+}
+
+// True unless the instance may have got other volumes than those that this task writes to.
+bool has_its_volumes(const Parts& parts, const TaskRecord& task) {
+  const JobRecord* job = parts.state.find(task.job->job);
+  if (job == nullptr) return false;
+  const std::vector<std::string> names = volumes_of(job->spec, task.job->index);
+  if (names.empty()) return true;
+  // The controller of an ordered service, or a launch, may be assigning new ones right now.
+  if (is_pinned(job->spec) || parts.tasks.launches_count() > 0) return false;
+  const ServiceVolumes volumes = registry::find_service_volumes(parts.state, job->spec.service);
+  return std::ranges::all_of(names, [&](const std::string& name) {
+    const VolumeHome* home = find_home(volumes, task.job->index, name);
+    return home != nullptr && home->agent == task.agent.value() && !home->must_stop;
+  });
+}
+
+}  // namespace
+
+void lose_tasks_if(Timestamp at, const Parts& parts, const AgentId& agent, const LossCause& cause,
+                   const std::function<bool(const TaskRecord&)>& is_lost, Effects& effects) {
+  const TasksOfAgent* its = parts.state.tasks_of(agent);
+  if (its == nullptr || its->held.empty()) return;  // All have ended.
+  for (const TaskKey& key : its->keys) {
+    const TaskRecord& task = *parts.state.find(key);
+    if (is_terminal(task.status.state) || !is_lost(task) || parts.tasks.is_ending(key)) continue;
+    effects.propose(
+        EndTask{.key = key,
+                .status = {.task = key.task,
+                           .state = TaskState::lost,
+                           .sequence = task.status.sequence + registry::lost_sequence_step,
+                           .reason = cause.reason,
+                           .message = cause.message,
+                           .at = at.wall},
+                .steps = {}});
+  }
+}
+
+void lose_unreported_tasks(Timestamp at, const Parts& parts,
+                           const wire::RegisterAgentRequest& request, const LossCause& cause,
+                           Effects& effects) {
+  std::set<TaskKey> reported;
+  for (const wire::AgentTask& task : request.tasks) {
+    reported.insert({task.framework, task.status.task});
+  }
+  const auto is_unreported = [&](const TaskRecord& task) { return !reported.contains(task.key); };
+  lose_tasks_if(at, parts, request.agent, cause, is_unreported, effects);
+}
+
+bool runs_only_strays(const ClusterState& state, const wire::RegisterAgentRequest& request) {
+  bool runs_any = false;
+  for (const wire::AgentTask& task : request.tasks) {
+    if (is_terminal(task.status.state)) continue;
+    const TaskRecord* record = state.find(TaskKey{task.framework, task.status.task});
+    if (record != nullptr && !is_terminal(record->status.state)) return false;
+    runs_any = true;
+  }
+  return runs_any;
+}
+
+bool has_resumable_task(const ClusterState& state, const AgentId& agent) {
+  const TasksOfAgent* its = state.tasks_of(agent);
+  return its != nullptr && std::ranges::any_of(its->keys, [&](const TaskKey& key) {
+           return registry::is_resumable(state, *state.find(key));
+         });
+}
+
+ResumeTasks tasks_to_resume(const Parts& parts, const wire::RegisterAgentRequest& request) {
+  ResumeTasks command{.agent = request.agent, .tasks = {}};
+  if (parts.state.format() < registry::format_of_resumption) return command;
+  for (const wire::AgentTask& task : request.tasks) {
+    if (task.framework != jobs_framework() || !is_worth_resuming(task.status)) continue;
+    // Open tasks are included, because their loss may be in progress.
+    const TaskRecord* record = parts.state.find(TaskKey{task.framework, task.status.task});
+    if (record == nullptr || !record->job || !has_its_volumes(parts, *record)) continue;
+    command.tasks.push_back(task.status.task);
+  }
+  return command;
+}
+
+TaskId forget_replaced_tasks(const ClusterState& state, const TaskId& first, Effects& effects) {
+  if (state.format() < registry::format_of_resumption) return {};
+  const std::set<TaskKey>& ended = state.ended_tasks();
+  std::size_t read = 0;
+  for (auto key = ended.lower_bound({jobs_framework(), first});
+       key != ended.end() && key->framework == jobs_framework(); ++key) {
+    if (++read > lost_tasks_read_max) return key->task;
+    const TaskRecord& task = *state.find(*key);
+    if (task.status.reason != reason_agent_lost || registry::is_resumable(state, task)) continue;
+    effects.propose(AcknowledgeTask{*key});
+  }
+  return {};
+}
+
+}  // namespace cluster::master

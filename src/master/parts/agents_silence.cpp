@@ -1,0 +1,181 @@
+// Agents that do not answer: pings, partitions, loss, and their return.
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/text/text_values.hpp"
+#include "master/parts/absences.hpp"
+#include "master/parts/absent_tasks.hpp"
+#include "master/parts/activity.hpp"
+#include "master/parts/agents.hpp"
+#include "master/parts/sessions.hpp"
+#include "model/task_ends.hpp"
+
+namespace cluster::master {
+namespace {
+
+// While losses are suspended, each check reads about so many tasks of silent agents.
+constexpr std::size_t silent_tasks_read_max = 10'000;
+
+LossCause late_agent(const AgentId& id) {
+  return {reason_agent_lost, "agent " + id.value() + " did not come back in time"};
+}
+
+std::size_t count_tasks_on(const ClusterState& state, const AgentId& id) {
+  const TasksOfAgent* its = state.tasks_of(id);
+  return its == nullptr ? 0 : its->keys.size();
+}
+
+}  // namespace
+
+bool Agents::is_silent(const Agent& link, Time now) const {
+  return link.last_message + losses_.silent_after() <= now;
+}
+
+void Agents::take_census(Timestamp at) {
+  LossPolicy::Census census;
+  for (const auto& [id, link] : agents_) {
+    ++(is_silent(link, at.now) ? census.silent : census.responsive);
+  }
+  losses_.observe(at.now, census);
+  const bool is_suspended = losses_.is_suspended(at.now);
+  if (std::exchange(is_suspended_, is_suspended) == is_suspended) return;
+  if (is_suspended) {
+    parts_.logger.warning("most agents are silent, so none is declared unreachable", "silent",
+                          census.silent, "agents", agents_.size());
+  } else {
+    parts_.logger.info("silent agents are declared unreachable again", "silent", census.silent);
+  }
+  for (const auto& [id, link] : agents_) parts_.activity.on_agent(id);
+}
+
+void Agents::check_silence(Timestamp at, Effects& effects) {
+  take_census(at);
+  std::vector<SessionId> silent;
+  for (auto& [id, link] : agents_) {
+    health_changed(at, id, effects);  // A pause may have ended.
+    const bool is_overdue = link.heard + parts_.options.agent_timeout <= at.now;
+    if (link.session && is_overdue) {
+      silent.push_back(link.session);
+    } else if (link.reconciled) {
+      effects.send(link.session, wire::AgentMessage(wire::AgentPing{}));
+    }
+    if (!is_overdue || link.losing || link.registering || !losses_.may_lose(at.now)) continue;
+    link.losing = true;
+    losses_.on_loss(at.now, count_tasks_on(parts_.state, id));
+    std::string why = "its agent did not answer for " + to_text(parts_.options.agent_timeout);
+    effects.propose(LoseAgent{.agent = id, .reason = std::move(why), .at = at.wall},
+                    if_refused([this, lost = id](Timestamp, const std::string&, Effects&) {
+                      if (auto entry = agents_.find(lost); entry != agents_.end()) {
+                        entry->second.losing = false;
+                      }
+                    }));
+  }
+  // These sessions have a peer that never identified itself.
+  for (const auto& [id, session] : parts_.sessions.all()) {
+    if (session.lane == Lane::agent && !session.agent &&
+        session.heard + parts_.options.agent_timeout <= at.now) {
+      silent.push_back(id);
+    }
+  }
+  for (SessionId session : silent) {
+    parts_.logger.warning("agent silent", "session", session);
+    parts_.sessions.drop(at, session, effects);
+  }
+  if (is_suspended_) check_suspended(at, effects);
+}
+
+// A suspension may have no end. So it does not delay a job that is being stopped, and frameworks
+// hear of their tasks after the partition timeout.
+void Agents::check_suspended(Timestamp at, Effects& effects) {
+  std::size_t read = 0;
+  auto next = agents_.lower_bound(next_suspended_);
+  for (; next != agents_.end() && read < silent_tasks_read_max; ++next) {
+    const auto& [id, link] = *next;
+    const Duration overdue = at.now - link.heard - parts_.options.agent_timeout;
+    if (link.session || link.losing || overdue < Duration::zero()) continue;
+    read += count_tasks_on(parts_.state, id);
+    const auto is_lost = [&](const TaskRecord& task) {
+      if (task.job) {
+        return task.kill_requested && parts_.state.find(task.job->job)->state != JobState::active;
+      }
+      return task.kill_requested ||
+             overdue >= std::max(losses_.partition_timeout(), task.details->unreachable_max);
+    };
+    lose_tasks_if(at, parts_, id, late_agent(id), is_lost, effects);
+  }
+  next_suspended_ = next == agents_.end() ? AgentId() : next->first;
+}
+
+// Ends the tasks of unreachable agents whose `unreachable_max` is over; nobody waits for a task
+// that is to be killed anyway. Removes the agents later, one at a time, because their reservations
+// and volumes are lost with them.
+void Agents::check_unreachable(Timestamp at, Effects& effects) {
+  const auto& unreachable = parts_.state.unreachable_agents();
+  for (const auto& [since, id] : unreachable) {
+    const bool is_coming_back = agents_.contains(id);
+    if (is_coming_back) continue;
+    const Duration away = parts_.absences.of(id, at.now);
+    const auto is_lost = [&](const TaskRecord& task) {
+      if (task.kill_requested) return true;
+      return away >= task.details->unreachable_max && !(is_suspended_ && task.job);
+    };
+    lose_tasks_if(at, parts_, id, late_agent(id), is_lost, effects);
+  }
+  next_lost_ = forget_replaced_tasks(parts_.state, next_lost_, effects);
+  const Duration limit = parts_.options.agent_gone_after;
+  if (limit <= Duration::zero() || is_suspended_) return;
+  for (const auto& [since, id] : unreachable) {
+    const bool is_coming_back = agents_.contains(id);
+    if (is_coming_back || parts_.absences.of(id, at.now) < limit) continue;
+    return effects.propose(
+        audited("the masters' own rule", "declare agent " + id.value() + " gone", at.wall,
+                DeclareGone{.agent = id, .reason = "unreachable for too long", .at = at.wall}));
+  }
+}
+
+// The first agent of a rack that returns would get the replacements for all others, whose tasks
+// would then be killed a moment later.
+bool Agents::awaits_neighbours(const Agent& link, Time now) const {
+  if (now >= link.awaits_until) return false;
+  const auto& unreachable = parts_.state.unreachable_agents();
+  return std::ranges::any_of(unreachable, [&](const auto& other) {
+    return std::chrono::abs(other.first - link.lost_at) <= losses_.partition_timeout() &&
+           has_resumable_task(parts_.state, other.second);
+  });
+}
+
+void Agents::check_returned(Timestamp at) {
+  for (auto& [id, link] : agents_) {
+    if (!link.is_awaiting || awaits_neighbours(link, at.now)) continue;
+    link.is_awaiting = false;
+    parts_.activity.on_agent(id);
+    set_offered(at, id);
+  }
+}
+
+std::vector<wire::AgentProblem> Agents::problems_of(const AgentId& id, const Agent& link,
+                                                    Time now) const {
+  std::vector<wire::AgentProblem> problems = link.health.problems(now);
+  claims_.add_problems(id, problems);
+  if (link.is_awaiting && link.reconciled) {
+    problems.push_back({.kind = wire::problem_returning,
+                        .message = "it has just returned, and others that were cut off with it "
+                                   "may still return with their tasks",
+                        .blocks_launches = true});
+  }
+  if (!is_suspended_ || !is_silent(link, now)) return problems;
+  const Time until = losses_.suspended_until();
+  const std::string end =
+      until == time_never
+          ? "while no agent answers"
+          : "for another " +
+                to_text(std::chrono::ceil<std::chrono::seconds>(std::max(until, now) - now));
+  problems.push_back(
+      {.kind = wire::problem_partition,
+       .message = "most agents fell silent together, so their tasks are not replaced " + end,
+       .blocks_launches = true});
+  return problems;
+}
+
+}  // namespace cluster::master

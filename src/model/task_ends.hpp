@@ -1,0 +1,32 @@
+// Classifies the ends of tasks. `apply` uses these texts and functions, so a change of them needs a
+// new format of the state.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "cluster/task.hpp"
+
+namespace cluster {
+
+inline constexpr const char* reason_agent_lost = "agent_lost";
+// Agents send this message with the reason "machine_restarted" only after a clean shutdown.
+inline constexpr const char* stopped_by_shutdown = "it was stopped by a shutdown of its machine";
+
+inline bool is_stopped_by_shutdown(const TaskStatus& status) {
+  return status.reason == "machine_restarted" && status.message.starts_with(stopped_by_shutdown);
+}
+
+// Returns what the message adds to the reason and the exit status.
+inline std::string detail_of(const TaskStatus& status) {
+  if (status.message == status.reason) return {};
+  if (!status.exit) return status.message;
+  const std::string known = status.exit->signal != 0
+                                ? "died of signal " + std::to_string(status.exit->signal)
+                                : "exited with code " + std::to_string(status.exit->code);
+  if (status.message == known) return {};
+  const std::string prefix = known + "; ";
+  return status.message.substr(status.message.starts_with(prefix) ? prefix.size() : 0);
+}
+
+}  // namespace cluster
