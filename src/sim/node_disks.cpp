@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "replog/recovery/new_cluster.hpp"
 #include "replog/storage/directory.hpp"
 
 namespace cluster::sim {
@@ -82,6 +83,19 @@ void NodeDisks::release() {
 void NodeDisks::wipe() {
   for (auto& [path, directory] : directories_) directory = Directory{};
   for (auto& [path, disk] : snapshots_) disk = SnapshotDisk{};
+}
+
+void NodeDisks::restore(const NodeDisks& backup, ClusterUid cluster) {
+  wipe();
+  for (const auto& [path, disk] : backup.snapshots_) snapshots_[path].stored = disk.stored;
+  for (const auto& [path, saved] : backup.directories_) {
+    Directory& directory = directories_[path];
+    directory.identity = saved.identity;
+    directory.identity.cluster = cluster;
+    directory.disk = saved.disk;
+    directory.disk.promised =
+        replog::ballot_beyond(saved.disk.promised.round, saved.identity.member);
+  }
 }
 
 std::uint64_t NodeDisks::limit_snapshots(std::size_t room) {

@@ -21,6 +21,8 @@ class NodeDisks final : public replog::Disks {
   // Marks everything that the last process had open as unused.
   void release();
   void wipe();
+  // Takes over the data of `backup` as that of a new cluster with higher terms, as a restore does.
+  void restore(const NodeDisks& backup, ClusterUid cluster);
   // Snapshots that are written from now on fail after this many bytes. Returns how many have failed
   // since the last call.
   std::uint64_t limit_snapshots(std::size_t room);

@@ -127,9 +127,14 @@ Paths harder_paths(WorkloadKind workload) {
       return {"a batch was retried",
               "a disk failed during a snapshot",
               "a framework failed over while its tasks were unreachable",
+              "a lost task was resumed",
               "a master was upgraded",
               "a wall clock jumped",
-              "an agent was upgraded"};
+              "all agents were cut off",
+              "an agent was cloned",
+              "an agent was upgraded",
+              "the leader lost all agents",
+              "the masters were restored from an old backup"};
     case WorkloadKind::services:
     case WorkloadKind::volumes: return {"a disk failed during a snapshot", "a wall clock jumped"};
     case WorkloadKind::schedules: break;

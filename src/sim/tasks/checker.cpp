@@ -27,8 +27,16 @@ void TaskChecker::on_entry(Position at, const std::vector<ClusterEvent>& events,
   if (at <= newest_) return;
   newest_ = at;
   for (const ClusterEvent& event : events) {
-    if (event.kind == ClusterEvent::Kind::task_launched) {
-      launched(event.task);
+    if (event.kind == ClusterEvent::Kind::job_submitted) jobs_.insert(event.job);
+    if (event.kind == ClusterEvent::Kind::agent_lost && expects_survival_ &&
+        state.agents().size() > 1) {
+      violated("agent " + event.agent.value() +
+               " was given up, although all were cut off together");
+    }
+    if (event.kind == ClusterEvent::Kind::task_launched && event.message == launch_is_resumed) {
+      reopened(event.task);
+    } else if (event.kind == ClusterEvent::Kind::task_launched) {
+      launched(event.task, event.job);
       if (!event.account.role.empty()) check_limits(state);
     }
     if (event.kind == ClusterEvent::Kind::task_ended) ended(event.task, state);
@@ -41,7 +49,8 @@ void TaskChecker::check_limits(const ClusterState& state) {
   for (const auto& [name, role] : state.roles()) {
     Resources used;
     for (const auto& [key, task] : state.tasks()) {
-      if (!task.job || is_terminal(task.status.state)) continue;
+      // A limit keeps tasks from starting, but does not end one that returns.
+      if (!task.job || is_terminal(task.status.state) || resumed_.contains(key)) continue;
       const StageSpec& stage = state.find(task.job->job)->spec.stages[task.job->stage];
       const bool is_within = rules::is_role_within(role_of(stage), name);
       if (is_within) used += task.resources;
@@ -54,12 +63,39 @@ void TaskChecker::check_limits(const ClusterState& state) {
   }
 }
 
-void TaskChecker::launched(const TaskKey& key) {
+void TaskChecker::on_restore(const TaskChecker& backup) {
+  digests_ = backup.digests_;
+  newest_ = backup.newest_;
+  batches_ = backup.batches_;
+  jobs_ = backup.jobs_;
+  for (auto& [key, life] : lives_) {
+    const auto saved = backup.lives_.find(key);
+    life.is_forgotten = saved == backup.lives_.end();
+    life.is_ambiguous = life.is_forgotten && !jobs_.contains(life.job);
+    life.is_open = !life.is_forgotten && saved->second.is_open;
+    life.end = life.is_forgotten ? TaskStatus{.state = TaskState::lost} : saved->second.end;
+  }
+}
+
+void TaskChecker::reopened(const TaskKey& key) {
+  logger_.info("resumption committed", "task", key.task);
+  Life& life = lives_[key];
+  if (life.is_open || life.end.state != TaskState::lost) {
+    violated(name_of(key) + " was resumed, but it was not lost");
+  }
+  life.is_open = true;
+  resumed_.insert(key);
+}
+
+void TaskChecker::launched(const TaskKey& key, const JobId& job) {
   logger_.info("launch committed", "task", key.task);
   Life& life = lives_[key];
   if (life.is_open) violated(name_of(key) + " was launched again before its end");
-  life.launches += 1;
   life.is_open = true;
+  life.job = job;
+  // The backup may contain a launch that nobody had applied yet. It permits no second start.
+  if (std::exchange(life.is_forgotten, false)) return;
+  life.launches += 1;
   life.exit.reset();
   life.client = 0;
 }
@@ -81,6 +117,7 @@ void TaskChecker::ended(const TaskKey& key, const ClusterState& state) {
                life.end.reason);
   if (life.end.reason == "evicted") ++evicted_;
   if (life.end.state == TaskState::lost) return;  // Nobody knows whether it runs.
+  if (life.is_ambiguous) return;
   if (life.is_running) {
     violated(name_of(key) + " is recorded as " + text_of(life.end) + ", but it still runs");
   }
@@ -96,7 +133,9 @@ void TaskChecker::ended(const TaskKey& key, const ClusterState& state) {
 void TaskChecker::on_process_started(const TaskKey& key, std::uint32_t restarts) {
   logger_.info("process started", "task", key.task, "restarts", restarts);
   Life& life = lives_[key];
-  if (life.is_running) violated(name_of(key) + " runs twice at the same time");
+  const bool was_running = std::exchange(life.is_running, true);
+  if (life.is_ambiguous) return;
+  if (was_running) violated(name_of(key) + " runs twice at the same time");
   if (restarts == 0) life.starts += 1;
   if (life.starts > life.launches) {
     violated(name_of(key) + " was started " + std::to_string(life.starts) +
@@ -105,7 +144,6 @@ void TaskChecker::on_process_started(const TaskKey& key, std::uint32_t restarts)
   if (!life.is_open && life.end.state != TaskState::lost) {
     violated(name_of(key) + " is started although it is recorded as " + text_of(life.end));
   }
-  life.is_running = true;
 }
 
 void TaskChecker::on_process_ended(const TaskKey& key, std::optional<TaskExit> exit) {
@@ -113,6 +151,10 @@ void TaskChecker::on_process_ended(const TaskKey& key, std::optional<TaskExit> e
   Life& life = lives_[key];
   life.is_running = false;
   life.exit = exit;
+  if (expects_survival_ && life.job && !life.is_open && exit && exit->signal != 0) {
+    violated(name_of(key) +
+             " was killed when its agent returned, although nothing had replaced it");
+  }
 }
 
 void TaskChecker::on_update(const FrameworkId& framework, std::uint64_t client,

@@ -8,6 +8,9 @@
 //      follows the end.
 //   5. A role never uses more than its limit.
 //   6. Batches follow their conditions (batches.hpp).
+//   7. Rule 2 also holds with cloned agents, and for the jobs in a backup that is restored.
+//   8. If agents are only cut off all together, they lose no tasks. A single agent does, but those
+//      of jobs are not killed when it returns.
 //
 // The checker learns of entries as soon as the first master has applied them.
 #pragma once
@@ -16,6 +19,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -45,6 +49,13 @@ class TaskChecker {
   // A framework's handler gets an update. `client` is another number for each `Scheduler`.
   void on_update(const FrameworkId&, std::uint64_t client, const TaskStatus&);
 
+  // The masters return to the entries that `backup`, an earlier copy of this checker, had seen.
+  void on_restore(const TaskChecker& backup);
+  // Switches rule 8 on or off.
+  void expect_survival(bool is_expected) { expects_survival_ = is_expected; }
+  bool expects_survival() const { return expects_survival_; }
+  std::uint64_t resumed() const { return resumed_.size(); }
+
   // True if the task has a process now, whatever anybody knows of it.
   bool is_running(const TaskKey& key) const {
     const auto life = lives_.find(key);
@@ -68,9 +79,13 @@ class TaskChecker {
     std::uint64_t client = 0;
     std::uint64_t shown = 0;
     bool is_over = false;
+    JobId job;
+    bool is_forgotten = false;  // It was launched after the backup that was restored.
+    bool is_ambiguous = false;  // So was its job, and a new job may use the same ids.
   };
 
-  void launched(const TaskKey&);
+  void launched(const TaskKey&, const JobId&);
+  void reopened(const TaskKey&);
   void ended(const TaskKey&, const ClusterState&);
   void check_limits(const ClusterState&);
 
@@ -82,6 +97,9 @@ class TaskChecker {
   BatchRules batches_;
   std::uint64_t ended_ = 0;
   std::uint64_t evicted_ = 0;
+  std::set<TaskKey> resumed_;
+  std::set<JobId> jobs_;
+  bool expects_survival_ = false;
 };
 
 std::string name_of(const TaskKey&);  // "task t1 of framework f"

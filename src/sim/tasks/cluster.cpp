@@ -15,7 +15,7 @@ using std::chrono::seconds;
 
 namespace {
 
-constexpr ClusterUid cluster_id{7};
+constexpr std::uint64_t first_clone_process = 1'000'000;
 constexpr std::uint16_t port = 5050;
 
 AgentId id_of(const SimAgent& agent) {
@@ -81,7 +81,7 @@ void TaskCluster::start(SimMaster& master) {
   CLUSTER_CHECK(listener.has_value(), "a master's address is free", master.name);
   master.registry = std::make_unique<registry::RegistryDriver>(host);
   LogOptions of_log{.directory = "log",
-                    .cluster = cluster_id,
+                    .cluster = log_id_,
                     .self = master.peer.id,
                     .listen = master.peer.endpoint,
                     .request_timeout = LogOptions().request_timeout * options_.pace,
@@ -101,7 +101,7 @@ void TaskCluster::start(SimMaster& master) {
   master.driver = std::make_unique<master::MasterDriver>(
       host, *listener, *master.log, *master.registry,
       master::MasterOptions{.self = master.peer.id,
-                            .cluster = cluster_id,
+                            .cluster = log_id_,
                             .members = std::move(members),
                             .ping_interval = options_.ping_interval * options_.pace,
                             .agent_timeout = options_.agent_timeout * options_.pace,
@@ -194,7 +194,10 @@ agentlib::CoreOptions TaskCluster::options_of(const SimAgent& agent) const {
   options.total = options_.resources;
   options.attributes = {{"zone", agent.zone}};
   options.isolation = "simulated";
+  if (agent.machine->volume_report) options.volumes = agent.machine->volume_report();
   if (!agent.is_old) options.features = options_.features;
+  if (!agent.is_old)
+    options.holder = {.boot = std::to_string(agent.boots), .directory = agent.name};
   options.resend_interval = seconds(1) * options_.pace;
   options.stop_timeout = seconds(1) * options_.pace;
   options.disk_pause = milliseconds(300) * options_.pace;
@@ -228,6 +231,7 @@ void TaskCluster::crash(SimAgent& agent) {
 }
 
 void TaskCluster::crash_all() {
+  for (SimAgent& clone : clones_) crash(clone);
   for (SimAgent& agent : agents_) crash(agent);
   for (SimMaster& master : masters_) crash(master);
 }
@@ -235,6 +239,7 @@ void TaskCluster::crash_all() {
 void TaskCluster::fail_machine(SimAgent& agent) {
   crash(agent);
   agent.machine->fail();
+  agent.boots += 1;
 }
 
 void TaskCluster::replace(SimAgent& agent) {
@@ -244,6 +249,54 @@ void TaskCluster::replace(SimAgent& agent) {
   agent.directories += 1;
   agent.disk.identity.agent = id_of(agent);
   start(agent);
+}
+
+SimAgent& TaskCluster::clone(const SimAgent& original) {
+  SimAgent& copy = clones_.emplace_back();
+  copy.name = "clone-" + std::to_string(clones_.size());
+  copy.zone = original.zone;
+  copy.process.id = ProcessId(first_clone_process + clones_.size());
+  if (options_.logger) copy.process.logger = options_.logger(copy.name);
+  copy.machine = std::make_unique<TaskMachine>(world_, checker_, options_.plan);
+  copy.disk = {.identity = original.disk.identity, .tasks = original.disk.tasks};
+  // The real launcher ends the tasks of another boot like this.
+  for (auto& [key, row] : copy.disk.tasks) {
+    if (is_terminal(row.status.state)) continue;
+    row.is_restarting = false;
+    row.status.state = TaskState::lost;
+    row.status.reason = agentlib::reason_machine_restarted;
+    row.status.sequence += 1;
+  }
+  start(copy);
+  return copy;
+}
+
+MastersBackup TaskCluster::back_up() const {
+  MastersBackup backup{.disks = {}, .checker = checker_};
+  for (const SimMaster& master : masters_) backup.disks.push_back(master.disks);
+  return backup;
+}
+
+void TaskCluster::restore(const MastersBackup& backup) {
+  checker_.logger().info("the masters are restored", "position", backup.checker.newest());
+  log_id_ = ClusterUid(log_id_.value() + 1);
+  for (std::size_t i = 0; i < masters_.size(); ++i) {
+    crash(masters_[i]);
+    masters_[i].disks.restore(backup.disks[i], log_id_);
+  }
+  checker_.on_restore(backup.checker);
+  if (options_.on_restore) options_.on_restore();
+  for (SimMaster& master : masters_) start(master);
+}
+
+void TaskCluster::cut_agents_off(const SimMaster* only) {
+  for (const SimMaster& master : masters_) {
+    if (only != nullptr && only != &master) continue;
+    for (const SimAgent& agent : agents_) {
+      network_.cut(agent.process.id, master.process.id);
+      network_.cut(master.process.id, agent.process.id);
+    }
+  }
 }
 
 void TaskCluster::look() {

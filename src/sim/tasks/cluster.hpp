@@ -61,6 +61,8 @@ struct TaskClusterOptions {
       ask_agent{};
   // Called after a master has applied an entry.
   std::function<void(Position, const std::vector<ClusterEvent>&, const ClusterState&)> on_entry{};
+  // Called when the masters were restored from a backup, before they start.
+  std::function<void()> on_restore{};
 };
 
 struct SimMaster {
@@ -90,6 +92,7 @@ struct SimAgent {
   AgentDisk disk;
   std::unique_ptr<TaskMachine> machine;
   std::uint32_t directories = 1;  // Each has an agent of its own.
+  std::uint32_t boots = 1;
   // The current process and what runs in it.
   Process* host = nullptr;
   std::unique_ptr<SimLauncher> launcher;
@@ -98,6 +101,11 @@ struct SimAgent {
   bool is_up = false;
   bool has_ended = false;  // Its driver has failed or was stopped, and must be started again.
   bool is_old = false;     // It runs the earlier version.
+};
+
+struct MastersBackup {
+  std::vector<NodeDisks> disks;
+  TaskChecker checker;
 };
 
 class TaskCluster {
@@ -122,6 +130,12 @@ class TaskCluster {
   void fail_machine(SimAgent&);  // Kills the agent and its tasks, as when the power fails.
   // Starts the agent in a new directory, as operators do after it was declared gone.
   void replace(SimAgent&);
+  // Starts a copy of the agent's directory on a new machine, which is not among `agents`.
+  SimAgent& clone(const SimAgent&);
+  MastersBackup back_up() const;
+  void restore(const MastersBackup&);  // Restarts all masters from it, as a new cluster.
+  // Cuts all agents off from one master, or from all if it is null.
+  void cut_agents_off(const SimMaster* only = nullptr);
   // Restarts a master or an agent with the present version.
   template <class Machine>
   void upgrade(Machine& machine) {
@@ -155,6 +169,8 @@ class TaskCluster {
   TaskChecker checker_;
   std::deque<SimMaster> masters_;
   std::deque<SimAgent> agents_;
+  std::deque<SimAgent> clones_;
+  ClusterUid log_id_{7};
   std::uint64_t terms_ = 0;
   // Includes dead processes, because events may still refer to them.
   std::vector<std::unique_ptr<Process>> processes_;

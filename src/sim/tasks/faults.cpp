@@ -91,6 +91,9 @@ void TaskFaults::begin() {
   });
   times_.repeat(plan_.snapshot, [this] { limit_snapshots(any_master()); });
   times_.repeat(plan_.upgrade, [this] { upgrade(); });
+  times_.repeat(plan_.blackout, [this] { blackout(); });
+  times_.repeat(plan_.clone, [this] { clone_agent(); });
+  times_.repeat(plan_.restore, [this] { back_up_and_restore(); });
   plan_step_crash();
   repair();
 }

@@ -34,6 +34,9 @@ struct TaskFaultPlan {
   Duration clock{};     // A wall clock jumps.
   Duration snapshot{};  // A master's disk fails in the middle of a snapshot.
   Duration upgrade{};   // A master or an agent of the earlier version is upgraded.
+  Duration blackout{};  // All agents are cut off from all masters, or from the leader.
+  Duration clone{};     // A second machine runs a copy of an agent's directory for a while.
+  Duration restore{};   // Happens once: the masters are backed up, and later restored.
   // Crashes any process between two events: once within this number of steps; 0: never.
   std::uint64_t crash_steps = 0;
   std::uint64_t crashes_max = ~std::uint64_t{0};  // The crashes end after this many.
@@ -85,6 +88,11 @@ class TaskFaults {
   void repair();  // Repeated: what an operator or a supervisor of processes does.
   void repair(SimAgent&);
   void plan_step_crash();
+  // faults_mistakes.cpp
+  bool are_agents_connected();
+  void blackout();
+  void clone_agent();
+  void back_up_and_restore();
 
   World& world_;
   Network& network_;
@@ -95,6 +103,8 @@ class TaskFaults {
   TaskFaultPlan plan_;
   FaultTimes times_;
   Time masters_off_until_{};
+  bool is_blacked_out_ = false;
+  bool has_backup_ = false;
   std::uint64_t crashes_ = 0;
   std::uint64_t crash_at_step_ = ~std::uint64_t{0};
 };

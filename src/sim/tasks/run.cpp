@@ -32,6 +32,7 @@ struct TaskRunPlan {
   Duration fault_time{};
   bool is_sharing = false;  // See `TaskJobs`.
   std::optional<JobSpec> pipeline{};
+  bool expects_survival = false;  // See `TaskChecker`.
 };
 
 // The behaviour of a task depends only on the seed, its id and the number of its run.
@@ -141,18 +142,52 @@ TaskRunPlan harder_plan_of_tasks(std::uint64_t seed) {
   return plan;
 }
 
+// Some of the later seeds also mislead the masters.
+TaskRunPlan with_mistakes(TaskRunPlan plan, std::uint64_t seed) {
+  const bool is_current = plan.cluster.format == 0 && plan.cluster.old_format == 0;
+  if (seed < harder_seeds || !is_current) return plan;
+  TaskFaultPlan& faults = plan.faults;
+  switch (Random(seed ^ 0x3157).below(6)) {
+    case 0:  // Nothing happens that could justify the loss of a task.
+      faults = {
+          .master_crash = faults.master_crash * 5, .clock = faults.clock, .blackout = seconds(1)};
+      plan.network = {};
+      plan.pipeline.reset();
+      plan.is_sharing = false;
+      plan.expects_survival = true;
+      plan.fault_time = seconds(12);
+      break;
+    case 1:
+      faults.blackout = seconds(1);
+      plan.fault_time = seconds(8);
+      break;
+    case 2:
+      faults.clone = seconds(2);
+      plan.fault_time = seconds(8);
+      break;
+    case 3:  // Frameworks would notice that the masters have forgotten their tasks.
+      plan.frameworks.frameworks = 0;
+      faults.framework_crash = faults.takeover = {};
+      faults.restore = seconds(1);
+      plan.fault_time = seconds(6);
+      break;
+    default: break;
+  }
+  return plan;
+}
+
 class TaskRun {
  public:
   explicit TaskRun(const LogRunOptions& options)
       : options_(options),
-        plan_(harder_plan_of_tasks(options.seed)),
+        plan_(with_mistakes(harder_plan_of_tasks(options.seed), options.seed)),
         world_(options.seed),
         logs_(world_, options.log_sink, options.log_level),
         cluster_(world_, network_, cluster_options()),
         frameworks_(world_, network_, cluster_, coverage_, plan_.frameworks, logs_.loggers()),
         jobs_(world_, cluster_, plan_.is_sharing, plan_.pipeline),
-        faults_(world_, network_, cluster_, &frameworks_, frameworks_.processes(), coverage_,
-                plan_.faults) {
+        faults_(world_, network_, cluster_, frameworks_.size() > 0 ? &frameworks_ : nullptr,
+                frameworks_.processes(), coverage_, plan_.faults) {
     network_.faults = plan_.network;
     for (SimMaster& master : cluster_.masters()) {
       master.process.disk_max = milliseconds(one_of(world_.random(), {1, 2, 10}));
@@ -167,10 +202,12 @@ class TaskRun {
   LogRunResult run() {
     cluster_.start_all();
     frameworks_.start_all();
+    cluster_.checker().expect_survival(plan_.expects_survival);
     faults_.begin();
     history_.run_for(plan_.fault_time);
     faults_.end();
     history_.run_for(milliseconds(200));
+    cluster_.checker().expect_survival(false);
     frameworks_.stop();
     jobs_.stop();
     const Time limit = world_.now() + settle_max;
@@ -179,6 +216,7 @@ class TaskRun {
     }
     const std::string problem = cluster_.checker().violation() ? "" : unsettled();
     coverage_.count("a task made room for a more important one", cluster_.checker().evicted());
+    coverage_.count("a lost task was resumed", cluster_.checker().resumed());
     coverage_.count("a batch was retried", jobs_.retries());
     return history_.result(options_.seed, problem, frameworks_.operations() + jobs_.operations(),
                            coverage_);

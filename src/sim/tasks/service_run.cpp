@@ -27,7 +27,7 @@ struct ServiceRunPlan {
   bool has_volumes = false;
 };
 
-ServiceRunPlan plan_of_services(std::uint64_t seed) {
+ServiceRunPlan plan_of_services(std::uint64_t seed, WorkloadKind workload) {
   Random random(seed ^ 0x5e4f);
   ServiceRunPlan plan;
   // This choice has its own randomness, so that the stored seeds keep their histories.
@@ -53,7 +53,12 @@ ServiceRunPlan plan_of_services(std::uint64_t seed) {
   faults.problem = milliseconds(one_of(random, {0, 0, 2000}));
   faults.gone = milliseconds(one_of(random, {0, 0, 0, 5000}));
   faults.drain = milliseconds(one_of(random, {0, 2000, 4000}));
-  if (seed >= harder_seeds) add_harder_faults(faults, seed);
+  if (seed < harder_seeds) return plan;
+  add_harder_faults(faults, seed);
+  Random of_mistakes(seed ^ 0x3157);
+  if (of_mistakes.chance(1, 4)) faults.blackout = seconds(3);
+  if (of_mistakes.chance(1, 4) && workload == WorkloadKind::volumes)
+    faults.restore = plan.fault_time / 4;
   return plan;
 }
 
@@ -61,7 +66,7 @@ class ServiceRun {
  public:
   explicit ServiceRun(const LogRunOptions& options)
       : options_(options),
-        plan_(plan_of_services(options.seed)),
+        plan_(plan_of_services(options.seed, options.workload)),
         world_(options.seed),
         logs_(world_, options.log_sink, options.log_level),
         cluster_(world_, network_, cluster_options()),
@@ -121,6 +126,7 @@ class ServiceRun {
                         .move_pause = milliseconds(300)};
     if (is_of_volumes()) {
       options.agents = 4;
+      options.on_restore = [this] { volumes_->on_restore(); };
       options.features = VolumeUsers::features();
       options.ask_agent = [this](const SimMaster& from, const auto& request, auto done) {
         volumes_->disks().ask(from, request, std::move(done));

@@ -1,0 +1,68 @@
+// Faults that mislead the masters: all agents are cut off, an agent is cloned, or the masters are
+// restored from an old backup.
+#include <algorithm>
+#include <memory>
+
+#include "registry/state/format.hpp"
+#include "sim/tasks/faults.hpp"
+
+namespace cluster::sim {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+bool TaskFaults::are_agents_connected() {
+  const SimMaster* leader = cluster_.leader();
+  return leader != nullptr && std::ranges::all_of(cluster_.agents(), [&](const SimAgent& agent) {
+           return leader->core->is_connected(agent.disk.identity.agent);
+         });
+}
+
+void TaskFaults::blackout() {
+  if (is_blacked_out_ || !are_agents_connected()) return;
+  is_blacked_out_ = true;
+  Random& random = world_.random();
+  const SimMaster* only =
+      cluster_.masters().size() > 1 && random.chance(1, 3) ? cluster_.leader() : nullptr;
+  coverage_.count(only != nullptr ? "the leader lost all agents" : "all agents were cut off");
+  cluster_.cut_agents_off(only);
+  const Duration time = only != nullptr ? seconds(6) : between(random, seconds(2), seconds(6));
+  world_.after(time, [this, only, terms = cluster_.terms()] {
+    is_blacked_out_ = false;
+    if (!times_.is_on()) return;
+    network_.heal();
+    if (only == nullptr || !cluster_.checker().expects_survival()) return;
+    if (cluster_.terms() > terms) return coverage_.count("a leader without agents was replaced");
+    cluster_.checker().violated(only->name + " still leads, although agents reach only the others");
+  });
+}
+
+// The original may be down or cut off meanwhile, so either of the two can end up holding the id.
+void TaskFaults::clone_agent() {
+  const SimMaster* leader = cluster_.leader();
+  const SimAgent& original = any_agent();
+  if (leader == nullptr || original.is_old) return;
+  if (leader->registry->state().format() < registry::format_of_agent_holders) return;
+  coverage_.count("an agent was cloned");
+  SimAgent& clone = cluster_.clone(original);
+  world_.after(between(world_.random(), milliseconds(500), seconds(8)), [this, &clone] {
+    const bool holds_id = clone.driver->core().registrations() > 0;
+    coverage_.count(holds_id ? "a clone took over" : "a clone was kept out");
+    cluster_.fail_machine(clone);
+  });
+}
+
+void TaskFaults::back_up_and_restore() {
+  const SimMaster* leader = cluster_.leader();
+  if (has_backup_ || leader == nullptr) return;
+  if (leader->registry->state().format() < registry::format_of_resumption) return;
+  has_backup_ = true;
+  const auto backup = std::make_shared<MastersBackup>(cluster_.back_up());
+  world_.after(between(world_.random(), plan_.restore / 4, plan_.restore * 2), [this, backup] {
+    if (!times_.is_on()) return;
+    coverage_.count("the masters were restored from an old backup");
+    cluster_.restore(*backup);
+  });
+}
+
+}  // namespace cluster::sim
