@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "text.hpp"
+#include "wire/service_messages.hpp"
 
 namespace cluster::app {
 namespace {
@@ -45,13 +46,29 @@ Result<wire::TaskRow> find_task_of_job(const std::vector<wire::TaskRow>& rows,
                                             running.size() > named_max ? " ..." : "")};
 }
 
+// Finds "db.0", an instance of an ordered service.
+const wire::TaskRow* find_task_of_instance(Client& client, const std::vector<wire::TaskRow>& rows,
+                                           const std::string& name) {
+  const auto instances = client.ask<wire::InstanceRows>(wire::GetInstances{});
+  if (!instances) return nullptr;
+  for (const wire::InstanceRow& instance : instances->rows) {
+    if (!instance.index || fmt::format("{}.{}", instance.service, *instance.index) != name)
+      continue;
+    for (const wire::TaskRow& row : rows) {
+      if (row.job && row.key.task.value() == instance.task) return &row;
+    }
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 void add_task_name(CliCommand command, std::string& task, EndedTask ended) {
   const char* more = ended == EndedTask::allowed ? "; if none runs, its latest one" : "";
   command
       .option("task", task,
-              std::string("The task's id, or the name of a job or service that has one running "
+              std::string("The task's id, an instance (db.0), or the name of a job or service that "
+                          "has one running "
                           "task") +
                   more)
       .not_empty()
@@ -82,6 +99,7 @@ Result<wire::TaskRow> find_task(Client& client, const std::string& name, EndedTa
     if (is_meant && (found == nullptr || row.launched_at >= found->launched_at)) found = &row;
   }
   if (found == nullptr) {
+    if (const auto* instance = find_task_of_instance(client, rows->rows, name)) return *instance;
     auto of_job = find_task_of_job(rows->rows, name, ended);
     if (of_job || !of_job.error().context.empty()) return of_job;
     const std::string meant = nearest(name, known);
