@@ -85,6 +85,7 @@ struct MasterStatus {
   version @12 :Text;
   process @13 :Int64;
   http @14 :Text;                 # Empty: it serves no HTTP.
+  missingKeys @15 :List(Text);
 }
 
 struct AgentRow {
@@ -142,6 +143,7 @@ struct StartExec {
   rows @6 :UInt16;
   columns @7 :UInt16;
   container @8 :Text;             # Empty: where the task's own command runs.
+  wantsStamps @9 :Bool;
 }
 
 struct WriteExec {
@@ -164,6 +166,7 @@ struct ControlExec {
   rows @2 :UInt16;
   columns @3 :UInt16;
   close @4 :Bool;
+  probe @5 :Bool;
 }
 
 struct ExecOutput {
@@ -233,6 +236,9 @@ struct VolumeRow {
   driver @5 :Text;
   id @6 :Text;
   problem @7 :Text;
+  role @8 :Text;
+  generation @9 :UInt64;
+  isStale @10 :Bool;
 }
 
 struct ChangeVolume {
@@ -241,6 +247,42 @@ struct ChangeVolume {
   move @2 :UInt64;
   other @3 :Text;
   wait @4 :Int64;
+}
+
+# Snapshots, backups and restores: see src/wire/volume_messages.hpp.
+struct VolumePart {
+  volume @0 :Text;
+  target @1 :Text;
+  size @2 :UInt64;
+  sha256 @3 :Text;
+  diskBytes @4 :UInt64;
+  role @5 :Text;
+}
+
+struct StartVolumeOperation {
+  operation @0 :UInt64;
+  kind @1 :UInt8;                 # wire::VolumeOperationKind
+  parts @2 :List(VolumePart);
+  replaces @3 :Bool;
+  stopsTasks @4 :Bool;
+  framework @5 :Text;
+  task @6 :Text;
+  command @7 :List(Text);
+}
+
+struct StepVolumeOperation {
+  operation @0 :UInt64;
+  step @1 :UInt8;                 # wire::VolumeStep
+  phase @2 :UInt8;                # wire::VolumePhase
+  data @3 :Data;
+}
+
+struct VolumeOperationStatus {
+  isDone @0 :Bool;
+  data @1 :Data;
+  diskBytes @2 :UInt64;
+  output @3 :Data;
+  error @4 :Data;
 }
 
 struct VolumeProgress {
@@ -460,6 +502,21 @@ struct Deploy {
   job @0 :Spec.JobInfo;
   settings @1 :Text;              # JSON: src/model/service.hpp
   schedule @2 :Text;              # JSON: src/model/schedule.hpp
+  images @3 :List(ImagePin);
+  imageProblem @4 :Text;
+  startGrace @5 :Int64;
+  wantsVersion @6 :Bool;
+  isForced @7 :Bool;
+}
+
+struct ImagePin {
+  image @0 :Text;
+  digest @1 :Text;
+}
+
+struct ResolveImage {
+  image @0 :Text;
+  task @1 :Text;
 }
 
 struct Plan {
@@ -575,7 +632,33 @@ struct AdminMessage {
     names @103 :List(NameRow);
     changeVolume @104 :ChangeVolume;
     volumeProgress @105 :VolumeProgress;
+    resolveImage @106 :ResolveImage;
+    imageDigest @107 :Text;
+    startVolumeOperation @108 :StartVolumeOperation;
+    stepVolumeOperation @109 :StepVolumeOperation;
+    volumeOperationStatus @110 :VolumeOperationStatus;
+    deployed @111 :Text;          # JSON: src/wire/service_messages.hpp
+    putUploadChunk @112 :PutUploadChunk;
+    readTaskInput @113 :ReadTaskInput;  # The response is a logChunk.
   }
+}
+
+struct PutUploadChunk {
+  role @0 :Text;
+  job @1 :Text;
+  data @2 :Data;
+}
+
+struct ReadTaskInput {
+  enum Kind {
+    upload @0;
+    results @1;
+    outputs @2;
+  }
+  task @0 :Text;
+  kind @1 :Kind;
+  name @2 :Text;
+  first @3 :UInt64;
 }
 
 struct ChangeReservation {

@@ -7,7 +7,7 @@ add_library(cluster_commands OBJECT ${sources})
 # Headers of common/ are included by their name alone, others of another folder as folder/name.hpp.
 target_include_directories(cluster_commands PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/common)
 target_compile_definitions(cluster_commands PUBLIC CLUSTER_VERSION="${PROJECT_VERSION}")
-target_link_libraries(cluster_commands PUBLIC cluster_node cluster_gateway_base cluster_dns cluster_proxy)
+target_link_libraries(cluster_commands PUBLIC cluster_node cluster_gateway_base cluster_dns cluster_proxy cluster_backups cluster_transfers)
 
 # Contains everything except `main`, so that tests can use it.
 add_library(cluster_app STATIC omitted_commands.cpp)

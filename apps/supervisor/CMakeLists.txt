@@ -19,7 +19,9 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/process_mark.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/references.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/reserved_file.cpp
-  ${PROJECT_SOURCE_DIR}/src/agentlib/process/run_files.cpp)
+  ${PROJECT_SOURCE_DIR}/src/agentlib/process/run_files.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/file_stamps.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/task_pause.cpp)
 set_target_properties(cluster_supervisor PROPERTIES
   OUTPUT_NAME cluster-supervisor
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/apps/cluster)  # Beside the program `cluster`.

@@ -26,12 +26,12 @@
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/process/references.hpp"
 #include "agentlib/process/run_files.hpp"
+#include "agentlib/volumes/task_pause.hpp"
 #include "network/network_check.hpp"
 #include "task_namespaces.hpp"
 #include "task_process.hpp"
 #include "task_user.hpp"
 #include "terminal.hpp"
-#include "volumes/task_pause.hpp"
 #include "volumes/volume_archive.hpp"
 #include "volumes/volume_files.hpp"
 #include "volumes/volume_sync.hpp"
@@ -121,7 +121,9 @@ int copy_files(const Request& request) {
 // more.
 void send_outputs(const Request& request) {
   const std::string task = request.run.substr(0, request.run.rfind('/'));
-  const bool is_complete = send_stage_outputs(task, 1, complain);
+  const bool is_complete = request.way == exec_read_sandbox
+                               ? send_from_sandbox(task, request.arguments[0], 1, complain)
+                               : send_stage_outputs(task, 1, complain);
   send_report(exec_link_file, {.kind = ExecReport::exited, .number = is_complete ? 0 : 1});
 }
 
@@ -318,7 +320,12 @@ int run_volume_copy(const Request& request, const std::string& place, const std:
   const bool is_last = request.arguments.back() == last_copy_word;
   if (request.way == exec_read_volume) return write_archive(volume);
   if (request.way == exec_write_volume) return replace_by_archive(volume, place);
-  if (request.way == exec_serve_volume) return serve_volume(settings, volume, is_last);
+  if (request.way == exec_unpack_volume) return unpack_archive(volume);
+  if (request.way == exec_pause_volume) return keep_paused(request.arguments);
+  if (request.way == exec_serve_volume) {
+    const bool sends_stamps = request.arguments.size() > 1 && request.arguments[1] == stamps_word;
+    return serve_volume(settings, volume, is_last, sends_stamps);
+  }
   if (request.way == exec_fetch_volume) return fetch_volume(volume, is_last);
   if (request.way == exec_begin_copies) return begin_copies(settings, request.arguments);
   return finish_copies(settings, request.arguments, request.variables);
@@ -346,6 +353,7 @@ int copy_volume(const Request& request) {
   });
   if (sends) ::unlink(settings.c_str());
   if (request.way == exec_finish_copies) resume_tasks(request.variables);
+  if (request.way == exec_pause_volume) resume_tasks(request.arguments);
   ::close(exec_link_file);
   // That may take long. Neither the agent, when it stops, nor tasks with this volume wait for it.
   if (!place.empty() && ::fork() <= 0) remove_place(place);
@@ -378,7 +386,8 @@ int run_in_task(int count, char** arguments) {
   sigset_t all;
   ::sigfillset(&all);
   ::sigprocmask(SIG_SETMASK, &all, nullptr);
-  if (request.way == exec_read_outputs) return send_outputs(request), 0;
+  if (request.way == exec_read_outputs || request.way == exec_read_sandbox)
+    return send_outputs(request), 0;
   if (request.is_of_volumes()) return copy_volume(request);
   const auto order_text = read_file(request.run + "/" + order_file);
   const auto mark_text = read_file(request.run + "/" + started_file);

@@ -8,6 +8,7 @@
 #include "agentlib/model.hpp"
 #include "agentlib/process/log_reader.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "agentlib/volumes/operations/volume_operations.hpp"
 #include "base/task/setting_checks.hpp"
 #include "model/caller.hpp"
 #include "wire/member_messages.hpp"
@@ -23,14 +24,15 @@ constexpr Duration look_interval = std::chrono::milliseconds(100);
 
 }  // namespace
 
-AdminService::AdminService(runtime::Host& host, AccessGate& gate, TaskCommands& commands,
-                           TaskMonitor& monitor, VolumeCopies& copies, std::string agent_directory,
-                           std::function<bool(const TaskKey&)> is_open,
+AdminService::AdminService(runtime::Host& host, AccessGate& gate, Launcher& launcher,
+                           TaskCommands& commands, TaskMonitor& monitor, VolumeCopies& copies,
+                           std::string agent_directory, std::function<bool(const TaskKey&)> is_open,
                            std::function<TaskId(const TaskKey&)> executor_of,
                            std::function<void(bool)> on_stop_requested,
                            std::function<Metrics()> metrics_of_all)
     : host_(host),
       gate_(gate),
+      launcher_(launcher),
       commands_(commands),
       monitor_(monitor),
       copies_(copies),
@@ -109,8 +111,14 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
   if (const auto* write = body.get_if<wire::WriteExec>()) return of_command(write->session);
   if (const auto* read = body.get_if<wire::ReadExec>()) return of_command(read->session);
   if (const auto* control = body.get_if<wire::ControlExec>()) {
-    return of_command(control->session);
+    return control->probe ? Need{.task = {}, .is_met = true} : of_command(control->session);
   }
+  if (const auto* start = body.get_if<wire::StartVolumeOperation>()) {
+    if (start->kind != wire::VolumeOperationKind::restore_dump) return {Right::agents, {}};
+    return {Right::exec, {start->framework, start->task}};
+  }
+  // A session can only step an operation that it was allowed to start.
+  if (body.is<wire::StepVolumeOperation>()) return {.task = {}, .is_met = true};
   const bool only_shows =
       body.is<wire::GetMetrics, wire::GetUsage, wire::GetVolumes, wire::GetNames>();
   return {only_shows ? Right::view : Right::agents, {}};
@@ -136,9 +144,17 @@ void AdminService::serve(runtime::SessionId session, std::uint64_t id,
       answer(session, id, wire::MetricsAnswer{metrics_of_all_()});
     }));
   }
+  if (copies_.operations().serve(session, body, answerer(session, id))) return;
   if (serve_exec(session, id, body)) return;
+  if (const auto* resolve = body.get_if<wire::ResolveImage>()) {
+    return launcher_.resolve_image(
+        resolve->image, TaskId(resolve->task),
+        [answer = answerer(session, id)](Result<std::string> digest) {
+          answer(digest ? Result<wire::AdminBody>(wire::ImageDigest{*digest}) : digest.error());
+        });
+  }
   const auto* change = body.get_if<wire::ChangeVolume>();
-  if (change != nullptr && change->action != wire::VolumeAction::snapshot) {
+  if (change != nullptr && change->action < wire::VolumeAction::snapshot) {
     return copies_.serve(
         *change, [answer = answerer(session, id)](Result<wire::VolumeProgress> now) {
           answer(now ? Result<wire::AdminBody>(*std::move(now)) : std::move(now).error());
@@ -182,7 +198,9 @@ void AdminService::start_exec(runtime::SessionId session, std::uint64_t id,
   const TaskKey key{start.framework, start.task};
   // After a lost connection, a client may still want the last output of an ended task.
   const bool is_input = start.kind == wire::ExecKind::input;
-  if (!is_safe(key) || (!is_input && !is_open_(key))) {
+  const bool reads_ended =
+      start.kind == wire::ExecKind::read_files && start.container.empty() && !is_open_(key);
+  if (!is_safe(key) || (!is_input && !reads_ended && !is_open_(key))) {
     return refuse(session, id, Errc::not_found, "the task does not run here");
   }
   if (const TaskId executor = executor_of_(key)) {
@@ -196,14 +214,15 @@ void AdminService::start_exec(runtime::SessionId session, std::uint64_t id,
                                          exec_write_files, exec_read_outputs, exec_input};
   started_[session].emplace(start.session,
                             Need{.right = Right::exec, .task = key, .outlives_session = is_input});
-  commands_.start({.session = start.session,
-                   .task = key,
-                   .way = ways[static_cast<std::size_t>(start.kind)],
-                   .arguments = start.arguments,
-                   .variables = start.variables,
-                   .size = start.size,
-                   .container = start.container},
-                  answerer(session, id));
+  commands_.start(
+      {.session = start.session,
+       .task = key,
+       .way = reads_ended ? exec_read_sandbox : ways[static_cast<std::size_t>(start.kind)],
+       .arguments = start.arguments,
+       .variables = start.variables,
+       .size = start.size,
+       .container = start.container},
+      answerer(session, id));
 }
 
 bool AdminService::trust_copy(runtime::SessionId session, std::uint64_t id, std::uint64_t copy) {
@@ -253,6 +272,7 @@ TaskCommands::Answer AdminService::answerer(runtime::SessionId session, std::uin
 
 void AdminService::on_close(runtime::SessionId session, const Error&) {
   sessions_.erase(session);
+  copies_.operations().on_close(session);
   if (const auto started = started_.extract(session)) {
     for (const auto& [command, need] : started.mapped()) {
       if (!need.outlives_session) commands_.close(command);

@@ -6,22 +6,25 @@
 #include "wire/admin_body.hpp"
 #include "wire/exec_messages.hpp"
 #include "wire/file_messages.hpp"
+#include "wire/input_messages.hpp"
 #include "wire/member_messages.hpp"
 #include "wire/monitor_messages.hpp"
 #include "wire/resource_messages.hpp"
 #include "wire/schedule_messages.hpp"
 #include "wire/service_messages.hpp"
 #include "wire/task_messages.hpp"
+#include "wire/volume_messages.hpp"
 
 namespace cluster::wire {
 
 // Agents answer these; masters answer the others.
-using AgentRequests = JoinedTypes<ExecRequests, FileRequests, MonitorRequests>::List;
+using AgentRequests =
+    JoinedTypes<ExecRequests, FileRequests, MonitorRequests, VolumeRequests>::List;
 using MasterRequests = JoinedTypes<TaskRequests, ResourceRequests, AccessRequests, MemberRequests,
-                                   ServiceRequests, ScheduleRequests>::List;
-using AdminAnswers =
-    JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers, MemberAnswers,
-                ExecAnswers, FileAnswers, MonitorAnswers, ServiceAnswers, ScheduleAnswers>::List;
+                                   ServiceRequests, ScheduleRequests, InputRequests>::List;
+using AdminAnswers = JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers,
+                                 MemberAnswers, ExecAnswers, FileAnswers, MonitorAnswers,
+                                 VolumeAnswers, ServiceAnswers, ScheduleAnswers>::List;
 
 using AdminBodies = JoinedTypes<AdminAnswers, MasterRequests, AgentRequests>::List;
 

@@ -37,6 +37,8 @@ enum class ExecKind : std::uint8_t {
   // for it. Unlike other kinds, it outlives a lost connection for a minute: after StartExec with
   // the same session, the client continues.
   input = 5,
+  // Kinds 6, 7, 9 and 10 serve peers that do not know volume_messages.hpp.
+  //
   // Sends a persistent volume as an archive: tar, compressed with zstd. `arguments` are the
   // volume's name, and "force" if the tasks that use it are ended first. No task uses it meanwhile.
   read_volume = 6,
@@ -68,10 +70,11 @@ struct StartExec {
   std::vector<std::string> arguments{};
   std::vector<std::string> variables{};  // "TERM=xterm", added to the task's environment.
   WindowSize size{};
-  std::string container{};  // One of `TaskSettings::containers`. Empty: the task's own command.
+  std::string container{};    // One of `TaskSettings::containers`. Empty: the task's own command.
+  bool wants_stamps = false;  // For `serve_volume`: see agentlib/volumes/file_stamps.hpp.
   // A copy of a volume belongs to no task.
   CLUSTER_FIELDS(session, framework | may_be_empty, task | may_be_empty, kind, arguments, variables,
-                 size, container)
+                 size, container, wants_stamps)
   friend bool operator==(const StartExec&, const StartExec&) = default;
 };
 
@@ -100,7 +103,9 @@ struct ControlExec {
   std::uint8_t signal = 0;  // 0: none.
   WindowSize size{};        // 0: unchanged.
   bool close = false;       // Ends the command if it still runs, and forgets it.
-  CLUSTER_FIELDS(session, signal, size, close)
+  // Names no command. Only agents that know volume_messages.hpp respond with Done.
+  bool probe = false;
+  CLUSTER_FIELDS(session, signal, size, close, probe)
   friend bool operator==(const ControlExec&, const ControlExec&) = default;
 };
 

@@ -1,6 +1,7 @@
 """A server on loopback with as much of S3 as backups use. It has one bucket, `backups`."""
 import hashlib
 import http.server
+import ssl
 import threading
 import urllib.parse
 
@@ -73,14 +74,19 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class S3Server(http.server.ThreadingHTTPServer):
-    def __init__(self):
+    def __init__(self, certificate=None, key=None):
         super().__init__(("127.0.0.1", 0), Handler)
         self.objects, self.parts = {}, {}
+        self.scheme = "https" if certificate else "http"
+        if certificate:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(certificate, key)
+            self.socket = context.wrap_socket(self.socket, server_side=True)
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def variables(self):
         return {"AWS_ACCESS_KEY_ID": KEY_ID, "AWS_SECRET_ACCESS_KEY": "test-secret",
-                "AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.server_port}"}
+                "AWS_ENDPOINT_URL": f"{self.scheme}://127.0.0.1:{self.server_port}"}
 
     def close(self):
         self.shutdown()

@@ -264,7 +264,8 @@ class CopyTest(VolumeTest):
 
         written = [os.path.basename(path) for path in re.findall(r"wrote volume \S+ to (.+),", done.stdout)]
         self.assertEqual(len(written), 4)
-        self.assertEqual(sorted(os.listdir(folder)), sorted(written + older + others))
+        manifests = [name + ".manifest" for name in written]
+        self.assertEqual(sorted(os.listdir(folder)), sorted(written + manifests + older + others))
         self.assertEqual(len(self.acknowledged("ring")), 1)
         self.assertEqual(glob.glob(f"{self.cluster.directory}/*/volumes/*backup*"), [])
 
@@ -303,7 +304,8 @@ class CopyTest(VolumeTest):
 
         self.cluster("schedules", "run", "nightly", check=True)
 
-        until(lambda: list(server.objects.values()) == [dump], 60, "the new backup has replaced the old one")
+        until(lambda: [data for name, data in list(server.objects.items()) if not name.endswith(".manifest")] == [dump],
+              60, "the new backup has replaced the old one")
         self.volumes("restore", "notes.0", place, "--", "sh", "-c", "cat > data/back", env=with_keys, check=True)
         with open(data + "/back", "rb") as file:
             self.assertEqual(file.read(), dump)

@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "base/random.hpp"
-#include "base/task/spec_rules.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -19,8 +18,6 @@ namespace {
 
 constexpr Duration exec_read_wait = std::chrono::seconds(3);
 constexpr Duration exec_answer_max = std::chrono::seconds(20);
-// The tasks that use a volume may end first.
-constexpr Duration volume_answer_max = rules::kill_grace_max + std::chrono::minutes(1);
 // While the command does not read, the agent does not answer. Then the same part is sent again.
 constexpr Duration exec_write_max = std::chrono::seconds(30);
 constexpr Duration exec_close_max = std::chrono::seconds(2);
@@ -61,9 +58,8 @@ Result<std::unique_ptr<ExecRun>> ExecRun::start(Client& client, const wire::Task
   if (exec.session == 0) exec.session = system_random();
   exec.framework = row.key.framework;
   exec.task = row.key.task;
-  const Duration patience = exec.task.empty() ? volume_answer_max : exec_answer_max;
-  auto started =
-      admin::expect<wire::Done>(client.admin().ask_at(row.agent_endpoint, exec, patience).get());
+  auto started = admin::expect<wire::Done>(
+      client.admin().ask_at(row.agent_endpoint, exec, exec_answer_max).get());
   if (!started) {
     Error error = std::move(started).error();
     const bool was_refused = error.context.find("closed the session") != std::string::npos;

@@ -3,15 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstdio>
 #include <utility>
 
 #include "agent_finder.hpp"
 #include "agentlib/volumes/volume_names.hpp"
-#include "base/task/task_disk.hpp"
+#include "backups/backups.hpp"
 #include "job_finder.hpp"
 #include "services/service_wait.hpp"
-#include "volumes/streams.hpp"
+#include "services/volume_growth.hpp"
 
 namespace cluster::app {
 namespace {
@@ -27,23 +28,9 @@ struct CopyVolumeOptions {
 
 constexpr Duration snapshot_wait = std::chrono::seconds(10);
 
-Result<void> run_copy_at(Client& client, const AgentRecord& agent, const std::string& mode,
-                         std::vector<std::string> pairs) {
-  pairs.insert(pairs.begin(), mode);
-  const auto run = start_at(client, agent, wire::ExecKind::copy_volume, pairs);
-  if (!run) return run.error();
-  return result_of((*run)->wait(), "the copy on " + agent.hostname);
-}
-
-// `pairs` has each volume, and then the name of its copy.
-Result<void> copy_on(Client& client, const AgentRecord& agent, const std::string& mode,
-                     const std::vector<std::string>& pairs) {
-  Result<void> done = run_copy_at(client, agent, "begin", pairs);
-  if (done) done = run_copy_at(client, agent, mode, pairs);
-  for (std::size_t i = 1; !done && i < pairs.size(); i += 2) {
-    static_cast<void>(remove_at(client, agent, agentlib::name_of_copying(pairs[i])));
-  }
-  return done;
+Result<void> check_unreserved(const std::string& name) {
+  std::string problem = agentlib::problem_of_copy_name(name);
+  return problem.empty() ? Result<void>() : Error{Errc::invalid_argument, std::move(problem)};
 }
 
 Result<void> check_name_of_copy(const std::string& name) {
@@ -79,55 +66,30 @@ int cmd_snapshot(const VolumeScope& scope, const CopyVolumeOptions& options) {
   if (!places) return fail(places.error());
   const std::string suffix =
       "." + (options.name.empty() ? "snapshot-" + agentlib::time_in_names() : options.name);
-  std::vector<VolumePlace> local;
+  std::vector<backups::Part> local;
   for (const VolumePlace& place : *places) {
     if (auto named = check_name_of_copy(place.row.name + suffix); !named)
       return fail(named.error());
     if (place.row.driver.empty()) {
-      // The agent would refuse it too, but only after the long part of the copy.
+      if (auto allowed = check_unreserved(place.row.name + suffix); !allowed)
+        return fail(allowed.error());
+      // Earlier agents refuse it only after the long part of the copy.
       if (!options.name.empty() &&
           find_volume(*known, place.agent.id.value(), place.row.name + suffix)) {
         return fail(Error{Errc::invalid_argument,
                           "there is a volume " + place.row.name + suffix + " already"});
       }
-      local.push_back(place);
+      local.push_back(part_of(place));
       continue;
     }
     const auto id = snapshot_by_plugin(**client, place, place.row.name + suffix);
     if (!id) return fail(id.error());
     std::printf("%s\n", for_terminal(*id).c_str());
   }
-  const auto copies = take_snapshots(**client, local, suffix);
-  if (!copies) return fail(copies.error());
-  for (const VolumePlace& copy : *copies) std::printf("%s\n", copy.row.name.c_str());
+  backups::Agents agents((*client)->admin(), terminal_observer());
+  if (auto done = backups::take_snapshots(agents, local, suffix); !done) return fail(done.error());
+  for (const backups::Part& part : local) std::printf("%s%s\n", part.name.c_str(), suffix.c_str());
   return 0;
-}
-
-// The files pass this program, as an archive.
-Result<void> copy_between(Client& client, const VolumePlace& from, const AgentRecord& agent,
-                          const std::vector<std::string>& target, bool exists) {
-  std::vector<VolumePlace> snapshots;
-  if (from.row.tasks > 0) {
-    auto taken = take_snapshots(client, {from}, ".copy-" + agentlib::time_in_names());
-    if (!taken) return std::move(taken).error();
-    snapshots = *std::move(taken);
-  }
-  const Result<void> done = [&]() -> Result<void> {
-    const auto kind = exists ? wire::ExecKind::write_volume : wire::ExecKind::create_volume;
-    auto sink = CommandInput::start("the copy on " + agent.hostname, [&](const ExecFiles& files) {
-      return start_at(client, agent, kind, target, files);
-    });
-    if (!sink) return std::move(sink).error();
-    const std::string& name = (snapshots.empty() ? from : snapshots.front()).row.name;
-    auto source = CommandOutput::start("reading " + from.row.name, [&](const ExecFiles& files) {
-      return start_at(client, from.agent, wire::ExecKind::read_volume, {name}, files);
-    });
-    if (!source) return std::move(source).error();
-    const auto passed = pass_on(**source, **sink);
-    return passed ? Result<void>() : passed.error();
-  }();
-  remove_snapshots(client, snapshots);
-  return done;
 }
 
 int cmd_copy_volume(const VolumeScope& scope, const CopyVolumeOptions& options) {
@@ -158,38 +120,31 @@ int cmd_copy_volume(const VolumeScope& scope, const CopyVolumeOptions& options) 
                                 : "--force replaces it, and ends the tasks that use it")});
     }
   }
-  const std::string mode = options.force ? "force" : "new";
-  const Result<void> done =
-      agent->id == from->agent.id
-          ? copy_on(**client, *agent, mode, {from->row.name, options.name})
-          : copy_between(**client, *from, *agent, {options.name, mode}, exists);
+  if (auto allowed = check_unreserved(options.name); !allowed && !exists)
+    return fail(allowed.error());
+  backups::Agents agents((*client)->admin(), terminal_observer());
+  const auto done = backups::copy_volume(
+      agents, {.from = part_of(*from),
+               .to = {.name = options.name, .agent = agent->endpoint, .hostname = agent->hostname},
+               .is_in_use = from->row.tasks > 0,
+               .replaces = options.force});
   if (!done) return fail(done.error());
   std::printf("copied volume %s to %s on %s\n", from->row.name.c_str(), options.name.c_str(),
               agent->hostname.c_str());
   return 0;
 }
 
-// Returns the service's tasks with another size of the volume.
-Result<JobSpec> with_volume_size(JobSpec job, const VolumeHome& home, std::uint64_t size) {
-  StageSpec& stage = job.stages.front();
-  TaskSettings named = stage.settings;
-  if (named.ordered) name_volumes(named, job.service, home.instance);
-  const std::uint64_t before = disk_of_volumes(stage.settings);
-  const auto found = std::ranges::find(named.volumes, home.volume, &VolumeMount::source);
-  if (found == named.volumes.end()) {
-    return Error{Errc::not_found, "service " + job.service + " does not use the volume any more"};
-  }
-  VolumeMount& volume =
-      stage.settings.volumes[static_cast<std::size_t>(found - named.volumes.begin())];
-  if (size < volume.size_max) {
-    return Error{
-        Errc::invalid_argument,
-        fmt::format("the volume has a size of {} MiB, and can only grow", volume.size_max >> 20)};
-  }
-  volume.size_max = size;
-  const auto more = static_cast<std::int64_t>(disk_of_volumes(stage.settings) - before);
-  if (more > 0) stage.resources.set("disk", stage.resources.scalar("disk") + Scalar::whole(more));
-  return JobSpec{.name = job.service, .kind = JobKind::service, .stages = std::move(job.stages)};
+// Older masters cannot decode the action, so they get the deployment that it stands for.
+Result<wire::Deployed> grow_by_deployment(Client& client,
+                                          const wire::ChangeServiceRequest& request) {
+  const auto service = record_of(client, request.name);
+  const ServiceVersion* version = service ? find_version(*service, service->current) : nullptr;
+  if (version == nullptr) return Error{Errc::not_found, "no deployed service " + request.name};
+  const auto job = find_whole_job(client, version->job);
+  if (!job) return job.error();
+  const auto deployment = services::deployment_to_grow(*service, &*job, request);
+  if (!deployment) return deployment.error();
+  return ask_for_version(client, request.name, *deployment);
 }
 
 int cmd_grow(const VolumeScope& scope, const CopyVolumeOptions& options) {
@@ -199,62 +154,48 @@ int cmd_grow(const VolumeScope& scope, const CopyVolumeOptions& options) {
   if (!known) return fail(known.error());
   const auto place = find_volume(*known, scope.agent, options.volume);
   if (!place) return fail(place.error());
-  const auto service = place->user ? record_of(**client, place->user->service) : std::nullopt;
-  const ServiceVersion* version = service ? find_version(*service, service->current) : nullptr;
-  if (version == nullptr || is_deploying(*service)) {
-    return fail(
-        Error{Errc::invalid_argument,
-              "the volume gets its size from a job file, and no completely deployed service "
-              "has it; change the size in that file"});
+  if (!place->user) {
+    return fail(Error{Errc::invalid_argument,
+                      "the volume gets its size from a job file, and no completely deployed "
+                      "service has it; change the size in that file"});
   }
-  const auto job = find_whole_job(**client, version->job);
-  if (!job) return fail(job.error());
-  auto grown = with_volume_size(job->spec, place->user->home, options.size);
-  if (!grown) return fail(grown.error());
-  grown->stages.front().instances = service->instances;
-  const auto done = ask_when_able<wire::Done>(
-      **client, wire::DeployRequest{.job = *grown, .settings = version->settings});
-  if (!done) return fail(done.error());
-  complain("all instances of " + service->name + " get this size; write it into the job file, too");
-  const std::optional<ServiceRecord> now = record_of(**client, service->name);
-  if (!options.wait || !now) return 0;
-  return wait_for(**client, service->name, wish_after_deploy(service, *now));
+  const std::string& service = place->user->service;
+  const wire::ChangeServiceRequest request{.name = service,
+                                           .action = wire::ServiceAction::grow_volume,
+                                           .volume = place->user->home,
+                                           .size = options.size,
+                                           .wants_version = true};
+  auto deployed = ask_for_version(**client, service, request);
+  if (!deployed && deployed.error().code == Errc::protocol)
+    deployed = grow_by_deployment(**client, request);
+  if (!deployed) return fail(deployed.error());
+  complain("all instances of " + service + " get this size; write it into the job file, too");
+  return options.wait ? wait_for(**client, service, wish_of(*deployed)) : 0;
 }
 
 }  // namespace
 
-Result<std::vector<VolumePlace>> take_snapshots(Client& client,
-                                                const std::vector<VolumePlace>& places,
-                                                const std::string& suffix) {
-  const auto is_of_same_instance = [](const VolumePlace& a, const VolumePlace& b) {
-    return a.user && b.user && a.agent.id == b.agent.id &&
-           a.user->home.instance == b.user->home.instance;
-  };
-  std::vector<VolumePlace> copies;
-  for (auto first = places.begin(); first != places.end();) {
-    const auto end = std::find_if_not(
-        std::next(first), places.end(),
-        [&](const VolumePlace& other) { return is_of_same_instance(*first, other); });
-    std::vector<std::string> pairs;
-    for (auto one = first; one != end; ++one) {
-      pairs.insert(pairs.end(), {one->row.name, one->row.name + suffix});
-    }
-    if (auto done = copy_on(client, first->agent, "new", pairs); !done) {
-      remove_snapshots(client, copies);
-      return std::move(done).error();
-    }
-    for (; first != end; ++first) {
-      copies.push_back({.row = {.name = first->row.name + suffix}, .agent = first->agent});
-    }
-  }
-  return copies;
+backups::Part part_of(const VolumePlace& place) {
+  return {.name = place.row.name,
+          .agent = place.agent.endpoint,
+          .hostname = place.agent.hostname,
+          .instance = place.user
+                          ? fmt::format("{}.{}", place.user->service, place.user->home.instance)
+                          : "",
+          .role = place.row.role,
+          .disk_bytes = place.row.bytes};
 }
 
-void remove_snapshots(Client& client, const std::vector<VolumePlace>& snapshots) {
-  for (const VolumePlace& one : snapshots) {
-    const auto removed = remove_at(client, one.agent, one.row.name);
-    if (!removed) complain("the volume " + one.row.name + " is left: " + removed.error().message());
-  }
+backups::Observer terminal_observer() {
+  std::signal(SIGPIPE, SIG_IGN);
+  const auto print = [](ByteView output, ByteView error) {
+    if (!output.empty()) std::fwrite(output.data(), 1, output.size(), stdout);
+    std::fflush(stdout);
+    if (!error.empty()) std::fwrite(error.data(), 1, error.size(), stderr);
+  };
+  return {.on_output = print,
+          .on_notice = [print](const std::string& text) { print(for_terminal(text) + "\n", {}); },
+          .on_warning = [](const std::string& text) { complain("warning: " + text); }};
 }
 
 void add_volume_copies(CliCommand volumes, const std::shared_ptr<VolumeScope>& scope) {
@@ -276,9 +217,9 @@ void add_volume_copies(CliCommand volumes, const std::shared_ptr<VolumeScope>& s
       "Examples:\n"
       "  cluster volumes snapshot db before-upgrade\n"
       "  cluster volumes copy --force db.0.data.before-upgrade db.0.data    # goes back to it\n\n"
-      "Tasks run while their files are copied, and stand still for the last difference. The "
-      "snapshot\n"
-      "is what a crash at that moment would have left. Prints the names of the snapshots.");
+      "Tasks run while their files are copied. Then all are paused while the files that have\n"
+      "changed are read again, or cloned on XFS and Btrfs. The snapshot is what a crash at that\n"
+      "moment would have left. Prints the names of the snapshots.");
 
   const CliCommand copy = add("copy", "Copy a volume to another name or agent", cmd_copy_volume,
                               "Its name in `cluster volumes`");
@@ -289,7 +230,7 @@ void add_volume_copies(CliCommand volumes, const std::shared_ptr<VolumeScope>& s
   copy.footer(
       "Examples:\n"
       "  cluster volumes copy db.0.data test-data --to web-9\n\n"
-      "Tasks that use the volume stand still for a moment, as for a snapshot. What a copy "
+      "Tasks that use the volume are paused, as for a snapshot. What a copy "
       "replaces\n"
       "stays as a volume of its own, until `cluster volumes --remove` deletes it.");
 

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <csignal>
 #include <functional>
 #include <thread>
 #include <utility>
@@ -150,16 +149,6 @@ Result<void> check_local(const VolumePlace& place) {
                fmt::format("the plug-in {} has the files of the volume {}; use `cluster volumes "
                            "snapshot`, or a backup with a command",
                            place.row.driver, place.row.name)};
-}
-
-Result<std::unique_ptr<ExecRun>> start_at(Client& client, const AgentRecord& agent,
-                                          wire::ExecKind kind, std::vector<std::string> arguments,
-                                          const ExecFiles& files) {
-  std::signal(SIGPIPE, SIG_IGN);
-  wire::TaskRow no_task;
-  no_task.agent_endpoint = agent.endpoint;
-  const wire::StartExec start{.kind = kind, .arguments = std::move(arguments)};
-  return when_released([&] { return ExecRun::start(client, no_task, start, files); });
 }
 
 Result<void> remove_at(Client& client, const AgentRecord& agent, const std::string& volume) {

@@ -10,7 +10,6 @@
 #include "client.hpp"
 #include "model/service_volumes.hpp"
 #include "tasks/agent_questions.hpp"
-#include "tasks/exec_run.hpp"
 #include "wire/monitor_messages.hpp"
 
 namespace cluster::app {
@@ -69,10 +68,6 @@ Result<std::vector<VolumePlace>> find_volumes(const KnownVolumes&, const std::st
 // Fails for an external volume, whose files no agent keeps.
 Result<void> check_local(const VolumePlace&);
 
-// Starts one of the kinds of commands that copy volumes.
-Result<std::unique_ptr<ExecRun>> start_at(Client&, const AgentRecord&, wire::ExecKind,
-                                          std::vector<std::string> arguments,
-                                          const ExecFiles& = {});
 Result<void> remove_at(Client&, const AgentRecord&, const std::string& volume);
 
 }  // namespace cluster::app

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cstdio>
 #include <vector>
 
 #include "volumes/volume_files.hpp"
@@ -26,11 +27,26 @@ int write_archive(const std::string& volume) {
   return run_tar({"--create", "--sparse", "--directory=" + volume, "."}) ? 0 : 1;
 }
 
+int unpack_archive(const std::string& fresh) {
+  if (::mkdir(fresh.c_str(), 0700) != 0) return copy_failed("create " + fresh);
+  // tar accepts zeros, and anything shorter than one block, as an archive without members.
+  const std::string index = fresh.substr(0, fresh.rfind('/')) + "/members,";
+  if (!run_tar({"--extract", "--preserve-permissions", "--verbose", "--index-file=" + index,
+                "--directory=" + fresh})) {
+    return 1;
+  }
+  struct stat info {};
+  if (::stat(index.c_str(), &info) != 0 || ::unlink(index.c_str()) != 0)
+    return copy_failed("read " + index);
+  if (info.st_size == 0) {
+    std::fprintf(stderr, "it is no tar archive of a volume\n");
+    return 1;
+  }
+  if (!make_harmless(fresh)) return copy_failed("check the files of the archive");
+  return sync_files(fresh) ? 0 : copy_failed("write the files to the disk");
+}
+
 int replace_by_archive(const std::string& volume, const std::string& place) {
   const std::string fresh = place + "/volume";
-  if (::mkdir(fresh.c_str(), 0700) != 0) return copy_failed("create " + fresh);
-  if (!run_tar({"--extract", "--preserve-permissions", "--directory=" + fresh})) return 1;
-  if (!make_harmless(fresh)) return copy_failed("check the files of the archive");
-  if (!sync_files(fresh)) return copy_failed("write the files to the disk");
-  return put_in_place(fresh, volume);
+  return unpack_archive(fresh) != 0 ? 1 : put_in_place(fresh, volume);
 }

@@ -1,10 +1,9 @@
 // Brings the copy of a persistent volume up to date with the machine's rsync, for moves and
 // snapshots. Tasks may write to the volume meanwhile, except during the last copy.
 //
-// rsync skips files whose size and time have not changed. That would miss a write within the same
-// tick of the clock, and writes to mapped pages that are dirty already. So the sender syncs its
-// disk first, after which each write sets a new time, and the receiver distrusts the times of files
-// that are younger than that.
+// rsync skips files whose size and modification time have not changed, which misses some changes.
+// So the sender first sends the stamps of its files (file_stamps.hpp), and the receiver resets the
+// time of each file whose stamp differs from that of the previous copy.
 //
 // Problems are written to stderr. The functions return exit codes.
 #pragma once
@@ -17,8 +16,12 @@
 std::string write_sender_settings();
 
 // The two ends of a copy. Each talks to the other by stdin and stdout.
-int serve_volume(const std::string& settings, const std::string& volume, bool is_last);
+int serve_volume(const std::string& settings, const std::string& volume, bool is_last,
+                 bool sends_stamps);
 int fetch_volume(const std::string& copy, bool is_last);
+
+// Carries out `exec_pause_volume`. The caller resumes the tasks.
+int keep_paused(const std::vector<std::string>& runs);
 
 // Copies volumes on this machine. `paths` has each volume, and then what it is copied to.
 int begin_copies(const std::string& settings, const std::vector<std::string>& paths);

@@ -47,12 +47,18 @@ inline constexpr const char* exec_write_files = "write";
 inline constexpr const char* exec_check_command = "check";
 // Sends what an ended task has left for later stages (stage_outputs.hpp). It enters no task.
 inline constexpr const char* exec_read_outputs = "outputs";
+inline constexpr const char* exec_read_sandbox = "sandbox";  // One path of an ended task.
 // These enter no task either: VOLUME is the path of a persistent volume.
-inline constexpr const char* exec_read_volume = "read-volume";    // VOLUME
-inline constexpr const char* exec_write_volume = "write-volume";  // VOLUME PLACE (for mkdtemp)
-// The two ends of a copy by rsync, whose inputs and outputs are connected: VOLUME [last].
+inline constexpr const char* exec_read_volume = "read-volume";      // VOLUME
+inline constexpr const char* exec_write_volume = "write-volume";    // VOLUME PLACE (for mkdtemp)
+inline constexpr const char* exec_unpack_volume = "unpack-volume";  // NEW_DIRECTORY
+// Pauses the tasks with these run directories, prints a line, and resumes them at the end of its
+// input, or when no input has come for half a minute. It succeeds if they were paused throughout.
+inline constexpr const char* exec_pause_volume = "pause-volume";  // RUN...
+// The two ends of a copy by rsync, whose inputs and outputs are connected: VOLUME [stamps] [last].
 inline constexpr const char* exec_serve_volume = "serve-volume";
 inline constexpr const char* exec_fetch_volume = "fetch-volume";
+inline constexpr const char* stamps_word = "stamps";   // See file_stamps.hpp.
 inline constexpr const char* last_copy_word = "last";  // Nothing changes the files meanwhile.
 inline constexpr int exit_try_again = 75;              // The copy may succeed the next time.
 // Copies on this machine: FROM TO [FROM TO...]. The first way copies while tasks write. The second

@@ -30,6 +30,9 @@ struct Ends {
     ::fcntl(ends[0], F_SETPIPE_SZ, pipe_size);  // An ordinary user may have reached a limit.
     return take(ends[we_write ? 1 : 0], ends[we_write ? 0 : 1]);
   }
+  bool make_input(int file) {
+    return file < 0 ? make_pipe(true) : take(-1, ::fcntl(file, F_DUPFD_CLOEXEC, 0));
+  }
   bool make_socket() {
     int ends[2];
     return ::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0 &&
@@ -91,10 +94,11 @@ Result<ExecProcess> start_exec(const std::string& supervisor, const std::string&
   }
   const bool has_terminal = entry.way == exec_terminal;
   Ends files[4];
-  const bool is_ready = has_terminal ? files[0].make_nothing() && files[1].make_nothing() &&
-                                           files[2].make_nothing() && files[3].make_socket()
-                                     : files[0].make_pipe(true) && files[1].make_pipe(false) &&
-                                           files[2].make_pipe(false) && files[3].make_socket();
+  const bool is_ready = has_terminal
+                            ? files[0].make_nothing() && files[1].make_nothing() &&
+                                  files[2].make_nothing() && files[3].make_socket()
+                            : files[0].make_input(entry.input_file) && files[1].make_pipe(false) &&
+                                  files[2].make_pipe(false) && files[3].make_socket();
   ExecProcess process;
   const int error = is_ready ? spawn(supervisor, arguments, files, process.supervisor) : errno;
   if (error != 0) {

@@ -27,6 +27,7 @@ struct TaskEntry {
   // A health check or a copy for a later stage, which operators' commands need not wait for.
   bool is_check = false;
   std::shared_ptr<const void> hold{};  // Kept until the command's supervisor has ended.
+  int input_file = -1;                 // The command reads this descriptor instead of a pipe.
 };
 
 // The agent's ends of the command's link, input and output. -1: closed, or not there yet.

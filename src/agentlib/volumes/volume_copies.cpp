@@ -3,12 +3,17 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
 #include <utility>
 
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/preparation/volumes.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/volumes/arrival_files.hpp"
+#include "agentlib/volumes/identity_files.hpp"
+#include "agentlib/volumes/operations/volume_operations.hpp"
 #include "agentlib/volumes/volume_names.hpp"
 #include "base/random.hpp"
 #include "base/task/spec_rules.hpp"
@@ -25,6 +30,35 @@ Error busy_volume(const std::string& volume) {
   return {Errc::already_exists, "another copy of the volume " + volume + " is under way"};
 }
 
+// Earlier versions let users name a snapshot like the copy of a move, and jobs can still name a
+// volume so. Renames such a directory, unless the latest move has created it.
+Result<void> protect_from_move(const std::string& directory, const std::string& volume,
+                               std::uint64_t move) {
+  const auto latest = read_arrival_note(directory, volume);
+  if (!latest) return latest.error();
+  const bool has_copy = latest->move != 0 && latest->state <= ArrivalNote::State::complete;
+  const std::string path = name_of_incoming(directory + "/" + volume);
+  std::error_code ignored;
+  if (latest->move == move || has_copy || !std::filesystem::is_directory(path, ignored)) return {};
+  if (std::rename(path.c_str(), name_of_replaced(path).c_str()) == 0) return {};
+  return system_error("rename " + path, errno);
+}
+
+// `words` are the arguments of `ExecKind::copy_volume`.
+Result<void> update_identities_of_copies(const std::string& directory,
+                                         const std::vector<std::string>& words) {
+  Result<void> done;
+  for (std::size_t i = 1; done && i < words.size(); i += 2) {
+    const std::string& to = words[i + 1];
+    if (::access((directory + "/" + to).c_str(), F_OK) == 0) {
+      done = raise_generation(directory, to);
+    } else if (!to.starts_with(words[i] + ".")) {
+      done = inherit_role(directory, words[i], to);
+    }
+  }
+  return done;
+}
+
 }  // namespace
 
 bool is_volume_copy(wire::ExecKind kind) {
@@ -39,7 +73,9 @@ VolumeCopies::VolumeCopies(runtime::Host& host, TaskCommands& commands, TaskMoni
       commands_(commands),
       monitor_(monitor),
       options_(std::move(options)),
-      arrivals_(host, *this) {}
+      arrivals_(host, *this),
+      operations_(std::make_unique<VolumeOperations>(host, monitor, *options_.holds,
+                                                     options_.directory, options_.supervisor)) {}
 
 VolumeCopies::~VolumeCopies() = default;
 
@@ -76,11 +112,15 @@ void VolumeCopies::prepare(const wire::StartExec& start, OnReady on_ready) {
   if (start.kind == Kind::serve_volume) {
     entry.way = exec_serve_volume;
     entry.is_check = true;
+    if (start.wants_stamps) entry.arguments.emplace_back(stamps_word);
     if (option != "alone") return on_ready(std::move(entry));
     entry.arguments.emplace_back(last_copy_word);
   } else if (start.kind != Kind::read_volume) {
     entry.way = exec_write_volume;
     entry.arguments.push_back(place_of_unfinished(path_of("")));
+    on_ready =
+        after([directory = path_of(""), volume] { return raise_generation(directory, volume); },
+              std::move(on_ready));
   }
   const bool ends_tasks = option == "force" && start.kind != Kind::serve_volume;
   free_all({volume}, ends_tasks, std::move(entry), std::move(on_ready));
@@ -103,6 +143,9 @@ void VolumeCopies::prepare_local_copies(const wire::StartExec& start, OnReady on
     if (mode == "new" && exists(to)) {
       return on_ready(Error{Errc::invalid_argument, "the agent has a volume " + to + " already"});
     }
+    if (std::string problem = problem_of_copy_name(to); !problem.empty() && !exists(to)) {
+      return on_ready(Error{Errc::invalid_argument, std::move(problem)});
+    }
     // No task may begin to use the volume while those that do stand still.
     for (const std::string& name : {name_of_copying(to), mode == "begin" ? "" : from}) {
       if (name.empty()) continue;
@@ -117,6 +160,11 @@ void VolumeCopies::prepare_local_copies(const wire::StartExec& start, OnReady on
     for (const TaskKey& user : monitor_.users_of(from)) {
       entry.variables.push_back(run_directory(options_.directory, user));
     }
+  }
+  if (mode != "begin") {
+    on_ready = after(
+        [directory = path_of(""), words] { return update_identities_of_copies(directory, words); },
+        std::move(on_ready));
   }
   free_all(std::move(replaced), mode == "force", std::move(entry), std::move(on_ready));
 }
@@ -134,6 +182,15 @@ void VolumeCopies::free_all(std::vector<std::string> volumes, bool ends_tasks, T
         add_hold(entry, *std::move(hold));
         free_all(std::move(volumes), ends_tasks, std::move(entry), std::move(on_ready));
       }));
+}
+
+VolumeCopies::OnReady VolumeCopies::after(std::function<Result<void>()> work, OnReady on_ready) {
+  return [this, work = std::move(work), on_ready = std::move(on_ready)](Result<TaskEntry> entry) {
+    if (!entry) return on_ready(std::move(entry));
+    run_aside(work, [on_ready, entry](const Result<void>& done) {
+      on_ready(done ? entry : done.error());
+    });
+  };
 }
 
 void VolumeCopies::run_aside(std::function<Result<void>()> work, Done done) {
@@ -157,9 +214,12 @@ void VolumeCopies::read_note(const std::string& volume,
 }
 
 void VolumeCopies::write_note(const std::string& volume, ArrivalNote note, Done done) {
-  run_aside([directory = path_of(""), volume,
-             note] { return write_arrival_note(directory, volume, note); },
-            std::move(done));
+  run_aside(
+      [directory = path_of(""), volume, note] {
+        const Result<void> safe = protect_from_move(directory, volume, note.move);
+        return safe ? write_arrival_note(directory, volume, note) : safe;
+      },
+      std::move(done));
 }
 
 void VolumeCopies::copy(const std::string& volume, const Endpoint& from, bool is_last, Done done) {
@@ -175,8 +235,10 @@ void VolumeCopies::copy(const std::string& volume, const Endpoint& from, bool is
     return host_.post(
         lifeline_.guard([this, volume] { end_transfer(volume, busy_volume(volume)); }));
   }
-  wire::StartExec other{
-      .session = system_random(), .kind = wire::ExecKind::serve_volume, .arguments = {volume}};
+  wire::StartExec other{.session = system_random(),
+                        .kind = wire::ExecKind::serve_volume,
+                        .arguments = {volume},
+                        .wants_stamps = true};
   if (is_last) {
     own.arguments.emplace_back(last_copy_word);
     other.arguments.emplace_back("alone");

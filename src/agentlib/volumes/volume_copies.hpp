@@ -1,6 +1,6 @@
-// Copies of an agent's persistent volumes: archives, snapshots, and both ends of moves. Each is
-// made by a command of the supervisor (exec_link.hpp), while tasks are kept away as far as it needs
-// that.
+// Copies of an agent's persistent volumes: both ends of moves, and the archives and snapshots of
+// clients that do not know `VolumeOperations`. Each is made by a command of the supervisor
+// (exec_link.hpp), while tasks are kept away as far as it needs that.
 //
 // Node thread only.
 #pragma once
@@ -17,12 +17,15 @@
 
 namespace cluster::agentlib {
 
+class VolumeOperations;
+
 bool is_volume_copy(wire::ExecKind);
 
 struct VolumeCopyOptions {
   std::string directory;  // The agent's.
   std::shared_ptr<VolumeHolds> holds;
   AskAgent ask;
+  std::string supervisor;  // The program's path.
 };
 
 class VolumeCopies final : private ArrivalDisk {
@@ -41,6 +44,8 @@ class VolumeCopies final : private ArrivalDisk {
     arrivals_.serve(request, std::move(answer));
   }
 
+  VolumeOperations& operations() { return *operations_; }
+
  private:
   struct Transfer {
     std::unique_ptr<ExecBridge> bridge;
@@ -52,6 +57,8 @@ class VolumeCopies final : private ArrivalDisk {
   void prepare_local_copies(const wire::StartExec&, OnReady);
   // Frees the volumes one after another, and adds their holds to the entry.
   void free_all(std::vector<std::string> volumes, bool ends_tasks, TaskEntry, OnReady);
+  // Returns a function that runs `work` aside before it passes a command on to `on_ready`.
+  OnReady after(std::function<Result<void>()> work, OnReady on_ready);
   // Runs `work` on the thread for long work, and then `done` on this one.
   void run_aside(std::function<Result<void>()> work, Done done);
   void end_transfer(const std::string& volume, Result<void>);
@@ -70,6 +77,7 @@ class VolumeCopies final : private ArrivalDisk {
   const VolumeCopyOptions options_;
   std::map<std::string, Transfer> transfers_;  // By volume.
   VolumeArrivals arrivals_;
+  std::unique_ptr<VolumeOperations> operations_;
   runtime::Lifeline lifeline_;
 };
 

@@ -87,6 +87,9 @@ inline std::vector<TableRow> request_table() {
       {"stop own", wire::StopJobRequest{JobId("front-1")}, of_front},
       {"retry", wire::RetryJobRequest{.job = JobId("back-1")}, developers},
       {"retry own", wire::RetryJobRequest{.job = JobId("front-1")}, of_front},
+      {"upload", wire::PutUploadChunk{.role = "web", .job = "back-1"}, of_web},
+      {"upload own", wire::PutUploadChunk{.job = "front-1"}, of_front},
+      {"read input", wire::ReadTaskInput{.task = "none"}, developers + "agent "},
       {"services", wire::GetServices{}, viewers},
       {"instances", wire::GetInstances{}, viewers},
       {"why", wire::GetExplanation{}, viewers},
@@ -150,9 +153,12 @@ inline std::vector<TableRow> request_table() {
       {"control exec", wire::ControlExec{}, all},
       {"usage", wire::GetUsage{}, all},
       {"volumes", wire::GetVolumes{}, all},
+      {"resolve image", wire::ResolveImage{}, all},
       {"names", wire::GetNames{}, all},
       {"remove volume", wire::RemoveVolume{}, all},
       {"change volume", wire::ChangeVolume{}, all},
+      {"start volume operation", wire::StartVolumeOperation{}, all},
+      {"step volume operation", wire::StepVolumeOperation{}, all},
       {"list files", wire::ListFiles{}, all},
       {"read file", wire::ReadFile{}, all}};
 }

@@ -1,20 +1,22 @@
-#include "volumes/task_pause.hpp"
+#include "agentlib/volumes/task_pause.hpp"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
+#include <cerrno>
 #include <cstdlib>
+#include <cstring>
 #include <map>
 
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/process/run_files.hpp"
 
+namespace cluster::agentlib {
 namespace {
-
-using namespace cluster::agentlib;
 
 constexpr int pause_look_ms = 5;
 constexpr int pause_looks_max = 2000;
@@ -54,30 +56,47 @@ bool stands_still(pid_t pid) {
   return is_still;
 }
 
+// Children go on first, so that no parent finds one stopped.
+void continue_processes(const std::vector<std::string>& runs) {
+  const std::vector<pid_t> all = processes_of_tasks(runs);
+  for (auto pid = all.rbegin(); pid != all.rend(); ++pid) ::kill(*pid, SIGCONT);
+}
+
+std::string pause_marker(const std::string& run) { return run + "/paused"; }
+
 }  // namespace
 
-bool pause_tasks(const std::vector<std::string>& runs) {
+std::string pause_tasks(const std::vector<std::string>& runs) {
+  for (const std::string& run : runs) {
+    const int marker = ::open(pause_marker(run).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (marker < 0 && errno == ENOENT) return "a task is starting; try again";
+    if (marker < 0) return "cannot write to " + run + ": " + std::strerror(errno);
+    ::close(marker);
+  }
   // A process may have started another one before it stopped, so all must be found still at once.
   for (int look = 0, quiet = 0; look < pause_looks_max; ++look) {
     std::vector<pid_t> running = processes_of_tasks(runs);
     std::erase_if(running, stands_still);
     quiet = running.empty() ? quiet + 1 : 0;
-    if (quiet == 2) return true;
+    if (quiet == 2) return {};
     // A parent that waits in vfork stops only after its child has gone on for a moment.
-    if (look % 100 == 99) resume_tasks(runs);
+    if (look % 100 == 99) continue_processes(runs);
     for (const pid_t pid : running) ::kill(pid, SIGSTOP);
     if (!running.empty()) ::poll(nullptr, 0, pause_look_ms);
   }
-  std::fprintf(stderr, "a process of the task has not stopped within ten seconds; try again\n");
-  return false;
+  return "a process of the task has not stopped within ten seconds; try again";
 }
 
 bool are_paused(const std::vector<std::string>& runs) {
   return std::ranges::all_of(processes_of_tasks(runs), stands_still);
 }
 
-// Children go on first, so that no parent finds one stopped.
-void resume_tasks(const std::vector<std::string>& runs) {
-  const std::vector<pid_t> all = processes_of_tasks(runs);
-  for (auto pid = all.rbegin(); pid != all.rend(); ++pid) ::kill(*pid, SIGCONT);
+void resume_tasks(std::vector<std::string> runs) {
+  std::erase_if(
+      runs, [](const std::string& run) { return ::access(pause_marker(run).c_str(), F_OK) != 0; });
+  if (runs.empty()) return;
+  continue_processes(runs);
+  for (const std::string& run : runs) ::unlink(pause_marker(run).c_str());
 }
+
+}  // namespace cluster::agentlib

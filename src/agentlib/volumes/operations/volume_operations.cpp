@@ -1,0 +1,216 @@
+#include "agentlib/volumes/operations/volume_operations.hpp"
+
+#include <future>
+#include <optional>
+#include <set>
+#include <thread>
+
+#include "agentlib/files/worker.hpp"
+#include "agentlib/model.hpp"
+#include "agentlib/process/task_directory.hpp"
+#include "base/task/spec_rules.hpp"
+
+namespace cluster::agentlib {
+namespace {
+
+constexpr std::size_t volume_operations_max = 256;
+constexpr Duration volume_step_wait = std::chrono::seconds(2);
+constexpr Duration volume_client_silence_max = std::chrono::seconds(60);
+
+std::string problem_of_operation(const wire::StartVolumeOperation& request) {
+  if (request.kind == wire::VolumeOperationKind::restore_dump) {
+    const bool is_valid = request.parts.size() == 1 && !request.command.empty() &&
+                          is_safe(TaskKey{request.framework, request.task});
+    return is_valid ? "" : "name one dump, a task and a command";
+  }
+  std::vector<std::string> names;
+  for (const wire::VolumePart& part : request.parts) {
+    names.push_back(part.volume);
+    if (request.kind == wire::VolumeOperationKind::copy) names.push_back(part.target);
+  }
+  std::set<std::string> seen;
+  for (const std::string& name : names) {
+    if (!rules::is_id(name)) return rules::problem_of_id("the volume's name", name);
+    if (!seen.insert(name).second) return "the volume " + name + " is named twice";
+  }
+  return names.empty() ? "name a volume" : "";
+}
+
+}  // namespace
+
+struct VolumeOperations::Operation {
+  explicit Operation(std::function<void()> on_change) : channel(std::move(on_change)) {}
+
+  OperationChannel channel;
+  Time heard_at{};
+  bool is_closed = false;
+  wire::StepVolumeOperation step;  // It waits for its response while `answer` is set.
+  Answer answer;
+  Time answer_at{};
+  std::jthread thread;  // The last member, because it uses the channel.
+};
+
+VolumeOperations::VolumeOperations(runtime::Host& host, TaskMonitor& monitor, VolumeHolds& holds,
+                                   std::string agent_directory, std::string supervisor)
+    : host_(host),
+      monitor_(monitor),
+      holds_(holds),
+      directory_(std::move(agent_directory)),
+      supervisor_(std::move(supervisor)),
+      alarm_(host.make_alarm([this] { update(); })) {}
+
+VolumeOperations::~VolumeOperations() {
+  for (const auto& [key, operation] : operations_) operation->channel.shut_down();
+  operations_.clear();
+}
+
+bool VolumeOperations::serve(runtime::SessionId session, const wire::AdminBody& body,
+                             const Answer& answer) {
+  if (const auto* request = body.get_if<wire::StartVolumeOperation>()) {
+    answer(start(session, *request));
+  } else if (const auto* next = body.get_if<wire::StepVolumeOperation>()) {
+    step(session, *next, answer);
+  } else if (const auto* control = body.get_if<wire::ControlExec>(); control && control->probe) {
+    answer(wire::AdminBody(wire::Done{}));
+  } else {
+    return false;
+  }
+  update();
+  return true;
+}
+
+void VolumeOperations::on_close(runtime::SessionId session) {
+  for (const auto& [key, operation] : operations_) {
+    if (key.first != session) continue;
+    operation->is_closed = true;
+    operation->answer = nullptr;
+    operation->channel.cancel();
+  }
+}
+
+Result<wire::AdminBody> VolumeOperations::start(runtime::SessionId session,
+                                                const wire::StartVolumeOperation& request) {
+  if (std::string problem = problem_of_operation(request); !problem.empty()) {
+    return Error{Errc::invalid_argument, std::move(problem)};
+  }
+  if (operations_.size() >= volume_operations_max) {
+    return Error{Errc::overloaded, "too many backups and restores run on this agent; try again"};
+  }
+  std::unique_ptr<Operation>& operation = operations_[{session, request.operation}];
+  if (operation) return wire::AdminBody(wire::Done{});  // The request came twice.
+  operation = std::make_unique<Operation>(
+      [&host = host_, wake = lifeline_.guard([this] { update(); })] { host.post(wake); });
+  operation->heard_at = host_.now();
+  operation->thread = start_worker([&channel = operation->channel, request,
+                                    options = options_for(operation->channel),
+                                    logger = host_.logger().with_part("volumes")] {
+    Result<void> result = VolumeProcedure(request, channel, options).run();
+    if (!result) {
+      logger.warning("a snapshot, backup or restore has failed", "of", request.parts.front().volume,
+                     "why", result.error().context);
+    }
+    channel.end(std::move(result));
+  });
+  return wire::AdminBody(wire::Done{});
+}
+
+void VolumeOperations::step(runtime::SessionId session, const wire::StepVolumeOperation& request,
+                            const Answer& answer) {
+  const auto found = operations_.find({session, request.operation});
+  if (found == operations_.end()) {
+    return answer(
+        Error{Errc::not_found,
+              "the operation was interrupted by a lost connection or a restart of the agent"});
+  }
+  Operation& operation = *found->second;
+  operation.heard_at = host_.now();
+  if (request.step == wire::VolumeStep::keep_alive) {
+    return answer(wire::AdminBody(wire::VolumeOperationStatus{.is_done = true}));
+  }
+  if (request.step == wire::VolumeStep::close) operation.is_closed = true;
+  operation.step = request;
+  operation.answer_at = host_.now() + volume_step_wait;
+  if (const Answer earlier = std::exchange(operation.answer, answer)) {
+    earlier(wire::AdminBody(wire::VolumeOperationStatus{}));
+  }
+}
+
+void VolumeOperations::update() {
+  const Time now = host_.now();
+  for (const auto& [key, operation] : operations_) {
+    if (now > operation->heard_at + volume_client_silence_max) {
+      operation->is_closed = true;
+      operation->channel.cancel();
+    }
+    if (!operation->answer) continue;
+    auto status = operation->channel.serve(operation->step);
+    if (!status && now < operation->answer_at) continue;
+    if (!status) status = wire::VolumeOperationStatus{};
+    std::exchange(operation->answer,
+                  {})(*status ? Result<wire::AdminBody>(**status) : status->error());
+  }
+  std::erase_if(operations_, [](const auto& entry) {
+    return entry.second->is_closed && !entry.second->answer && entry.second->channel.has_ended();
+  });
+  alarm_->set(operations_.empty() ? time_never : now + volume_step_wait);
+}
+
+// The functions run on the operation's thread, which this object outlives.
+ProcedureOptions VolumeOperations::options_for(const OperationChannel& channel) {
+  const auto await_holds = [this, &channel](const std::vector<std::string>& volumes,
+                                            IfInUse if_in_use) -> Result<HeldVolumes> {
+    const auto promise = std::make_shared<std::promise<Result<HeldVolumes>>>();
+    auto future = promise->get_future();
+    host_.post(lifeline_.guard([this, volumes, if_in_use, promise] {
+      hold(volumes, if_in_use,
+           [promise](Result<HeldVolumes> held) { promise->set_value(std::move(held)); });
+    }));
+    while (future.wait_for(std::chrono::milliseconds(50)) != std::future_status::ready) {
+      if (auto wanted = channel.check(); !wanted) return wanted.error();
+    }
+    return future.get();
+  };
+  const auto block = [this](HeldVolumes held) {
+    host_.post(lifeline_.guard([this, held = std::move(held)] { blocked_.push_back(held); }));
+  };
+  return {.agent_directory = directory_,
+          .supervisor = supervisor_,
+          .hold = await_holds,
+          .block = block};
+}
+
+void VolumeOperations::hold(const std::vector<std::string>& volumes, IfInUse if_in_use,
+                            const OnHeld& on_held) {
+  for (const std::string& volume : volumes) {
+    if (!holds_.has(volume)) continue;
+    return on_held(
+        Error{Errc::already_exists, "another copy of the volume " + volume + " is under way"});
+  }
+  if (if_in_use == IfInUse::share) {
+    HeldVolumes held;
+    for (const std::string& volume : volumes) {
+      held.holds.push_back(holds_.take(volume));
+      for (const TaskKey& user : monitor_.users_of(volume)) {
+        held.runs.push_back(run_directory(directory_, user));
+      }
+    }
+    return on_held(std::move(held));
+  }
+  // All are requested at once, or the task's successor would be stopped for the second volume.
+  const auto results = std::make_shared<std::vector<Result<VolumeHold>>>();
+  const auto collect = [results, on_held, count = volumes.size()](Result<VolumeHold> result) {
+    results->push_back(std::move(result));
+    if (results->size() < count) return;
+    HeldVolumes held;
+    for (const Result<VolumeHold>& one : std::exchange(*results, {})) {
+      if (!one) return on_held(one.error());
+      held.holds.push_back(*one);
+    }
+    on_held(std::move(held));
+  };
+  for (const std::string& volume : volumes) {
+    monitor_.free_volume(volume, if_in_use == IfInUse::stop_tasks, collect);
+  }
+}
+
+}  // namespace cluster::agentlib

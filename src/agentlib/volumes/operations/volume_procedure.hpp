@@ -1,0 +1,77 @@
+// The steps of one snapshot, backup or restore (wire/volume_messages.hpp), on a thread of its own.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "agentlib/preparation/volume_holds.hpp"
+#include "agentlib/volumes/operations/blocking_command.hpp"
+#include "agentlib/volumes/operations/operation_channel.hpp"
+#include "agentlib/volumes/operations/tree_mirror.hpp"
+
+namespace cluster::agentlib {
+
+// Says what happens if tasks use the volumes that an operation is about to hold.
+enum class IfInUse : std::uint8_t { share, fail, stop_tasks };
+
+struct HeldVolumes {
+  std::vector<VolumeHold> holds{};
+  std::vector<std::string> runs{};  // The run directories of the tasks that share them.
+};
+
+struct ProcedureOptions {
+  std::string agent_directory;
+  std::string supervisor;
+  // Keeps new tasks away from all of these volumes, or from none. It blocks.
+  std::function<Result<HeldVolumes>(const std::vector<std::string>&, IfInUse)> hold;
+  // Keeps these holds until the agent restarts.
+  std::function<void(HeldVolumes)> block;
+};
+
+class VolumeProcedure {
+ public:
+  // The request must be valid. The channel must outlive this object.
+  VolumeProcedure(wire::StartVolumeOperation, OperationChannel&, ProcedureOptions);
+
+  // Whatever the result, it leaves no task paused and no temporary file.
+  Result<void> run();
+
+ private:
+  using Command = std::unique_ptr<BlockingCommand>;
+
+  Result<void> copy();
+  Result<void> back_up();
+  Result<void> restore();
+  Result<void> restore_dump();
+
+  Result<void> check_sources() const;
+  Result<void> check_targets();
+  Result<void> open_staging();
+  Result<void> take_snapshots();
+  Result<void> finish_snapshots(std::vector<TreeMirror>&, const std::vector<std::string>& runs);
+  Result<void> send_archive(const std::string& path);
+  Result<void> unpack(const wire::VolumePart&);
+  // Passes the part's data to `write`, and then verifies its size and checksum.
+  Result<void> receive(const wire::VolumePart&, const std::function<Result<void>(ByteView)>& write);
+  Result<void> hold_exclusively(const std::vector<std::string>& volumes);
+  Result<void> switch_targets();
+  Result<void> may_write(std::uint64_t bytes) const;
+  Result<Command> start(const char* way, std::vector<std::string> arguments,
+                        BlockingCommand::Observer) const;
+  std::string path_of(const std::string& volume) const { return directory_ + "/" + volume; }
+
+  const wire::StartVolumeOperation request_;
+  OperationChannel& channel_;
+  const ProcedureOptions options_;
+  const std::string directory_;  // It has the volumes.
+  std::vector<std::string> sources_;
+  std::vector<std::string> targets_;          // The names in `staging_`, one for each part.
+  std::vector<std::uint64_t> superseded_by_;  // Of the targets, when the operation began.
+  std::string staging_;
+  HeldVolumes held_;
+};
+
+}  // namespace cluster::agentlib

@@ -1,0 +1,89 @@
+// The client's side of operations on agents (wire/volume_messages.hpp). All calls block.
+#pragma once
+
+#include <condition_variable>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "admin/client.hpp"
+#include "backups/store.hpp"
+#include "wire/volume_messages.hpp"
+
+namespace cluster::backups {
+
+// Receives what is meant for the user.
+struct Observer {
+  std::function<void(ByteView output, ByteView error)> on_output = [](ByteView, ByteView) {};
+  std::function<void(const std::string&)> on_notice = [](const std::string&) {};
+  std::function<void(const std::string&)> on_warning = [](const std::string&) {};
+};
+
+// A volume, or an instance in which a command runs.
+struct Part {
+  std::string name;  // "db.0.data", or "db.0" for a command.
+  Endpoint agent{};
+  std::string hostname{};
+  std::string instance{};  // The instance that has the volume; empty: none.
+  std::string role{};
+  std::uint64_t disk_bytes = 0;
+  FrameworkId framework{};  // These two are only for commands.
+  TaskId task{};
+
+  std::string title() const { return (task.empty() ? "volume " : "instance ") + name; }
+};
+
+// Destroying an operation cancels it, unless it was allowed to finish.
+class Operation : public Source {
+ public:
+  // True if the agent runs it. Otherwise it consists of exec requests: it cannot wait for other
+  // agents, and a restore takes its data only when it is `frozen`, and applies it at once.
+  virtual bool is_staged() const = 0;
+  virtual void allow(wire::VolumePhase) = 0;  // Does not wait.
+  virtual Result<void> await() = 0;           // Waits for the phase that was allowed last.
+  virtual Result<void> write(Bytes) = 0;      // Empty data ends a part.
+  // Returns the space of the volume that was read last, if it is known; 0: it has no files.
+  virtual std::optional<std::uint64_t> disk_bytes() const = 0;
+};
+
+// An operation, and the indexes of its parts.
+struct Group {
+  std::vector<std::size_t> parts{};
+  std::unique_ptr<Operation> operation{};
+};
+enum class GroupBy : std::uint8_t { agent, instance, part };
+std::vector<Group> group_parts(const std::vector<Part>&, GroupBy);
+// Brings all operations to each of these phases in turn.
+Result<void> advance(const std::vector<Group>&, std::initializer_list<wire::VolumePhase>);
+Result<void> advance(Operation&, std::initializer_list<wire::VolumePhase>);
+
+// It must outlive its operations.
+class Agents {
+ public:
+  Agents(admin::Client&, Observer);
+
+  // Starts an operation on the agent of this part, and waits until it has `started`. A `backup`
+  // with a command reads that command's output.
+  Result<std::unique_ptr<Operation>> start(const Part&, wire::StartVolumeOperation);
+
+  admin::Client& client() { return client_; }
+  const Observer& observer() const { return observer_; }
+  // Sends this request regularly while the result exists.
+  std::shared_ptr<const void> keep_alive(const Endpoint&, wire::AdminBody);
+
+ private:
+  using Heartbeat = std::pair<Endpoint, wire::AdminBody>;
+  void send_heartbeats(const std::stop_token&);
+
+  admin::Client& client_;
+  const Observer observer_;
+  std::mutex mutex_;  // Guards `heartbeats_`.
+  std::condition_variable_any stopping_;
+  std::vector<std::weak_ptr<const Heartbeat>> heartbeats_;
+  std::jthread thread_;  // The last member, because it uses the others.
+};
+
+}  // namespace cluster::backups

@@ -1,0 +1,32 @@
+// The manifest of a backup file, which is stored beside it as JSON (docs/PROTOCOL.md).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/fields.hpp"
+#include "cluster/result.hpp"
+
+namespace cluster::backups {
+
+inline constexpr std::uint32_t manifest_format = 1;
+inline constexpr const char* manifest_suffix = ".manifest";
+
+struct Manifest {
+  std::uint32_t format = 0;
+  std::uint64_t size = 0;
+  std::string sha256{};
+  std::uint64_t disk_bytes = 0;  // The space of an archive's files.
+  bool empty_volume = false;
+  std::vector<std::string> parts{};  // All volumes or instances of the same backup.
+  bool one_moment = false;           // All parts were captured at the same moment.
+  CLUSTER_FIELDS(format, size, sha256, disk_bytes, empty_volume, parts, one_moment)
+  friend bool operator==(const Manifest&, const Manifest&) = default;
+};
+
+std::string to_json(const Manifest&);
+Result<Manifest> parse_manifest(std::string_view json);
+
+}  // namespace cluster::backups

@@ -1,0 +1,38 @@
+// link: cluster::backups
+// Manifests, names of backup files, and the stamps of a move.
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "agentlib/volumes/file_stamps.hpp"
+#include "backups/catalog.hpp"
+#include "backups/manifest.hpp"
+#include "base/check.hpp"
+
+using namespace cluster;
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const std::string text(reinterpret_cast<const char*>(data), size);
+  if (const auto manifest = backups::parse_manifest(text)) {
+    CLUSTER_CHECK(backups::parse_manifest(to_json(*manifest)).value() == *manifest,
+                  "it is read again");
+  }
+  if (const auto stamps = agentlib::decode_stamps(text)) {
+    CLUSTER_CHECK(agentlib::decode_stamps(agentlib::encode_stamps(*stamps)) == stamps,
+                  "they are read again");
+  }
+  const backups::Catalog catalog({{text, 1}}, {"db.0"}, "dump");
+  const std::string now = "20260131T020000Z";
+  for (const std::string& name : catalog.expired(now, 1, [](const std::string&) { return true; })) {
+    CLUSTER_CHECK(name.starts_with("db.0-") && name < catalog.file_of("db.0", now),
+                  "only older backups expire");
+  }
+  return 0;
+}
+
+std::vector<std::string> fuzz_corpus() {
+  return {to_json(backups::Manifest{
+              .format = 1, .size = 9, .sha256 = std::string(64, 'a'), .parts = {"db.0"}}),
+          "17 4 1\n18 0 0\n", "db.0-20250131T020000Z.dump"};
+}

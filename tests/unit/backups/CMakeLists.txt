@@ -1,0 +1,1 @@
+cluster_test(unit_backups SOURCES *.cpp LINK cluster::backups)
