@@ -3,14 +3,18 @@ from __future__ import annotations
 
 import functools
 import importlib
+import os
 import pickle
 import sys
+import warnings
 from importlib.machinery import ModuleSpec
 from importlib.util import decode_source
 from pathlib import Path
 from typing import Any, Collection, Sequence
 
-from pylibcluster._worker import Source
+from pylibcluster._worker import Files, Source
+
+PACKAGE_DATA_MAX = 64 << 20
 
 
 @functools.cache
@@ -89,18 +93,42 @@ def _source_of(name: str, installed: Collection[str]) -> Source | None:
     if is_installed and package not in installed:
         return None
     is_package = spec.submodule_search_locations is not None
+    data = _data_of(name, list(spec.submodule_search_locations or [])) if name == package else {}
     if not spec.has_location:  # A folder without an `__init__.py`.
-        return ("", f"<{name}>", True) if is_package else None
+        return ("", f"<{name}>", True, data) if is_package else None
     file = Path(str(spec.origin))
-    return (decode_source(file.read_bytes()), str(file), is_package) if file.suffix == ".py" else None
+    return (decode_source(file.read_bytes()), str(file), is_package, data) if file.suffix == ".py" else None
 
 
-def read_files(paths: Sequence[str | Path]) -> dict[str, tuple[int, bytes]]:
-    """Reads files, and whole directories, for the workers' directories."""
-    found: dict[str, tuple[int, bytes]] = {}
+def _data_of(package: str, folders: Sequence[str]) -> Files:
+    """Reads the files of a package and its subpackages that are neither modules nor hidden."""
+    files: dict[str, Path] = {}
+    for folder in folders:
+        for place, below, names in os.walk(folder):
+            below[:] = [name for name in below if not name.startswith(".") and name != "__pycache__"]
+            for file in (Path(place, name) for name in names if not name.startswith(".")):
+                if file.suffix not in (".py", ".pyc", ".so") and file.is_file() and os.access(file, os.R_OK):
+                    files.setdefault(str(package / file.relative_to(folder)), file)
+    if sum(file.stat().st_size for file in files.values()) > PACKAGE_DATA_MAX:
+        warnings.warn(f"workers do not get the data files of the package {package}, which have over "
+                      f"{PACKAGE_DATA_MAX >> 20} MiB; install it there, or name those that they need in files=")
+        return {}
+    return {name: (file.stat().st_mode & 0o777, file.read_bytes()) for name, file in files.items()}
+
+
+def read_files(paths: Sequence[str | Path]) -> Files:
+    """Reads files, and whole directories, for the workers' directories. Each is there under its last
+    name. A relative path also stays as it is, and wins if the two collide."""
+    by_path: Files = {}
+    by_name: Files = {}
     for given in map(Path, paths):
         path = given.resolve(strict=True)
         for file in sorted(path.rglob("*")) if path.is_dir() else [path]:
             if file.is_file() and "__pycache__" not in file.parts:
-                found[str(file.relative_to(path.parent))] = file.stat().st_mode & 0o777, file.read_bytes()
-    return found
+                content = file.stat().st_mode & 0o777, file.read_bytes()
+                by_name[str(file.relative_to(path.parent))] = content
+                if not given.is_absolute() and ".." not in given.parts:
+                    by_path[str(given / file.relative_to(path))] = content
+    folders = {str(folder) for name in by_path for folder in Path(name).parents}
+    return {name: content for name, content in by_name.items()
+            if name not in folders and not any(str(folder) in by_path for folder in Path(name).parents)} | by_path

@@ -11,6 +11,7 @@ import importlib.util
 import io
 import linecache
 import os
+import pathlib
 import pickle
 import queue
 import select
@@ -26,7 +27,9 @@ FUNCTIONS_MAX = 16  # A worker forgets the oldest function when it gets one more
 #: Seconds after which a worker reports finished calls, and returns those that it has not begun.
 REPORT_AFTER = 0.2
 
-Source = tuple[str, str, bool]  # The text of a module, its file, and whether it is a package.
+Files = dict[str, tuple[int, bytes]]  # The mode and the contents of each, by its relative path.
+#: The text of a module, its file, whether it is a package, and the data files of a top-level package.
+Source = tuple[str, str, bool, Files]
 
 
 def is_trusted(directory: str) -> bool:
@@ -80,6 +83,24 @@ def run_source(module: types.ModuleType, source: str, file: str) -> None:
     exec(compile(source, file, "exec"), module.__dict__)
 
 
+def write_files(files: Files, folder: str) -> None:
+    for name, (mode, data) in files.items():
+        file = pathlib.Path(folder, name)
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_bytes(data)
+        file.chmod(mode)
+
+
+class PackageData:
+    """Lets `importlib.resources` find the files of a package."""
+
+    def __init__(self, folder: pathlib.Path) -> None:
+        self._folder = folder
+
+    def files(self) -> pathlib.Path:
+        return self._folder
+
+
 class ProgramModules(importlib.abc.MetaPathFinder, importlib.abc.Loader):
     """Imports the modules that belong to the program, which sends their text."""
 
@@ -87,6 +108,7 @@ class ProgramModules(importlib.abc.MetaPathFinder, importlib.abc.Loader):
         self._ask = ask
         self._answers: dict[str, Optional[Source]] = {}
         self._process = os.getpid()
+        self._data = os.path.abspath(".packages")
         self._standard: frozenset[str] = getattr(sys, "stdlib_module_names", frozenset())
 
     def find_spec(self, name: str, path: Optional[Sequence[str]] = None,
@@ -97,11 +119,15 @@ class ProgramModules(importlib.abc.MetaPathFinder, importlib.abc.Loader):
         if package in self._standard or is_within_other or os.getpid() != self._process:
             return None
         if name not in self._answers:
-            self._answers[name] = self._ask(name)
+            answer = self._ask(name)
+            if answer is not None:
+                write_files(answer[3], self._data)
+                answer[3].clear()
+            self._answers[name] = answer
         found = self._answers[name]
         if found is None:
             return None
-        spec = importlib.util.spec_from_loader(name, self, origin=found[1], is_package=found[2])
+        spec = importlib.util.spec_from_loader(name, self, origin=self._file_of(name, found), is_package=found[2])
         assert spec is not None
         spec.has_location = True
         if spec.submodule_search_locations is not None and is_trusted(os.path.dirname(found[1])):
@@ -112,6 +138,22 @@ class ProgramModules(importlib.abc.MetaPathFinder, importlib.abc.Loader):
         found = self._answers[module.__name__]
         assert found is not None
         run_source(module, found[0], found[1])
+
+    def get_data(self, path: str) -> bytes:
+        return pathlib.Path(path).read_bytes()
+
+    def get_resource_reader(self, name: str) -> PackageData:
+        return PackageData(pathlib.Path(self._data, *name.split(".")))
+
+    def _file_of(self, name: str, found: Source) -> str:
+        """Returns a `__file__` beside which the module finds the data of its package."""
+        parts = name.split(".")
+        is_here = is_trusted(os.path.dirname(found[1])) and os.access(found[1], os.R_OK)
+        if is_here or not os.path.isdir(os.path.join(self._data, parts[0])):
+            return found[1]
+        file = os.path.join(self._data, *parts) + ("/__init__.py" if found[2] else ".py")
+        os.makedirs(os.path.dirname(file), exist_ok=True)
+        return file
 
 
 class AbsentLibrary(importlib.abc.MetaPathFinder, importlib.abc.Loader):
@@ -189,11 +231,7 @@ class Worker:
         # On the program's own machine, all that it can import is there.
         if self._setup["version"] == sys.version_info[:2]:
             sys.path += [path for path in self._setup["path"] if path not in sys.path and is_trusted(path)]
-        for name, (mode, data) in self._setup["files"].items():
-            os.makedirs(os.path.dirname(name) or ".", exist_ok=True)
-            with open(name, "wb") as file:
-                file.write(data)
-            os.chmod(name, mode)
+        write_files(self._setup["files"], ".")
         importlib.invalidate_caches()
         sys.argv = self._setup["arguments"]
         if self._setup["main"] is not None:

@@ -118,6 +118,32 @@ def run_script(folder, text, **more):
     return subprocess.run([sys.executable, script], cwd=folder, capture_output=True, text=True, timeout=PATIENCE, **more)
 
 
+DATA_SCRIPT = """
+import importlib.resources, os, pathlib, pkgutil
+from pylibcluster import Cluster
+
+def run():
+    import shop.sub.prices
+    beside = pathlib.Path(shop.sub.prices.__file__).with_name("list.txt")
+    return [open("data/x.csv").read(), open("x.csv").read(), beside.read_text(), beside.is_relative_to(os.getcwd()),
+            importlib.resources.files("shop").joinpath("sub/list.txt").read_text(),
+            pkgutil.get_data("shop", "sub/list.txt").decode()]
+
+if __name__ == "__main__":
+    with Cluster(workers=1, files=["data/x.csv"], resources="mem:64") as cluster:
+        print(*cluster.submit(run).result())
+"""
+
+
+def test_workers_get_relative_paths_and_the_data_of_packages(up, tmp_path):
+    for name, text in {"data/x.csv": "x", "shop/__init__.py": "", "shop/sub/prices.py": "", "shop/sub/list.txt": "7"}.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).parent.chmod(0o777)  # Workers do not trust it, so they act as on another machine.
+        (tmp_path / name).write_text(text)
+    done = run_script(tmp_path, DATA_SCRIPT)
+    assert (done.stdout, done.stderr) == ("x x 7 True 7 7\n", "")
+
+
 def test_workers_get_the_modules_files_and_variables_of_a_script(up, tmp_path):
     for name, text in {"helper/words.py": "def greet(*words): return ' '.join(words)", "data/mark": "?",
                        "site-packages/installed_one.py": "NAME = 'and me'"}.items():
