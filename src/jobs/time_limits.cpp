@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/text_values.hpp"
+#include "model/failure_hook.hpp"
 
 namespace cluster::jobs {
 namespace {
@@ -13,6 +14,26 @@ constexpr Duration look_interval = std::chrono::seconds(10);
 
 WallTime after(WallTime begun, Duration time) {
   return begun + std::chrono::duration_cast<WallTime::duration>(time);
+}
+
+// The hook has the job's placement, secrets and resources, which may be why the job was late.
+constexpr Duration hook_wait_max = std::chrono::hours(1);
+
+bool is_failure_hook(const StageSpec& stage) {
+  return stage.name == failure_hook_stage && stage.settings.when == StageCondition::failed;
+}
+
+// Returns when a job has failed in which nothing is left but the hook, which has not begun.
+std::optional<WallTime> failed_unstarted_at(const JobRecord& job) {
+  WallTime at{};
+  for (std::size_t i = 0; i < job.stages.size(); ++i) {
+    const StageRecord& stage = job.stages[i];
+    const bool is_open = stage.outcome == StageRecord::Outcome::open;
+    if (is_open != is_failure_hook(job.spec.stages[i]) || (is_open && stage.began_at != WallTime{}))
+      return std::nullopt;
+    at = std::max(at, stage.ended_at);
+  }
+  return at;
 }
 
 bool has_limits(const JobSpec& job) {
@@ -96,7 +117,11 @@ std::optional<TimeLimits::Limit> TimeLimits::next_limit(const JobRecord& job) co
     const StageSpec& spec = job.spec.stages[i];
     const StageRecord& stage = job.stages[i];
     if (stage.outcome != Outcome::open) continue;
-    is_open |= spec.settings.when == StageCondition::succeeded;
+    is_open |= spec.settings.when == StageCondition::succeeded ||
+               spec.settings.when == StageCondition::none_failed;
+    if (const auto failed_at = is_failure_hook(spec) ? failed_unstarted_at(job) : std::nullopt) {
+      consider(after(*failed_at, hook_wait_max), spec.name, "on_failure could not start");
+    }
     const Duration most = spec.settings.stage_time_max;
     if (most == Duration::zero() || stage.began_at == WallTime{}) continue;
     consider(after(stage.began_at, most), spec.name,

@@ -5,14 +5,12 @@
 #include <utility>
 
 #include "base/task/array_numbers.hpp"
-#include "base/task/usual_resources.hpp"
 #include "base/text/text_values.hpp"
+#include "model/failure_hook.hpp"
 #include "schedules/deadline.hpp"
 
 namespace cluster::app {
 namespace {
-
-constexpr std::string_view failure_stage = "on-failure";
 
 Error wrong_setting(std::string what) { return {Errc::invalid_argument, std::move(what)}; }
 
@@ -22,25 +20,6 @@ bool is_url(std::string_view text) {
   return scheme != text.npos && std::ranges::all_of(text.substr(0, scheme), [](char c) {
            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
          });
-}
-
-// Runs where the other stages run, on the same account.
-StageSpec stage_for_failures(const JobSpec& job, std::string command) {
-  StageSpec stage{.name = std::string(failure_stage)};
-  stage.command.shell = std::move(command);
-  stage.resources = usual_resources();
-  const TaskSettings& first = job.stages.front().settings;
-  bool is_same_image = true;
-  for (const StageSpec& other : job.stages) {
-    stage.after.push_back(other.name);
-    is_same_image = is_same_image && other.settings.image == first.image;
-  }
-  stage.settings.when = StageCondition::failed;
-  if (is_same_image) stage.settings.image = first.image;
-  stage.settings.role = role_of(job);
-  stage.settings.task_class = first.task_class;
-  stage.settings.priority = first.priority;
-  return stage;
 }
 
 }  // namespace
@@ -64,11 +43,11 @@ Result<void> set_settings(JobSpec& job, JobSettings settings, const std::string&
     }
   }
   if (!settings.on_failure.empty() && !is_url(settings.on_failure)) {
-    if (std::ranges::find(job.stages, failure_stage, &StageSpec::name) != job.stages.end()) {
+    if (std::ranges::find(job.stages, failure_hook_stage, &StageSpec::name) != job.stages.end()) {
       return wrong_setting(
           "on_failure makes a stage named on-failure, but there is one; give that another name");
     }
-    job.stages.push_back(stage_for_failures(job, std::exchange(settings.on_failure, "")));
+    job.stages.push_back(failure_hook_of(job, std::exchange(settings.on_failure, "")));
   }
   if (auto problem = problem_of(settings); !problem.empty()) {
     return wrong_setting(std::move(problem));

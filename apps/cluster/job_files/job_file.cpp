@@ -17,6 +17,7 @@
 #include "job_files/batch_settings.hpp"
 #include "job_files/run_settings.hpp"
 #include "job_files/toml_reader.hpp"
+#include "job_files/volume_targets.hpp"
 #include "json/json_job.hpp"
 #include "schedules/times.hpp"
 #include "text.hpp"
@@ -40,7 +41,7 @@ const std::vector<std::string> stage_keys = [] {
   return keys;
 }();
 // In a job with [[stage]], these are for all stages that have none of their own.
-const std::vector<std::string> common_keys{"role", "class", "priority"};
+const std::vector<std::string> common_keys{"role", "class", "priority", "uploads"};
 const std::vector<std::string> task_keys{"command", "shell", "env"};
 
 // Reads the file's tables.
@@ -58,6 +59,7 @@ class JobReader : public TomlReader {
       const std::string& problem = parameters.error().context;
       return error_at(value_at(root, problem).source().begin, problem);
     }
+    warn_of_shell_code(root, *parameters, false);
     for (auto&& [key, value] : root) {
       if (key.str() != "parameters") replace_in(value, *parameters, key.str() == "templates");
     }
@@ -83,6 +85,13 @@ class JobReader : public TomlReader {
       refuse(*root.get("kind"), "kind is '" + kind + "'; write \"batch\" or \"service\"");
     }
     if (const auto* stages = tables(root, "stage")) {
+      if (stages->size() > stages_max) {
+        return error_at(
+            (*stages)[stages_max].source().begin,
+            fmt::format(
+                "the job has {} stages; the most is {}. For many similar tasks use array or inputs",
+                stages->size(), stages_max));
+      }
       auto keys = job_keys;
       keys.insert(keys.end(), common_keys.begin(), common_keys.end());
       allow(root, keys, "a job with [[stage]] has them in its stages");
@@ -135,17 +144,19 @@ class JobReader : public TomlReader {
   void check_order(const JobSpec& job) {
     std::vector<std::string> names;
     for (const StageSpec& stage : job.stages) names.push_back(stage.name);
+    std::ranges::sort(names);
     for (const StagePlace& stage : stages_) {
       const auto* after = (*stage.table)["after"].as_array();
       if (after == nullptr) continue;
       for (const auto& node : *after) {
         const auto name = node.value_exact<std::string>();
-        if (!name || std::ranges::find(names, *name) != names.end()) continue;
+        if (!name || std::ranges::binary_search(names, *name)) continue;
         const std::string meant = nearest(*name, names);
-        refuse(node, fmt::format("stage \"{}\" comes after \"{}\", which is not a stage of this "
-                                 "job{}",
-                                 stage.name, *name,
-                                 meant.empty() ? "" : "; did you mean '" + meant + "'?"));
+        return refuse(
+            node,
+            fmt::format("stage \"{}\" comes after \"{}\", which is not a stage of this "
+                        "job{}",
+                        stage.name, *name, meant.empty() ? "" : "; did you mean '" + meant + "'?"));
       }
     }
   }
@@ -224,7 +235,6 @@ class JobReader : public TomlReader {
       if (job.kind == JobKind::service) refuse(*node, name + " is only for batches");
     }
     if (object.empty()) return {};
-    const std::size_t stages = job.stages.size();
     const auto settings = parse_job_settings(printed(object));
     const auto set = settings ? set_settings(job, *settings, text(root, "time_zone"), wall_now())
                               : Result<void>(settings.error());
@@ -238,7 +248,6 @@ class JobReader : public TomlReader {
       refuse(*root.get("after_jobs"),
              "a schedule follows others with schedule = \"after extract, load\"");
     }
-    if (job.stages.size() > stages) job.stages.back().command.environment = variables_;
     return settings ? settings->deadline : "";
   }
 
@@ -303,6 +312,28 @@ class JobReader : public TomlReader {
       return std::max(*inputs, 1u);
     }
     return number(table, "instances", rules::instances_max);
+  }
+
+  void warn_of_shell_code(const toml::node& node, const JobParameters& parameters, bool is_shell) {
+    if (const auto* table = node.as_table()) {
+      for (const auto& [key, value] : *table) {
+        const bool is_hook =
+            key.str() == "on_failure" && !value.value_or(std::string()).starts_with("http");
+        warn_of_shell_code(value, parameters, is_hook || key.str() == "shell");
+      }
+    } else if (const auto* list = node.as_array()) {
+      const bool runs_shell =
+          !list->empty() && list->front().value_or(std::string()).ends_with("sh");
+      std::string before;
+      for (const toml::node& value : *list) {
+        warn_of_shell_code(value, parameters,
+                           runs_shell && before.starts_with('-') && before.ends_with('c'));
+        before = value.value_or(std::string());
+      }
+    } else if (is_shell) {
+      const std::string warning = parameters.warning_for_shell(node.value_or(std::string()));
+      if (!warning.empty()) warnings_.push_back(error_at(node.source().begin, warning).context);
+    }
   }
 
   // The text of a template has names of its own, and finds the parameters' variables.
@@ -396,6 +427,9 @@ class JobReader : public TomlReader {
     ReadSettings read = read_settings(printed(object));
     const auto network = object.find("network");
     if (network == object.end() || !network->contains("mode")) choose_network(read.settings);
+    for (const std::string& warning : resolve_volume_targets(read.settings)) {
+      warnings_.push_back(error_at(table.get("volumes")->source().begin, warning).context);
+    }
     std::string problem = read.problem;
     if (!problem.empty() && !read.place.empty()) problem = read.place + ": " + problem;
     if (problem.empty()) problem = problem_of(read.settings);
