@@ -237,6 +237,7 @@ Result<void> LmdbCheckpoint::open_environment() {
   if (::mkdir(place.c_str(), 0755) != 0 && errno != EEXIST) {
     return Error{Errc::storage, "cannot make " + place + ": " + std::strerror(errno)};
   }
+  ::chmod(place.c_str(), 0700);  // It has the commands and environments of all tasks.
   int code = mdb_env_create(&environment_);
   if (code == 0) code = mdb_env_set_mapsize(environment_, map_size);
   // The directory's own lock excludes other processes, so LMDB's lock is not needed.

@@ -216,7 +216,7 @@ void ContainerRoot::make_volume(const std::string& path) const {
 }
 
 bool ContainerRoot::may_create(const std::string& path) const {
-  return !plan_.layers.empty() || path.starts_with(order_.sandbox + "/");
+  return !plan_.layers.empty() || path == order_.sandbox || path.starts_with(order_.sandbox + "/");
 }
 
 void ContainerRoot::attach(int tree, const std::string& target) const {

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <map>
 
 #include "agentlib/container/capabilities.hpp"
@@ -248,22 +249,36 @@ class Translator {
 
   Result<void> set_files() {
     if (!has(CLONE_NEWNS)) return {};
+    protect_system_files(plan_);
     if (image_ != nullptr) {
       if (auto added = add_system_mounts(plan_, settings_.devices); !added) return added;
       plan_.mounts.push_back({.target = sandbox_in_image, .source = order_.sandbox});
     } else {
       if (has(CLONE_NEWPID)) plan_.mounts.push_back({.target = "/proc", .type = "proc"});
-      if (plan_.read_only) {
+      if (hide_other_tasks() || plan_.read_only) {
         plan_.mounts.push_back({.target = order_.sandbox, .source = order_.sandbox});
       }
     }
-    protect_system_files(plan_);
     if (auto added = add_network_files(plan_, decision_, request_.run, request_.service_names);
         !added) {
       return added;
     }
     plan_.mounts.insert(plan_.mounts.end(), request_.volumes.begin(), request_.volumes.end());
     return {};
+  }
+
+  // Isolated tasks of different roles often have the same user, so file permissions are not enough.
+  // Returns true if the task's own sandbox is hidden too, and must be mounted again.
+  bool hide_other_tasks() {
+    const auto tasks =
+        std::filesystem::path(order_.sandbox).parent_path().parent_path().parent_path();
+    if (!is_isolated(settings_) || tasks.filename() != "tasks") return false;
+    plan_.mounts.push_back(
+        {.target = tasks.string(), .type = "tmpfs", .options = "mode=755,size=4k"});
+    for (const char* name : {"volumes", "downloads", "removed", "checkpoint"}) {
+      plan_.masked.push_back((tasks.parent_path() / name).string());
+    }
+    return true;
   }
 
   Result<void> give_files() {

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/container/users.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "cluster/result.hpp"
 
@@ -15,6 +16,9 @@ Result<std::string> find_allowed(const std::string& path, const std::vector<std:
 
 // Opens a file or directory for reading if it is allowed, or if every user of the machine may read
 // it. An agent without root may read whatever its user may, because its tasks are this user too.
-Result<OwnedFile> open_host_file(const std::string& path, const std::vector<std::string>& allowed);
+// `reader` must be able to read it too, as if the allowed directory were mounted for it. Nothing in
+// the directory of any agent is opened, and nothing that /proc shows of a process.
+Result<OwnedFile> open_host_file(const std::string& path, const std::vector<std::string>& allowed,
+                                 const TaskUser& reader = {});
 
 }  // namespace cluster::agentlib

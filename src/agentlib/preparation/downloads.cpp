@@ -11,6 +11,7 @@
 
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/decompressed.hpp"
+#include "agentlib/files/disk_use.hpp"
 #include "agentlib/files/host_file.hpp"
 #include "agentlib/files/subprocess.hpp"
 #include "agentlib/files/unpack.hpp"
@@ -82,6 +83,11 @@ bool has_control_characters(std::string_view text) {
                      [](char c) { return static_cast<unsigned char>(c) <= ' ' || c == 0x7f; });
 }
 
+Error exceeds_task_disk(std::uint64_t bytes_max) {
+  return {Errc::too_large, "it does not fit into the task's disk of " +
+                               std::to_string(bytes_max >> 20) + " MB; ask for more `disk`"};
+}
+
 Result<void> check_status(const net::WebAnswer& answer) {
   if (answer.status < 400) return {};
   return Error{answer.is_refusal() ? Errc::not_found : Errc::unreachable,
@@ -129,18 +135,25 @@ Downloads::Downloads(DownloadOptions options) : options_(std::move(options)) {
 }
 
 Result<void> Downloads::put_all(const std::vector<Download>& downloads, const std::string& sandbox,
-                                std::uint64_t bytes_max, const PrepareCall& call) {
+                                std::uint64_t bytes_max, const PrepareCall& call,
+                                const TaskUser& reader) {
   OpenedFile file;
   const Download* previous = nullptr;
   const auto put_next = [&](const Download& download) -> Result<void> {
     if (previous == nullptr || !has_same_source(*previous, download)) {
       file.reset();  // The next one may need its space.
-      auto opened = open(download, call);
+      auto opened = open(download, bytes_max, reader, call);
       if (!opened) return std::move(opened).error();
       file = *std::move(opened);
     }
     previous = &download;
-    return place(download, *file, sandbox, bytes_max, call);
+    const std::uint64_t left = bytes_max - std::min(bytes_max, disk_use(sandbox, call.cancel));
+    struct stat info {};
+    if (::fstat(file->get(), &info) != 0) return system_error("read it", errno);
+    const bool is_copied = !download.extract || download.keep_archive;
+    if (left == 0 || (is_copied && static_cast<std::uint64_t>(info.st_size) > left))
+      return exceeds_task_disk(bytes_max);
+    return place(download, *file, sandbox, left, call);
   };
   for (const Download& download : downloads) {
     auto done = put_next(download);
@@ -152,6 +165,32 @@ Result<void> Downloads::put_all(const std::vector<Download>& downloads, const st
     return error;
   }
   return {};
+}
+
+Result<OwnedFile> Downloads::open_cached(const std::string& name, const PrepareCall& call,
+                                         const Fill& fill) {
+  const auto opened =
+      jobs_.run(name, call, [this, name, fill](const PrepareCall& job) -> Result<OpenedFile> {
+        const std::string cached = options_.directory + "/files/" + name;
+        auto file = std::make_shared<OwnedFile>(::open(cached.c_str(), O_RDONLY | O_CLOEXEC));
+        if (*file) {
+          ::futimens(file->get(), nullptr);
+          return file;
+        }
+        const std::string partial = options_.directory + "/partial/" + std::to_string(++partials_);
+        *file = OwnedFile(::open(partial.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+        if (!*file) return system_error("create " + partial, errno);
+        auto done = fill(file->get(), job);
+        if (done && (::fsync(file->get()) != 0 || ::rename(partial.c_str(), cached.c_str()) != 0))
+          done = system_error("keep " + cached, errno);
+        if (done) return file;
+        ::unlink(partial.c_str());
+        return std::move(done).error();
+      });
+  if (!opened) return opened.error();
+  OwnedFile own = reopen(**opened);
+  if (!own) return system_error("open " + name, errno);
+  return own;
 }
 
 Result<void> Downloads::place(const Download& download, const OwnedFile& file,
@@ -184,11 +223,12 @@ Result<void> Downloads::place(const Download& download, const OwnedFile& file,
   return unpack_archive(file, directory, bytes_max, call.cancel);
 }
 
-Result<Downloads::OpenedFile> Downloads::open(const Download& download, const PrepareCall& call) {
+Result<Downloads::OpenedFile> Downloads::open(const Download& download, std::uint64_t bytes_max,
+                                              const TaskUser& reader, const PrepareCall& call) {
   const std::string scheme = scheme_of(download.url);
   if (scheme.empty() || scheme == "file") {
     const std::string path = scheme.empty() ? download.url : download.url.substr(7);
-    auto file = open_host_file(path, options_.host_paths);
+    auto file = open_host_file(path, options_.host_paths, reader);
     if (!file) return std::move(file).error();
     struct stat info {};
     if (::fstat(file->get(), &info) == 0 && S_ISDIR(info.st_mode)) {
@@ -204,14 +244,16 @@ Result<Downloads::OpenedFile> Downloads::open(const Download& download, const Pr
   }
   const std::string key = sha256_hex(download.url + "\n" + lower_case(download.sha256) +
                                      (download.cache ? "" : "\nnot cached"));
-  return jobs_.run(key, call, [this, download, key](const PrepareCall& job) {
-    return fetch(download, key, job);
-  });
+  // The limit of one task must not fail the transfer of another.
+  return jobs_.run(key + std::to_string(bytes_max), call,
+                   [this, download, key, bytes_max](const PrepareCall& job) {
+                     return fetch(download, key, bytes_max, job);
+                   });
 }
 
 // Returns the cached file if it is current, and transfers it otherwise.
 Result<Downloads::OpenedFile> Downloads::fetch(const Download& download, const std::string& key,
-                                               const PrepareCall& call) {
+                                               std::uint64_t bytes_max, const PrepareCall& call) {
   const std::string cached = options_.directory + "/files/" + key;
   const std::string partial = options_.directory + "/partial/" + std::to_string(++partials_);
   auto known = std::make_shared<OwnedFile>(::open(cached.c_str(), O_RDONLY | O_CLOEXEC));
@@ -219,7 +261,7 @@ Result<Downloads::OpenedFile> Downloads::fetch(const Download& download, const s
   if (*known && !download.sha256.empty()) return known;
 
   std::string etag = *known ? read_file(options_.directory + "/etags/" + key).value_or("") : "";
-  auto transferred = transfer(download, partial, etag, call);
+  auto transferred = transfer(download, partial, etag, bytes_max, call);
   if (!transferred) {
     ::unlink(partial.c_str());
     return std::move(transferred).error();
@@ -250,7 +292,8 @@ Result<Downloads::OpenedFile> Downloads::fetch(const Download& download, const s
 
 // Writes the file to `partial`, or nothing if the server says that `etag` is the current version.
 Result<void> Downloads::transfer(const Download& download, const std::string& partial,
-                                 std::string& etag, const PrepareCall& call) {
+                                 std::string& etag, std::uint64_t bytes_max,
+                                 const PrepareCall& call) {
   const std::string shown = public_url(download.url);
   call.on_progress("downloading " + shown);
   OwnedFile file(::open(partial.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
@@ -273,6 +316,7 @@ Result<void> Downloads::transfer(const Download& download, const std::string& pa
       return Error{Errc::too_large, "it is larger than the agent's limit of " +
                                         std::to_string(options_.bytes_max >> 20) + " MB"};
     }
+    if (std::max(received, size) > bytes_max) return exceeds_task_disk(bytes_max);
     if (received - reported >= 1 << 20) {
       if (options_.is_full && options_.is_full()) {
         return Error{Errc::disk_full, "there is no room for it on the agent's disk"};

@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/container/users.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/shared_jobs.hpp"
 #include "cluster/agent_extensions.hpp"
@@ -36,14 +37,21 @@ class Downloads {
  public:
   explicit Downloads(DownloadOptions options);
 
-  // `bytes_max` limits the contents of archives.
+  // `bytes_max` limits each transfer, and the size of the sandbox.
   Result<void> put(const Download& download, const std::string& sandbox, std::uint64_t bytes_max,
                    const PrepareCall& call) {
     return put_all({download}, sandbox, bytes_max, call);
   }
-  // Puts them there in this order. Neighbours with the same source share one request.
+  // Puts them there in this order. Neighbours with the same source share one request. Files of this
+  // machine must be readable for `reader`.
   Result<void> put_all(const std::vector<Download>& downloads, const std::string& sandbox,
-                       std::uint64_t bytes_max, const PrepareCall& call);
+                       std::uint64_t bytes_max, const PrepareCall& call,
+                       const TaskUser& reader = {});
+
+  // Opens the cached file with this name, whose contents never change. If it is missing, `fill`
+  // writes it to a descriptor, once for all who wait; that may outlive this call.
+  using Fill = std::function<Result<void>(int file, const PrepareCall&)>;
+  Result<OwnedFile> open_cached(const std::string& name, const PrepareCall& call, const Fill& fill);
 
   // Removes cached files that are too old or too many, those first that were not used for longest,
   // and any while `has_room` returns false.
@@ -54,13 +62,14 @@ class Downloads {
  private:
   using OpenedFile = std::shared_ptr<OwnedFile>;  // It can be read even if it is removed.
 
-  Result<OpenedFile> open(const Download& download, const PrepareCall& call);
+  Result<OpenedFile> open(const Download& download, std::uint64_t bytes_max, const TaskUser& reader,
+                          const PrepareCall& call);
   Result<void> place(const Download& download, const OwnedFile& file, const std::string& sandbox,
                      std::uint64_t bytes_max, const PrepareCall& call) const;
   Result<OpenedFile> fetch(const Download& download, const std::string& key,
-                           const PrepareCall& call);
+                           std::uint64_t bytes_max, const PrepareCall& call);
   Result<void> transfer(const Download& download, const std::string& partial, std::string& etag,
-                        const PrepareCall& call);
+                        std::uint64_t bytes_max, const PrepareCall& call);
   Result<void> unpack_archive(const OwnedFile& file, const std::string& directory,
                               std::uint64_t bytes_max, const std::stop_token& cancel) const;
 

@@ -6,7 +6,9 @@
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/worker.hpp"
+#include "agentlib/preparation/task_access.hpp"
 #include "agentlib/preparation/volume_health.hpp"
+#include "agentlib/process/host_file.hpp"
 #include "agentlib/process/mesos_variables.hpp"
 #include "agentlib/process/nomad_variables.hpp"
 #include "agentlib/process/process_launcher.hpp"
@@ -88,6 +90,13 @@ void ProcessLauncher::begin(const TaskKey& key, Run& run, const Request& request
   }
   if (error) {
     return fail(key, run, "disk", "cannot make its sandbox " + sandbox + ": " + error.message());
+  }
+  if (auto closed = close_task_directory(task_directory(options_.directory, key)); !closed) {
+    return fail(key, run, "disk", closed.error().context);
+  }
+  if (const int code = write_host_file(*spec, sandbox); code != 0) {
+    return fail(key, run, "disk",
+                "cannot write its host file: " + std::generic_category().message(code));
   }
   auto order = make_order(key, options_.agent, *spec, sandbox);
   if (!order) return fail(key, run, "launch_failed", order.error().context);

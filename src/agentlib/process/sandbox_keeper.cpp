@@ -11,6 +11,7 @@
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/files/whole_file.hpp"
+#include "agentlib/preparation/task_access.hpp"
 #include "agentlib/process/output_file.hpp"
 #include "agentlib/process/output_limiter.hpp"
 #include "agentlib/process/output_parts.hpp"
@@ -108,6 +109,8 @@ void SandboxKeeper::insert(Queue& queue, Kept kept) {
 
 void SandboxKeeper::add(const TaskKey& key, Clock::time_point ended_at, bool has_failed) {
   const std::string directory = task_directory(directory_, key);
+  // Later tasks of other roles may have the same user.
+  static_cast<void>(close_task_directory(directory));
   std::optional<std::string> mark;
   if (has_failed) {
     write_file(directory, failed_file, "", {});
