@@ -211,9 +211,10 @@ enum class TaskClass : std::uint8_t {
 
 // Which end of the stages that it comes after lets a stage of a batch begin.
 enum class StageCondition : std::uint8_t {
-  succeeded = 0,  // All of them have succeeded.
-  failed = 1,     // All have ended, and one has failed.
-  ended = 2,      // All have ended.
+  succeeded = 0,    // All of them have succeeded.
+  failed = 1,       // All have ended, and one has failed.
+  ended = 2,        // All have ended.
+  none_failed = 3,  // All have succeeded or were skipped.
 };
 
 // Where the task's command gets its standard input from.
@@ -231,6 +232,23 @@ struct StageFiles {
   std::string agent{};  // The address of its agent: "10.0.0.7:5051".
   std::string path{};   // The directory below the sandbox where the files are wanted.
   friend bool operator==(const StageFiles&, const StageFiles&) = default;
+};
+
+// The results of an earlier stage, which a task gets as a file. The job scheduler sets these.
+struct StageResults {
+  std::string stage{};
+  std::string variable{};  // This variable of the task has them. Empty: the agent asks the masters.
+  bool wrap = false;       // The file has the variable's text as the only entry of a JSON list.
+  friend bool operator==(const StageResults&, const StageResults&) = default;
+};
+
+// A file or directory of the submitter's machine, which the masters store for the tasks of a job.
+struct Upload {
+  std::string source{};
+  // Below the sandbox. Empty: `source` if that is relative and has no "..", else its last part.
+  std::string path{};
+  std::string digest{};  // Identifies the stored contents. The client sets it when it uploads them.
+  friend bool operator==(const Upload&, const Upload&) = default;
 };
 
 // The limits of setrlimit(2), by name without "RLIMIT_": "nofile", "core" ...
@@ -295,7 +313,7 @@ struct TaskSettings {
   // order, and each has persistent volumes of its own (docs/state.md).
   bool ordered = false;
   // Files and directories below the sandbox that tasks of later stages get. The agent keeps them
-  // after the task's end.
+  // after the task's end. They may be patterns: "*.csv".
   std::vector<std::string> outputs{};
   std::vector<StageFiles> files_from{};
   StandardInput standard_input = StandardInput::none;
@@ -320,6 +338,8 @@ struct TaskSettings {
   // For services: only tasks of these services and jobs may connect to the ports of its instances.
   // Empty: everybody may.
   std::vector<std::string> allow_from{};
+  std::vector<Upload> uploads{};  // Only for tasks of jobs.
+  std::vector<StageResults> results_from{};
   // Settings that only newer versions know, by name, with their values as JSON. This version passes
   // them on, and never runs a task that has one.
   std::map<std::string, std::string> newer{};

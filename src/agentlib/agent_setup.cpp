@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "agentlib/container/host_features.hpp"
+#include "agentlib/copied_directory.hpp"
 #include "agentlib/files/subprocess.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/guard/guard_setup.hpp"
@@ -64,8 +65,9 @@ std::string why_missing(const std::string& need, const AgentOptions& options,
   const bool is_of_agent =
       need.starts_with("volumes") || need == "checks" || need == "restart" || need == "time_max" ||
       need == "is_executor" || need == "executor" || need == "unreachable_max" ||
-      need == "stop_signal" || need == "outputs" || need == "files_from" ||
-      need == "standard_input" || need == "templates" || need == "containers.image_entrypoint" ||
+      need == "stop_signal" || need.starts_with("outputs") || need == "uploads" ||
+      need == "results_from" || need == "files_from" || need == "standard_input" ||
+      need == "templates" || need == "containers.image_entrypoint" ||
       need == "network.service_port" || need == "network.near" || is_for_masters(need);
   return is_of_agent ? "" : "this version of the agent does not support it";
 }
@@ -73,6 +75,8 @@ std::string why_missing(const std::string& need, const AgentOptions& options,
 AgentSupport support_of_launcher(const TaskLauncher& launcher) {
   const std::vector<std::string> supported = launcher.features();
   AgentSupport support;
+  support.features.push_back({.name = std::string(feature_image_digests),
+                              .missing = "the agent's own launcher does not support it"});
   for (const std::string& need : all_needs()) {
     const bool has_it = std::ranges::find(supported, need) != supported.end();
     support.features.push_back(
@@ -172,8 +176,9 @@ AgentIsolation make_isolation(const AgentOptions& options, const AgentId& agent,
     none("cgroups are switched off");
     return isolation;
   }
-  CgroupOptions groups{
-      .root = options.cgroup_root, .agent = agent.value(), .cpu_quota = options.cpu_quota};
+  CgroupOptions groups{.root = options.cgroup_root,
+                       .agent = local_name_of(options.directory, agent),
+                       .cpu_quota = options.cpu_quota};
   if (!gpus->gpus().all.empty()) {
     groups.hidden_devices = [gpus](const std::string& group) {
       gpus->look_again();  // Tasks must not get at files that have just appeared.
@@ -231,11 +236,15 @@ AgentSupport find_support(const AgentOptions& options, const std::string& superv
   const bool has_mounts = std::any_of(
       host.features.begin(), host.features.end(),
       [](const AgentFeature& one) { return one.name == "isolate.mount" && one.missing.empty(); });
+  support.features.push_back({.name = std::string(feature_image_digests),
+                              .missing = options.images ? "the agent has an image store of its own"
+                                                        : unmet_need({"image"}, support.features)});
   support.files = {.images = {.registry = options.registry,
                               .auth_file = options.registry_auth_file,
                               .insecure_registries = options.insecure_registries,
                               .host_paths = options.host_paths,
-                              .bytes_max = options.image_bytes_max},
+                              .bytes_max = options.image_bytes_max,
+                              .cached_on_auth_error = options.cached_images_on_auth_error},
                    .downloads = {.host_paths = options.host_paths,
                                  .bytes_max = options.download_bytes_max,
                                  .schemes = options.download_schemes},

@@ -6,12 +6,14 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "jobs/bookings/booking_keeper.hpp"
 #include "jobs/core.hpp"
 #include "jobs/time_limits.hpp"
+#include "jobs/upload_collector.hpp"
 #include "master/driver.hpp"
 #include "runtime/host.hpp"
 #include "scheduler/client_driver.hpp"
@@ -37,7 +39,8 @@ class JobScheduler {
   // for all. `held_back` names the agents whose resources the master does not offer, and why.
   PendingInstances pending(const JobId& only = {}, std::size_t limit = 1000,
                            const HeldBackAgents& held_back = {},
-                           const FeaturesOfAgents& features = {}) const;
+                           const FeaturesOfAgents& features = {},
+                           const std::set<std::string>& named = {}) const;
 
   Metrics metrics() const;
 
@@ -50,15 +53,19 @@ class JobScheduler {
   void set_alarm();
   void end_late_jobs();
   void keep_bookings();
+  void collect_uploads();
+  void store_job_history();
   void request_round();  // Asks the master for one if instances may find a place.
 
   runtime::Host& host_;
   const ClusterState& registry_;
   master::MasterDriver& master_;
   Logger logger_;
+  std::size_t job_history_;  // 0 once it is proposed.
   JobCore core_;
   TimeLimits limits_;
   BookingKeeper bookings_;
+  UploadCollector uploads_;
   std::unique_ptr<ClientDriver> client_;
   Time connect_at_ = time_never;  // When to connect again after the master has ended the client.
   bool is_round_requested_ = false;

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/check.hpp"
+#include "jobs/gangs.hpp"
+#include "model/lost_outputs.hpp"
 
 namespace cluster::jobs {
 
@@ -72,7 +74,10 @@ void JobInstances::on(const ClusterEvent& event, Time now, WallTime wall) {
   switch (event.kind) {
     case Kind::job_submitted:
     case Kind::job_changed: return sync(event.job, now, wall);
-    case Kind::instances_changed: return sync_instances(event.job, now, wall);
+    case Kind::instances_changed:
+      // Tasks that had succeeded run again.
+      if (event.message == reason_no_inputs) return reload(event.job, now, wall);
+      return sync_instances(event.job, now, wall);
     case Kind::task_launched:
     case Kind::task_ended: {
       const auto task = registry_.tasks().find(event.task);
@@ -89,6 +94,9 @@ void JobInstances::on(const ClusterEvent& event, Time now, WallTime wall) {
         refused(event.task.task, false, event.message, now);
       }
       return;
+    case Kind::format_raised:
+      for (auto& [order, book] : jobs_) find_gangs(book, record(order));
+      return;
     case Kind::secret_changed: news_ = true; return;  // Some instance may have waited for it.
     case Kind::agent_registered:
     case Kind::agent_lost:
@@ -96,7 +104,6 @@ void JobInstances::on(const ClusterEvent& event, Time now, WallTime wall) {
     case Kind::framework_removed:
     case Kind::task_kill_requested:
     case Kind::task_acknowledged:
-    case Kind::format_raised:
     case Kind::agent_changed:
     case Kind::framework_disconnected:
     case Kind::role_changed:
@@ -199,9 +206,27 @@ void JobInstances::load(const JobRecord& record, Time now, WallTime wall) {
       if (at != numbers.end()) entry.after.push_back(at->second);
     }
   }
+  find_gangs(book, record);
   book.is_folded = runs_completely(record);
   if (!book.is_folded) add_instances(book, record, true, now, wall);
   if (!book.active) kills_due_ = true;
+}
+
+void JobInstances::find_gangs(JobProgress& book, const JobRecord& record) {
+  for (std::uint32_t i = 0; i < book.stages.size(); ++i) {
+    book.stages[i].is_gang = restarts_as_gang(registry_, record, i);
+    review_gang(record.spec.id, i, book.stages[i]);
+  }
+}
+
+// A member that waits cannot join those that run, because they do not know its next address.
+void JobInstances::review_gang(const JobId& id, std::uint32_t number, const StageProgress& stage) {
+  if (!stage.is_gang) return;
+  if (stage.running == 0 || (stage.ready.empty() && stage.resting == 0)) {
+    aborted_.erase({id, number});
+  } else if (aborted_.emplace(id, number).second) {
+    kills_due_ = true;
+  }
 }
 
 bool JobInstances::unfold(JobProgress& book, const JobRecord& record, Time now, WallTime wall) {
@@ -216,7 +241,7 @@ void JobInstances::add_instances(JobProgress& book, const JobRecord& record, boo
   for (std::uint32_t stage = 0; stage < book.stages.size(); ++stage) {
     StageProgress& entry = book.stages[stage];
     const JobTasks& tasks = record.tasks[stage];
-    const bool is_long = is_array(record.spec.stages[stage]);
+    const bool is_long = is_array(record.spec.stages[stage]) && !is_batch_gang(record, stage);
     entry.has_outcome =
         book.has_outcomes && record.stages[stage].outcome != StageRecord::Outcome::open;
     entry.left = tasks.size();
@@ -256,6 +281,7 @@ void JobInstances::drop(std::map<JobQueueKey, JobProgress>::iterator at) {
     book.stages[stage].instances.for_each_used([&](std::uint32_t i) {
       leave({id, stage, i}, book);
     });
+    aborted_.erase({id, stage});
   }
   if (!book.active) --stopping_;
   orders_.erase(id);
@@ -269,6 +295,12 @@ void JobInstances::refresh(const InstanceRef& ref, Time now, WallTime wall) {
   if (book == jobs_.end() || record == registry_.jobs().end()) return;
   if (unfold(book->second, record->second, now, wall)) return;
   place(ref, book->second, record->second, false, now, wall);
+  const StageProgress& stage = book->second.stages[ref.stage];
+  if (!stage.is_gang || stage.running > 0) return;
+  // The end of the last member decides about all of them.
+  for (std::uint32_t i = 0; i < stage.instances.size(); ++i) {
+    place({ref.job, ref.stage, i}, book->second, record->second, false, now, wall);
+  }
 }
 
 // Moves a instance to the state that the registry shows.
@@ -283,6 +315,7 @@ void JobInstances::place(const InstanceRef& ref, JobProgress& book, const JobRec
   const bool was_wanted = std::exchange(instance.is_wanted, is_wanted_of(record, ref.stage, task));
   if (waiting && instance.state == State::launching && task.attempt < instance.attempt) return;
   if (waiting && book.active && instance.is_wanted && task.attempt == instance.attempt &&
+      task.losses == instance.losses &&
       (instance.state == State::ready || instance.state == State::resting)) {
     return;
   }
@@ -298,7 +331,7 @@ void JobInstances::place(const InstanceRef& ref, JobProgress& book, const JobRec
   switch (task.state) {
     case JobTask::State::succeeded:
       enter(ref, book, State::succeeded, now);
-      if (!is_array(record.spec.stages[ref.stage])) break;
+      if (!is_array(record.spec.stages[ref.stage]) || is_batch_gang(record, ref.stage)) break;
       book.stages[ref.stage].instances.forget_succeeded(ref.index);
       return;  // The instance may be gone.
     case JobTask::State::failed: enter(ref, book, State::idle, now); break;
@@ -404,7 +437,10 @@ void JobInstances::enter(const InstanceRef& ref, JobProgress& book, State state,
       stage.ready.insert(ref.index);
       news_ = true;
       break;
-    case State::resting: rests_.emplace(since, ref); break;
+    case State::resting:
+      ++stage.resting;
+      rests_.emplace(since, ref);
+      break;
     case State::launching: rests_.emplace(since, ref); [[fallthrough]];
     case State::launched:
       ++stage.running;
@@ -414,6 +450,7 @@ void JobInstances::enter(const InstanceRef& ref, JobProgress& book, State state,
       if (--stage.left == 0) news_ = true;
       break;
   }
+  review_gang(ref.job, ref.stage, stage);
 }
 
 void JobInstances::leave(const InstanceRef& ref, JobProgress& book) {
@@ -425,7 +462,10 @@ void JobInstances::leave(const InstanceRef& ref, JobProgress& book) {
       stage.ready.erase(ref.index);
       if (stage.ready.empty()) stage.held_since.reset();
       break;
-    case State::resting: rests_.erase({instance.since, ref}); break;
+    case State::resting:
+      --stage.resting;
+      rests_.erase({instance.since, ref});
+      break;
     case State::launching:
     case State::launched: {
       --stage.running;
@@ -526,6 +566,7 @@ std::optional<std::size_t> JobInstances::blocked_by(const JobProgress& book,
 std::uint32_t JobInstances::launchable(const JobProgress& book, const StageProgress& stage) {
   const auto ready = static_cast<std::uint32_t>(stage.ready.size());
   if (ready == 0 || !book.active || book.waits || blocked_by(book, stage)) return 0;
+  if (stage.is_gang && (stage.running > 0 || stage.resting > 0)) return 0;
   if (stage.running_max == 0) return ready;
   return std::min(ready, stage.running_max - std::min(stage.running_max, stage.running));
 }
@@ -562,18 +603,19 @@ std::vector<TaskId> JobInstances::retired_tasks(Time now, Duration interval) {
 
 std::vector<TaskId> JobInstances::tasks_to_kill() const {
   std::vector<TaskId> tasks;
+  const auto add = [&](const JobTasks& stage) {
+    // No two launched tasks are equal.
+    stage.for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
+      if (task.state != JobTask::State::launched) return;
+      const TaskRecord* launched = registry_.find(TaskKey{jobs_framework(), task.task});
+      if (launched != nullptr && !launched->kill_requested) tasks.push_back(task.task);
+    });
+  };
   for (const auto& [order, book] : jobs_) {
-    if (book.active) continue;
-    for (const JobTasks& stage : record(order).tasks) {
-      // No two launched tasks are equal.
-      stage.for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
-        if (task.state != JobTask::State::launched) return;
-        const auto launched = registry_.tasks().find(TaskKey{jobs_framework(), task.task});
-        if (launched != registry_.tasks().end() && !launched->second.kill_requested) {
-          tasks.push_back(task.task);
-        }
-      });
-    }
+    if (!book.active) std::ranges::for_each(record(order).tasks, add);
+  }
+  for (const auto& [id, stage] : aborted_) {
+    if (const JobRecord* job = registry_.find(id)) add(job->tasks[stage]);
   }
   return tasks;
 }

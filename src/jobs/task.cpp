@@ -6,34 +6,13 @@
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_needs.hpp"
 #include "base/text/json_writer.hpp"
-#include "base/text/lower_case.hpp"
 #include "model/service_volumes.hpp"
+#include "model/stage_results.hpp"
+#include "registry/state/format.hpp"
+#include "registry/state/task_inputs.hpp"
 
 namespace cluster::jobs {
 namespace {
-
-// Returns "<job>/<stage>"; shortens the job's name if the result would be too long for a task's
-// name.
-std::string task_name_of(const JobSpec& job, const StageSpec& stage) {
-  std::string name = job.name.empty() ? job.id.value() : job.name;
-  if (job.stages.size() == 1) return name;
-  const std::size_t room = rules::text_length_max - stage.name.size() - 1;
-  if (name.size() > room) {
-    std::size_t end = room;
-    // Do not cut a UTF-8 character.
-    while (end > 0 && (static_cast<unsigned char>(name[end]) & 0xc0) == 0x80) --end;
-    name.resize(end);
-  }
-  return name + "/" + stage.name;
-}
-
-// "CLUSTER_RESULT_MAP_2" for the stage "map-2".
-std::string result_variable(const std::string& stage) {
-  std::string name = "CLUSTER_RESULT_" + upper_case(stage);
-  std::ranges::replace_if(
-      name, [](char c) { return c == '.' || c == '-'; }, '_');
-  return name;
-}
 
 // A task's launch contains them, and must fit an entry of the log.
 constexpr std::size_t results_size_max = 256u << 10;
@@ -58,17 +37,50 @@ std::string results_of(const JobTasks& tasks) {
   return has_results ? text : "";
 }
 
+bool has_any_result(const JobTasks& tasks) {
+  bool is_found = false;
+  tasks.for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
+    is_found = is_found || !task.output->result.empty();
+  });
+  return is_found;
+}
+
+void add_stage_files(TaskSpec& task, const JobRecord& record, std::uint32_t number,
+                     const ClusterState& state) {
+  const JobSpec& job = record.spec;
+  const StageSpec& stage = job.stages[number];
+  const JobTasks& tasks = record.tasks[number];
+  const bool recomputes = state.format() >= registry::format_of_task_inputs;
+  for (std::uint32_t i = 0; i < tasks.size(); ++i) {
+    if (!tasks[i].output->agent) continue;
+    const bool is_lost = recomputes && !registry::has_reachable_outputs(state, tasks[i]);
+    // The report of a failure must not depend on a machine that has failed.
+    if (is_lost && job.stages[task.job->stage].settings.when == StageCondition::failed) continue;
+    // Without an address the copy fails at once, and the outputs are computed again.
+    const AgentRecord* agent = is_lost ? nullptr : state.find(tasks[i].output->agent);
+    StageFiles files{.task = task_id_of(job, {job.id, number, i, tasks[i].attempt}).value(),
+                     .agent = agent == nullptr ? "" : to_string(agent->endpoint),
+                     .path = "inputs/" + stage.name};
+    // An array of one task has both paths.
+    if (tasks.size() == 1) task.settings.files_from.push_back(files);
+    files.path += "/" + std::to_string(i);
+    if (tasks.size() > 1 || is_array(stage)) task.settings.files_from.push_back(std::move(files));
+  }
+}
+
 }  // namespace
 
-TaskId task_id_of(const JobSpec& job, const JobRef& ref) {
-  // A dot in a stage's name could give two jobs the same id ("a.b" + "c", "a" + "b.c").
-  std::string stage = job.stages[ref.stage].name;
-  if (stage.find('.') != std::string::npos) {
-    std::replace(stage.begin(), stage.end(), '.', '_');
-    stage = std::to_string(ref.stage) + "-" + stage;
+std::string task_name_of(const JobSpec& job, const StageSpec& stage) {
+  std::string name = job.name.empty() ? job.id.value() : job.name;
+  if (job.stages.size() == 1) return name;
+  const std::size_t room = rules::text_length_max - stage.name.size() - 1;
+  if (name.size() > room) {
+    std::size_t end = room;
+    // Do not cut a UTF-8 character.
+    while (end > 0 && (static_cast<unsigned char>(name[end]) & 0xc0) == 0x80) --end;
+    name.resize(end);
   }
-  return TaskId(job.id.value() + "." + stage + "." + std::to_string(ref.index) + "." +
-                std::to_string(ref.attempt));
+  return name + "/" + stage.name;
 }
 
 TaskSpec task_of(const JobSpec& job, const JobRef& ref) {
@@ -106,8 +118,10 @@ TaskSpec task_of(const JobSpec& job, const JobRef& ref) {
 }
 
 void add_outputs(TaskSpec& task, const JobRecord& record, const std::vector<std::size_t>& stages,
-                 const ClusterState& state) {
+                 const ClusterState& state, const std::vector<AgentFeature>* features) {
+  if (stages.empty()) return;
   const JobSpec& job = record.spec;
+  const bool has_files = features != nullptr && unmet_need({"results_from"}, *features).empty();
   constexpr std::size_t names_size = 64;  // The rest of a variable, beside the stage's name.
   std::size_t size = 0;
   for (const std::size_t number : stages) {
@@ -118,29 +132,26 @@ void add_outputs(TaskSpec& task, const JobRecord& record, const std::vector<std:
     const std::size_t more = names_size + name.size() + results.size();
     if (!results.empty() && size + more <= results_size_max) {
       size += more;
-      task.command.environment[result_variable(name)] = std::move(results);
+      StageResults file{.stage = name,
+                        .variable = result_variable_of(name),
+                        .wrap = tasks.size() == 1 && is_array(job.stages[stage])};
+      task.command.environment[file.variable] = std::move(results);
+      if (has_files) task.settings.results_from.push_back(std::move(file));
+    } else if (state.format() >= registry::format_of_task_inputs && has_any_result(tasks)) {
+      // An agent that cannot make the file rejects the task instead of running it without results.
+      task.settings.results_from.push_back({.stage = name});
     }
-    if (job.stages[stage].settings.outputs.empty()) continue;
-    for (std::uint32_t i = 0; i < tasks.size(); ++i) {
-      const AgentId& agent = tasks[i].output->agent;
-      if (!agent) continue;
-      // The copy fails with a reason if the agent is gone.
-      const AgentRecord* its = state.find(agent);
-      const JobRef ref{job.id, stage, i, tasks[i].attempt};
-      task.settings.files_from.push_back(
-          {.task = task_id_of(job, ref).value(),
-           .agent = its == nullptr ? "" : to_string(its->endpoint),
-           .path = "inputs/" + name + (tasks.size() > 1 ? "/" + std::to_string(i) : "")});
-    }
+    if (!job.stages[stage].settings.outputs.empty()) add_stage_files(task, record, stage, state);
   }
 }
 
 std::vector<std::string> needs_of_stage(const JobSpec& job, std::size_t number) {
   const StageSpec& stage = job.stages[number];
   TaskSettings settings = without_job_settings(stage.settings);
-  const bool gets_files = std::ranges::any_of(job.stages, [&](const StageSpec& other) {
-    return !other.settings.outputs.empty() && std::ranges::count(stage.after, other.name) > 0;
-  });
+  const bool gets_files =
+      !stage.after.empty() && std::ranges::any_of(job.stages, [&](const StageSpec& other) {
+        return !other.settings.outputs.empty() && std::ranges::count(stage.after, other.name) > 0;
+      });
   if (gets_files) settings.files_from.emplace_back();
   return needs_of(settings);
 }

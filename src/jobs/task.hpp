@@ -4,22 +4,27 @@
 #include <string>
 #include <vector>
 
+#include "base/task/task_needs.hpp"
 #include "cluster/task.hpp"
 #include "model/job.hpp"
+#include "model/job_task_ids.hpp"
 #include "model/records.hpp"
 #include "registry/state/cluster_state.hpp"
 
 namespace cluster::jobs {
 
-// Returns "<job>.<stage>.<index>.<attempt>". The same attempt of the same instance has the same id
-// whichever master leads, so a launch happens at most once.
-TaskId task_id_of(const JobSpec&, const JobRef&);
+using cluster::task_id_of;
+
+// Returns "<job>/<stage>"; shortens the job's name if the result would be too long for a task's
+// name.
+std::string task_name_of(const JobSpec&, const StageSpec&);
 
 TaskSpec task_of(const JobSpec&, const JobRef&);
 
 // Adds what the tasks of these stages have left: results as variables, and where their files are.
+// `features` are those of the task's agent, or null.
 void add_outputs(TaskSpec&, const JobRecord&, const std::vector<std::size_t>& stages,
-                 const ClusterState&);
+                 const ClusterState&, const std::vector<AgentFeature>* features);
 
 // Says what the tasks of a stage need from their agents beyond resources (`needs_of`).
 std::vector<std::string> needs_of_stage(const JobSpec&, std::size_t stage);

@@ -16,7 +16,21 @@ namespace cluster {
 Caller caller_of(const std::vector<std::string>& certificate_names, bool is_master,
                  std::string from);
 
+// Returns why the caller has no permissions if its certificate names only members in `removed`,
+// which is sorted; otherwise "".
+std::string refusal_of_removed(const Caller&, const std::vector<NodeId>& removed);
+
 // True if the caller has the certificate of an agent.
 inline bool is_agent(const Caller& caller) { return caller.name.starts_with("agent:"); }
+
+// True if the caller's certificate may be that of the agent with this id. One that is named after
+// an id which an agent has created, "agent-" and 16 hexadecimal digits, is only for that agent.
+inline bool may_be_agent(const Caller& caller, const std::string& id) {
+  const std::string created = "agent:agent-";
+  const std::string& name = caller.name;
+  const bool is_bound = name.starts_with(created) && name.size() == created.size() + 16 &&
+                        name.find_first_not_of("0123456789abcdef", created.size()) == name.npos;
+  return is_agent(caller) && (!is_bound || name == "agent:" + id);
+}
 
 }  // namespace cluster

@@ -7,17 +7,19 @@
 
 #include "base/task/array_numbers.hpp"
 #include "base/task/external_volumes.hpp"
+#include "base/task/settings_without_inputs.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_disk.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_json.hpp"
 #include "base/task/task_template.hpp"
+#include "base/text/iso_time.hpp"
+#include "model/stage_results.hpp"
 
 namespace cluster {
 namespace {
 
 constexpr std::size_t stages_max_before_9 = 1'000;
-constexpr std::size_t stages_max = 10'000;
 constexpr std::uint64_t job_tasks_max = 100'000;  // Without those of arrays.
 // So many tasks may leave files to one stage. The launch of each of its tasks lists them.
 constexpr std::uint32_t tasks_with_files_max = 1'000;
@@ -39,10 +41,11 @@ std::string problem_of_task_sizes(const StageSpec& stage) {
   constexpr std::size_t names_size = 8u << 10;
   std::size_t own = 0;
   for (const Command& command : stage.commands) own = std::max(own, rules::size_of(command));
+  for (const std::string& input : stage.settings.inputs) own = std::max(own, input.size());
   return rules::problem_of_size("a task of stage \"" + stage.name + "\"",
                                 names_size + own + rules::size_of(stage.command) +
                                     2 * rules::size_of(stage.resources) +
-                                    rules::size_of(stage.settings));
+                                    rules::size_of(without_job_settings(stage.settings)));
 }
 
 std::string problem_of_commands(const std::string& what, const StageSpec& stage) {
@@ -192,6 +195,8 @@ std::string problem_of_run_if(const StagesByName& stages, const StageSpec& stage
 std::string problem_of_batch_stage(const JobSpec& job, const StagesByName& stages,
                                    const StageSpec& stage) {
   const TaskSettings& settings = stage.settings;
+  if (!settings.results_from.empty())
+    return "results_from is set by the job scheduler; leave it out";
   if (!settings.files_from.empty()) return "files_from is set by the job scheduler; leave it out";
   if (job.kind != JobKind::batch) {
     const std::string_view name = only_for_batches(settings);
@@ -214,13 +219,23 @@ std::string problem_of_batch_stage(const JobSpec& job, const StagesByName& stage
     return "it has a list of commands and one of inputs; use one of them";
   }
   std::uint64_t with_files = 0;
+  std::map<std::string, std::string_view> variables;
   for (const std::string& name : stage.after) {
+    const auto other = variables.emplace(result_variable_of(name), name).first;
+    if (other->second != name) {
+      return "after has \"" + std::string(other->second) + "\" and \"" + name +
+             "\", whose results would both be in " + other->first + "; rename one of these stages";
+    }
     const StageSpec& before = *stages.at(name);
     if (!before.settings.outputs.empty()) with_files += before.instances;
   }
   if (with_files > tasks_with_files_max) {
     return "it gets the outputs of " + std::to_string(with_files) + " tasks; the most is " +
            std::to_string(tasks_with_files_max);
+  }
+  if (settings.gang && stage.instances > rules::instances_max) {
+    return "gang is set for " + std::to_string(stage.instances) + " tasks; the most is " +
+           std::to_string(rules::instances_max);
   }
   if (settings.gang && settings.running_max > 0) {
     return "gang and running_max are set; a gang starts all its tasks together";
@@ -240,7 +255,8 @@ std::string input_of(const StageSpec& stage, std::uint32_t index) {
   return index < settings.inputs.size() ? settings.inputs[index] : "";
 }
 
-TaskSettings without_job_settings(TaskSettings settings) {
+TaskSettings without_job_settings(const TaskSettings& all) {
+  TaskSettings settings = SettingsWithoutInputs(all);
   settings.placement.clear();
   settings.stop_delay = {};
   settings.role.clear();
@@ -251,7 +267,6 @@ TaskSettings without_job_settings(TaskSettings settings) {
   settings.when = {};
   settings.run_if.clear();
   settings.array.clear();
-  settings.inputs.clear();
   settings.running_max = {};
   settings.keep_going = {};
   settings.retry_on.clear();
@@ -262,6 +277,14 @@ TaskSettings without_job_settings(TaskSettings settings) {
 }
 
 std::uint32_t format_for(const JobSpec& job) {
+  if (const auto time = parse_iso_time(job.settings.deadline)) {
+    const bool is_utc = !time->offset || job.settings.deadline.ends_with('Z');
+    if (!time->is_plain || !time->has_time || !is_utc) return 10;
+  }
+  for (const StageSpec& stage : job.stages) {
+    if (stage.settings.when == StageCondition::none_failed || !stage.settings.uploads.empty())
+      return 10;
+  }
   if (job.settings != JobSettings{} || job.stages.size() > stages_max_before_9) return 9;
   std::uint32_t format = 4;
   for (const StageSpec& stage : job.stages) {

@@ -14,6 +14,7 @@
 #include "agentlib/access/file_records.hpp"
 #include "agentlib/access/file_stream.hpp"
 #include "base/check.hpp"
+#include "model/uploads.hpp"
 
 namespace {
 
@@ -50,6 +51,16 @@ void write_records(int file, const std::uint8_t* data, std::size_t size) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  // Uploads are such streams in chunks.
+  const cluster::ByteView input(reinterpret_cast<const char*>(data), size);
+  static_cast<void>(cluster::decode_upload_chunk(input));
+  static_cast<void>(cluster::decode_upload_manifest(cluster::decode_stored_chunk(input).chunk));
+  std::string joined;
+  for (const cluster::Bytes& chunk : cluster::split_upload(input)) {
+    if (const auto part = cluster::decode_upload_chunk(chunk.view())) joined += part->view();
+  }
+  CLUSTER_CHECK(joined == input, "the chunks of an upload have its bytes");
+
   const std::string parent = make_directory();
   const std::string target = parent + "/target";
   fs::create_directory(target);

@@ -45,11 +45,14 @@ class Sender {
  public:
   Sender(int out, const Complaint& complain) : out_(out), complain_(complain) {}
 
-  bool send(const std::string& path) {
+  // If `root` is an open directory, `path` must stay below it.
+  bool send(const std::string& path, int root = AT_FDCWD) {
     // The path that the user named may be a link; links below it are copied as links.
-    OpenFile file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+    constexpr int flags = O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC;
+    OpenFile file(root == AT_FDCWD ? ::open(path.c_str(), flags) : open_below(root, path, flags));
     if (file.get() < 0) {
-      fail(path, std::strerror(errno));
+      fail(path, errno == EXDEV ? "it is outside of the sandbox"
+                                : std::strerror(errno == EBADF ? ENOENT : errno));
     } else {
       send_open(file.get(), last_name(path), path, 0);
     }
@@ -372,6 +375,12 @@ bool send_files(const std::string& path, int out, const Complaint& complain) {
 bool send_parts(const std::string& directory, const std::vector<std::string>& paths, int out,
                 const Complaint& complain) {
   return Sender(out, complain).send_parts(directory, paths);
+}
+
+bool send_below(const std::string& directory, const std::string& path, int out,
+                const Complaint& complain) {
+  const OpenFile root(::open(directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  return Sender(out, complain).send(path, root.get());
 }
 
 int open_below(int directory, const std::string& path, int flags) {

@@ -28,6 +28,10 @@ using Complaint = std::function<void(const std::string&)>;
 // Writes `path` and everything below it to `out`. Returns false if something was left out.
 bool send_files(const std::string& path, int out, const Complaint& complain);
 
+// The same for a `path` that must not lead out of `directory`.
+bool send_below(const std::string& directory, const std::string& path, int out,
+                const Complaint& complain);
+
 // The same for some `paths` below `directory`, which the receiver finds below its destination.
 // Links above them are followed if they stay below `directory`. Devices, pipes and sockets are no
 // files, and are left out.

@@ -26,11 +26,16 @@ std::vector<std::string> read_stage_outputs(const std::string& task);
 void forget_stage_outputs(const std::string& task);
 
 // Must be called when the task has succeeded; the time of the list becomes that of the task's end.
+// Patterns in the list are replaced by their matches.
 // Returns what is wrong with the first file that is missing, or "".
 std::string check_stage_outputs(const std::string& task);
 
 // Writes the files to `out` as the contents of one directory. Returns false if something was left
 // out.
 bool send_stage_outputs(const std::string& task, int out, const Complaint& complain);
+
+// Writes one file or directory of an ended task's sandbox to `out`, as `send_files` does.
+bool send_from_sandbox(const std::string& task, std::string path, int out,
+                       const Complaint& complain);
 
 }  // namespace cluster::agentlib

@@ -8,8 +8,10 @@
 #include "agentlib/container/hosts_file.hpp"
 #include "agentlib/container/plan.hpp"
 #include "agentlib/files/confined_directory.hpp"
+#include "agentlib/process/host_file.hpp"
 #include "agentlib/process/task_result.hpp"
 #include "base/text/signal_name.hpp"
+#include "model/stage_results.hpp"
 
 namespace cluster::agentlib {
 
@@ -91,8 +93,12 @@ void set_environment(const ProgramRequest& request, ProgramDecision& decision) {
     if (name == "PATH" || defaults.contains(name) || !all.contains(name)) all[name] = value;
   }
   if (!own.contains("CLUSTER_SANDBOX")) all["CLUSTER_SANDBOX"] = sandbox_in_image;
-  if (!own.contains(result_variable) && all.contains(result_variable)) {
-    all[result_variable] = std::string(sandbox_in_image) + "/" + result_file;
+  using Path = std::pair<const char*, const char*>;
+  for (const auto& [name, file] :
+       {Path{result_variable, result_file}, Path{results_variable, results_directory},
+        Path{host_file_variable, host_file_name}}) {
+    if (!own.contains(name) && all.contains(name))
+      all[name] = std::string(sandbox_in_image) + "/" + file;
   }
   decision.environment.clear();
   for (const auto& [name, value] : all) decision.environment.push_back(name + "=" + value);

@@ -17,8 +17,11 @@
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/files/worker.hpp"
 #include "agentlib/model.hpp"
+#include "agentlib/preparation/awaited_response.hpp"
+#include "agentlib/preparation/master_inputs.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "base/random.hpp"
+#include "model/lost_outputs.hpp"
 #include "wire/exec_messages.hpp"
 
 namespace cluster::agentlib {
@@ -37,24 +40,14 @@ bool may_pass(Errc code) { return code == Errc::unreachable || code == Errc::ove
 class AgentAnswer {
  public:
   AgentAnswer(const AskAgent& ask, const std::optional<Endpoint>& agent, wire::AdminBody request) {
-    ask(agent, std::move(request), [state = state_](Result<wire::AdminBody> body) {
-      std::lock_guard lock(state->mutex);
-      state->body.emplace(std::move(body));
-      state->changed.notify_all();
-    });
+    ask(agent, std::move(request), response_.receiver());
   }
 
   // Call it once. Every error that is not the request's own fault may pass.
   template <class Answer>
   Result<Answer> wait(const std::stop_token& cancel) {
-    std::unique_lock lock(state_->mutex);
-    state_->changed.wait(lock, cancel, [this] { return state_->body.has_value(); });
-    if (!state_->body) return Error{Errc::cancelled, "it was cancelled"};
-    Result<wire::AdminBody> body = *std::move(state_->body);
-    const auto* failure = body ? body->get_if<wire::Failure>() : nullptr;
-    if (failure != nullptr) body = Result<wire::AdminBody>(Error(failure->error));
-    auto answer = admin::expect<Answer>(std::move(body));
-    if (answer) return answer;
+    auto answer = response_.wait<Answer>(cancel);
+    if (answer || cancel.stop_requested()) return answer;
     Error error = std::move(answer).error();
     if (error.code != Errc::invalid_argument && error.code != Errc::overloaded) {
       error.code = Errc::unreachable;
@@ -63,18 +56,14 @@ class AgentAnswer {
   }
 
  private:
-  struct State {
-    std::mutex mutex;
-    std::condition_variable_any changed;
-    std::optional<Result<wire::AdminBody>> body;
-  };
-  std::shared_ptr<State> state_ = std::make_shared<State>();
+  AwaitedResponse response_;
 };
 
 // Creates files from a stream, on a thread of its own.
 class StreamedFiles {
  public:
-  explicit StreamedFiles(std::string directory) : directory_(std::move(directory)) {}
+  StreamedFiles(std::string directory, bool takes_all_links)
+      : directory_(std::move(directory)), takes_all_links_(takes_all_links) {}
   StreamedFiles(const StreamedFiles&) = delete;
   ~StreamedFiles() { stream_.close(); }  // The thread ends with the stream.
 
@@ -84,8 +73,9 @@ class StreamedFiles {
     stream_ = OwnedFile(ends[1]);
     receiver_ = start_worker([this, in = ends[0]] {
       const OwnedFile file(in);
-      is_complete_ = receive_files(file.get(), {.path = directory_, .takes_all_links = true},
-                                   [this](const std::string& what) { take_problem(what); });
+      is_complete_ =
+          receive_files(file.get(), {.path = directory_, .takes_all_links = takes_all_links_},
+                        [this](const std::string& what) { take_problem(what); });
     });
     return {};
   }
@@ -110,6 +100,7 @@ class StreamedFiles {
   }
 
   const std::string directory_;
+  const bool takes_all_links_;
   OwnedFile stream_;
   // These are the receiver's until it has ended.
   bool is_complete_ = false;
@@ -126,7 +117,9 @@ class StageCopy {
   Result<void> run() {
     const TaskKey source{request_.task.framework, TaskId(from_.task)};
     if (!is_safe(source)) return Error{Errc::invalid_argument, "no task has this id"};
-    if (read_stage_outputs(task_directory(options_.directory, source)).empty()) {
+    if (options_.directory.empty() ||
+        read_stage_outputs(task_directory(options_.directory, source)).empty()) {
+      if (from_.agent.empty()) return Error{Errc::not_found, outputs_unavailable};
       auto agent = parse_endpoint(from_.agent);
       if (!agent) return std::move(agent).error();
       agent_ = *std::move(agent);
@@ -143,6 +136,7 @@ class StageCopy {
         most = std::max(most, received_);
         give_up_at = Clock::now() + options_.patience;
       }
+      if (is_lost()) return Error{Errc::not_found, outputs_unavailable};
       if (Clock::now() + pause >= give_up_at) return copied;
       call_.on_progress("waits for the files of task " + from_.task + ": " +
                         copied.error().context);
@@ -152,6 +146,15 @@ class StageCopy {
   }
 
  private:
+  bool is_lost() const {
+    if (!options_.ask_masters || !agent_) return false;
+    const auto known = read_task_input(
+        options_.ask_masters,
+        {.task = request_.task.task.value(), .kind = wire::InputKind::outputs, .name = from_.task},
+        call_.cancel);
+    return !known && known.error().code == Errc::not_found;
+  }
+
   // Returns false if it was cancelled.
   bool sleep(Clock::duration pause) const {
     std::mutex mutex;
@@ -183,7 +186,8 @@ class StageCopy {
   Result<void> attempt() {
     const auto place = make_place();
     if (!place) return place.error();
-    StreamedFiles files("/proc/self/fd/" + std::to_string(place->get()));
+    StreamedFiles files("/proc/self/fd/" + std::to_string(place->get()),
+                        !options_.directory.empty());
     if (auto started = files.start(); !started) return started;
     const std::uint64_t command = system_random();
     auto sent = start(command);
@@ -270,8 +274,8 @@ Result<void> copy_stage_files(const StageCopyOptions& options, const StageCopyRe
   auto copied = StageCopy(options, request, from, call).run();
   if (copied || copied.error().code == Errc::cancelled) return copied;
   Error error = std::move(copied).error();
-  error.context = "cannot copy the files of task " + from.task + " from the agent at " +
-                  from.agent + ": " + error.context;
+  error.context =
+      copy_failed_prefix + from.task + copy_failed_infix + from.agent + ": " + error.context;
   return error;
 }
 

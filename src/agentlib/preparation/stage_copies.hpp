@@ -26,14 +26,19 @@ namespace cluster::agentlib {
 using AskAgent = std::function<void(const std::optional<Endpoint>& agent, wire::AdminBody request,
                                     std::function<void(Result<wire::AdminBody>)> on_answer)>;
 
+// The same for the leading master.
+using AskMasters = std::function<void(wire::AdminBody request,
+                                      std::function<void(Result<wire::AdminBody>)> on_answer)>;
+
 struct StageCopyOptions {
-  std::string directory{};          // The agent's.
+  std::string directory{};          // The agent's. Empty: a client copies the files.
   AskAgent ask{};                   // None: only for tests without such files.
   std::function<bool()> is_full{};  // True if the disk has no room for more.
   // How long to try again without any progress.
   std::chrono::steady_clock::duration patience = std::chrono::minutes(5);
   // The first pause before that. It doubles up to ten times as much.
   std::chrono::steady_clock::duration pause = std::chrono::seconds(1);
+  AskMasters ask_masters{};  // None: there are no masters.
 };
 
 struct StageCopyRequest {
@@ -42,8 +47,8 @@ struct StageCopyRequest {
   std::uint64_t bytes_max = 0;  // 0: no limit.
 };
 
-// Tries again while the other agent cannot be reached. Fails with `disk_full` if there is no room,
-// and otherwise with an error that names the task and its agent.
+// Tries again while the other agent cannot be reached, until the masters give up on it. Fails with
+// `disk_full` if there is no room, and otherwise with an error that names the task and its agent.
 Result<void> copy_stage_files(const StageCopyOptions& options, const StageCopyRequest& request,
                               const StageFiles& from, const PrepareCall& call);
 

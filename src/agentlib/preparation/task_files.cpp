@@ -11,15 +11,20 @@
 #include "agentlib/container/route_barrier.hpp"
 #include "agentlib/container/translate.hpp"
 #include "agentlib/csi/external_volumes.hpp"
+#include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/copy_layers.hpp"
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/limits/machine_watch.hpp"
+#include "agentlib/preparation/master_inputs.hpp"
+#include "agentlib/preparation/task_access.hpp"
 #include "agentlib/process/mesos_variables.hpp"
 #include "agentlib/process/record_fields.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "agentlib/templates/template_files.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/task_disk.hpp"
+#include "model/job.hpp"
+#include "model/lost_outputs.hpp"
 
 namespace cluster::agentlib {
 
@@ -28,7 +33,7 @@ namespace {
 constexpr std::chrono::minutes clean_pause{1};
 constexpr const char* copy_size_file = "image_size";
 // The stage in which files of earlier stages are copied, and the reason if that fails.
-constexpr const char* copied_files = "files";
+constexpr const char* copied_files = reason_no_inputs;
 constexpr const char* attached_volumes = "volumes";  // The stage in which plug-ins do that.
 // The contents of a task's archives are limited by its disk resource, or else by this.
 constexpr std::uint64_t archive_bytes_max = std::uint64_t{100} << 30;
@@ -83,6 +88,19 @@ LaunchOrder order_of(const TaskContainer& container, const LaunchOrder& task) {
   return order;
 }
 
+std::vector<std::string> layers_of_task(const std::string& run, const LaunchOrder& order) {
+  std::vector<std::string> layers;
+  const auto add = [&](const std::optional<LaunchOrder>& one) {
+    if (!one || !one->container) return;
+    layers.insert(layers.end(), one->container->layers.begin(), one->container->layers.end());
+  };
+  add(order);
+  for (const OrderedContainer& one : order.containers) {
+    add(read_order(container_directory(run, one.name)));
+  }
+  return layers;
+}
+
 // Containers of a task with images share a user namespace, so each must know the ids of all.
 void share_ids(const std::vector<LaunchOrder*>& orders) {
   for (auto ids : {&ContainerPlan::users, &ContainerPlan::groups}) {
@@ -99,6 +117,37 @@ void share_ids(const std::vector<LaunchOrder*>& orders) {
       }
     }
   }
+}
+
+// Returns the ids that the task's command will have on this machine. The tasks of an agent without
+// root have its own, which need no check.
+Result<TaskUser> reader_of_downloads(const TaskSpec& spec, const Images& images) {
+  if (::geteuid() != 0) return TaskUser();
+  const Image* image = spec.settings.image.empty() ? nullptr : &images.at(spec.settings.image);
+  const auto decision = decide_program(
+      {.spec = spec,
+       .image = image == nullptr ? nullptr : &image->config,
+       .is_root = true,
+       .arguments = {""},
+       .accounts = read_accounts(image == nullptr ? std::vector<std::string>() : image->layers)});
+  if (!decision) return decision.error();
+  if (image == nullptr) return decision->user;
+  return TaskUser{.user = outside_id(image_ids(), decision->user.user),
+                  .group = outside_id(image_ids(), decision->user.group)};
+}
+
+// Lets `path` lead to the directory that contains it, unless an output has this name.
+Result<void> link_to_parent(const std::string& sandbox, const std::string& path) {
+  auto root = ConfinedDirectory::open(sandbox);
+  if (!root) return std::move(root).error();
+  const auto place = root->find(path);
+  if (!place) return place.error();
+  if (::symlinkat(".", place->directory, place->name.c_str()) == 0 || errno == EEXIST) return {};
+  return system_error("create " + path, errno);
+}
+
+bool has_master_inputs(const TaskSettings& settings) {
+  return !settings.uploads.empty() || !settings.results_from.empty();
 }
 
 }  // namespace
@@ -122,7 +171,7 @@ TaskFiles::TaskFiles(TaskFilesOptions options, Logger logger)
 
 bool TaskFiles::needs_preparation(const TaskSettings& settings) {
   return needs_container(settings) || !settings.downloads.empty() || !settings.containers.empty() ||
-         !settings.files_from.empty() || !settings.templates.empty();
+         !settings.files_from.empty() || !settings.templates.empty() || has_master_inputs(settings);
 }
 
 Result<PreparedTask> TaskFiles::prepare(PrepareRequest request, const PrepareCall& call,
@@ -133,9 +182,15 @@ Result<PreparedTask> TaskFiles::prepare(PrepareRequest request, const PrepareCal
   if (auto got = get_images(settings, prepared.images, call); !got) return std::move(got).error();
   if (!request.is_restart && !settings.downloads.empty()) {
     stages.begin("downloads");
-    auto put =
-        downloads_.put_all(settings.downloads, request.sandbox, archive_limit(request.spec), call);
+    const auto reader = reader_of_downloads(request.spec, prepared.images);
+    if (!reader) return reader.error();
+    auto put = downloads_.put_all(settings.downloads, request.sandbox, archive_limit(request.spec),
+                                  call, *reader);
     if (!put) return std::move(put).error();
+  }
+  if (!request.is_restart && has_master_inputs(settings)) {
+    stages.begin("inputs");
+    if (auto got = get_inputs(request, call); !got) return std::move(got).error();
   }
   if (!request.is_restart && !settings.files_from.empty()) {
     stages.begin(copied_files);
@@ -182,13 +237,31 @@ Result<void> TaskFiles::get_images(const TaskSettings& settings, Images& images,
   return {};
 }
 
+Result<void> TaskFiles::get_inputs(const PrepareRequest& request, const PrepareCall& call) {
+  // Another framework could name the digest or the task id of somebody else.
+  if (request.key.framework != jobs_framework())
+    return Error{Errc::invalid_argument, "uploads and results_from are only for tasks of jobs"};
+  const AskMasters& ask = options_.stage_copies.ask_masters;
+  const StageCopyRequest copy{
+      .task = request.key, .sandbox = request.sandbox, .bytes_max = disk_limit_of(request.spec)};
+  for (const Upload& upload : request.spec.settings.uploads) {
+    if (auto put = put_upload(ask, downloads_, copy, upload, call); !put) return put;
+  }
+  return put_results(ask, request.spec, request.sandbox, call);
+}
+
 Result<void> TaskFiles::copy_files(const PrepareRequest& request, const PrepareCall& call) {
   const StageCopyRequest copy{
       .task = request.key, .sandbox = request.sandbox, .bytes_max = disk_limit_of(request.spec)};
+  const StageFiles* previous = nullptr;
   for (const StageFiles& from : request.spec.settings.files_from) {
-    if (auto copied = copy_stage_files(options_.stage_copies, copy, from, call); !copied) {
-      return copied;
-    }
+    // The outputs of an array of one task have two paths.
+    const bool is_alias =
+        previous != nullptr && previous->task == from.task && previous->path + "/0" == from.path;
+    previous = &from;
+    auto copied = is_alias ? link_to_parent(request.sandbox, from.path)
+                           : copy_stage_files(options_.stage_copies, copy, from, call);
+    if (!copied) return copied;
   }
   return {};
 }
@@ -233,7 +306,7 @@ Result<void> TaskFiles::prepare_containers(const PrepareRequest& request, Prepar
                   [](const TaskContainer& one) { return !one.image.empty() || !one.user.empty(); });
   // Like /tmp: containers with other users can use the sandbox, too.
   if (has_others) ::chmod(request.sandbox.c_str(), 01777);
-  return {};
+  return admit_task_users(std::filesystem::path(request.sandbox).parent_path().string(), all);
 }
 
 Result<void> TaskFiles::prepare_program(const Program& program, const std::string& run,
@@ -296,16 +369,16 @@ Result<void> TaskFiles::copy_image(const Program& program, Image& image, const P
 }
 
 std::shared_ptr<const void> TaskFiles::hold(const std::string& run, const LaunchOrder& order) {
-  std::vector<std::string> layers;
-  const auto add = [&](const std::optional<LaunchOrder>& one) {
-    if (!one || !one->container) return;
-    layers.insert(layers.end(), one->container->layers.begin(), one->container->layers.end());
-  };
-  add(order);
-  for (const OrderedContainer& one : order.containers) {
-    add(read_order(container_directory(run, one.name)));
-  }
+  const std::vector<std::string> layers = layers_of_task(run, order);
   return layers.empty() ? nullptr : images_.hold(layers);
+}
+
+Result<std::string> TaskFiles::resolve_image(const std::string& image, const std::string& run,
+                                             const std::stop_token& cancel) {
+  if (run.empty()) return images_.resolve(image, cancel);
+  const auto order = read_order(run);
+  if (!order) return Error{Errc::not_found, "the task does not run here"};
+  return images_.digest_in_use(image, layers_of_task(run, *order));
 }
 
 void TaskFiles::make_room() {
@@ -364,7 +437,8 @@ std::vector<DiskWatchPlace> volumes_with_sizes(const TaskSpec& spec, const std::
   for (const VolumeMount& volume : spec.settings.volumes) {
     if (volume.kind != VolumeKind::persistent || volume.size_max == 0) continue;
     if (is_external(volume)) continue;  // Its storage system keeps it to its size.
-    places.push_back({.directories = {directory + "/" + volume.source},
+    // The last part follows a link to another disk.
+    places.push_back({.directories = {directory + "/" + volume.source + "/."},
                       .bytes_max = volume.size_max,
                       .volume = volume.source});
   }

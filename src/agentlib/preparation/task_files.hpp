@@ -64,17 +64,23 @@ class TaskFiles {
 
   // False if `prepare` has nothing to do for such a task.
   static bool needs_preparation(const TaskSettings& settings);
-  // Measures its stages: "image", "downloads", "files", "volumes", "sandbox".
+  // Measures its stages: "image", "downloads", "inputs", "files", "volumes", "sandbox".
   Result<PreparedTask> prepare(PrepareRequest request, const PrepareCall& call,
                                LaunchStages& stages);
   // Keeps the images' layers for a task that an earlier agent started.
   std::shared_ptr<const void> hold(const std::string& run, const LaunchOrder& order);
   // Soon removes cached files that no task uses. Call it when the disk fills up.
   void make_room();
+  // Returns the digest that an image has now, or in the task with the run directory `run`.
+  Result<std::string> resolve_image(const std::string& image, const std::string& run,
+                                    const std::stop_token& cancel);
+  std::vector<std::string> registry_problems() const { return images_.problems(); }
 
  private:
   // Adds the images that are not known yet.
   Result<void> get_images(const TaskSettings& settings, Images& images, const PrepareCall& call);
+  // Gets uploads and results from the masters.
+  Result<void> get_inputs(const PrepareRequest& request, const PrepareCall& call);
   // Copies what earlier stages have left.
   Result<void> copy_files(const PrepareRequest& request, const PrepareCall& call);
   Result<void> attach_volumes(const PrepareRequest& request, const PrepareCall& call) const;

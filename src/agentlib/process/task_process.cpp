@@ -18,11 +18,13 @@
 #include "agentlib/container/packet_rules.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/guard/guard.hpp"
+#include "agentlib/process/host_file.hpp"
 #include "agentlib/process/references.hpp"
 #include "agentlib/process/task_result.hpp"
 #include "base/text/hex.hpp"
 #include "base/text/lower_case.hpp"
 #include "base/text/signal_name.hpp"
+#include "model/stage_results.hpp"
 
 namespace cluster::agentlib {
 
@@ -90,6 +92,9 @@ std::map<std::string, std::string> make_environment(const TaskKey& key, const Ag
   if (cpus > Scalar()) environment["CLUSTER_CPUS"] = cpus.to_string();
   if (mem > Scalar()) environment["CLUSTER_MEM"] = mem.to_string();
   if (spec.job) environment[result_variable] = sandbox + "/" + result_file;
+  if (has_host_file(spec)) environment[host_file_variable] = sandbox + "/" + host_file_name;
+  if (!spec.settings.results_from.empty())
+    environment[results_variable] = sandbox + "/" + results_directory;
   add_ports(spec, environment);
   for (const auto& [name, value] : spec.command.environment) environment[name] = value;
   return environment;

@@ -19,6 +19,19 @@ std::string problem_of_source(const std::string& place, const StageFiles& files)
   return problem_of_files(place + ".path", files.path);
 }
 
+std::string problem_of_upload(const std::string& place, const Upload& upload) {
+  if (upload.source.empty()) return place + ".source is empty; name a file or a directory";
+  const bool is_digest = upload.digest.size() == 64 &&
+                         upload.digest.find_first_not_of("0123456789abcdef") == std::string::npos;
+  if (!upload.digest.empty() && !is_digest)
+    return place + ".digest is set by the client; leave it out";
+  return upload.path.empty() ? "" : problem_of_files(place + ".path", upload.path);
+}
+
+std::string problem_of_results(const std::string& place, const StageResults& results) {
+  return problem_of_id(place + ".stage", results.stage);
+}
+
 std::string problem_of_array(const TaskSettings& settings) {
   if (settings.array.empty()) return {};
   if (!settings.inputs.empty()) return "array and inputs are set; use one of them";
@@ -36,6 +49,9 @@ std::string problem_of_batch_settings(const TaskSettings& settings) {
   if (problem.empty()) {
     problem = problem_of_items("files_from", settings.files_from, problem_of_source);
   }
+  if (problem.empty()) problem = problem_of_items("uploads", settings.uploads, problem_of_upload);
+  if (problem.empty())
+    problem = problem_of_items("results_from", settings.results_from, problem_of_results);
   if (problem.empty()) problem = problem_of_array(settings);
   for (const std::string& rule : settings.retry_on) {
     if (problem.empty()) problem = problem_of_retry_rule(rule);

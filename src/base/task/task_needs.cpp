@@ -17,6 +17,7 @@ constexpr const char* need_of_entrypoints = "containers.image_entrypoint";
 constexpr const char* need_of_kept_archives = "downloads.keep_archive";
 constexpr const char* need_of_shared_volumes = "volumes.shared";
 constexpr const char* need_of_volume_sizes = "volumes.size_max";
+constexpr const char* need_of_patterns = "outputs.patterns";
 constexpr const char* need_of_names = "network.names";
 constexpr const char* need_of_service_ports = "network.service_port";
 constexpr const char* need_of_near_instances = "network.near";
@@ -95,6 +96,9 @@ std::vector<std::string> needs_of(const TaskSettings& settings) {
       needs.insert(need_of_volume_sizes);
     }
   }
+  for (const std::string& output : settings.outputs) {
+    if (output.find_first_of("*?") != std::string::npos) needs.insert(need_of_patterns);
+  }
   for (const SecretUse& secret : settings.secrets) {
     if (!secret.file.empty()) needs.insert(need_of_secret_files);
   }
@@ -115,6 +119,7 @@ const std::vector<std::string>& all_needs() {
                                 need_of_volume_sizes,
                                 std::string(need_of_plugins),
                                 need_of_names,
+                                need_of_patterns,
                                 need_of_service_ports,
                                 need_of_near_instances};
     for (const ShapeMember& setting : all_settings()) {

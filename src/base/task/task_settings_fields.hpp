@@ -24,6 +24,8 @@ CLUSTER_FIELDS_OF(TaskContainer, name, kind, image, command, image_entrypoint, e
                   directory, essential, checks);
 CLUSTER_FIELDS_OF(PlacementRule, attribute, rule, value, weight);
 CLUSTER_FIELDS_OF(StageFiles, task, agent, path);
+CLUSTER_FIELDS_OF(StageResults, stage, variable, wrap);
+CLUSTER_FIELDS_OF(Upload, source, path, digest);
 CLUSTER_FIELDS_OF(ProcessLimit, soft, hard);
 
 // `newer` is missing on purpose: its entries stand beside the others.
@@ -34,7 +36,7 @@ CLUSTER_FIELDS_OF(TaskSettings, image, image_entrypoint, user, directory, hostna
                   stop_delay, stop_signal, unreachable_max, role, task_class | named("class"),
                   priority, gang, ordered, outputs, files_from, when, run_if, array, inputs,
                   running_max, keep_going, retry_on, retry_delay, retry_delay_max, stage_time_max,
-                  standard_input, allow_from);
+                  standard_input, allow_from, uploads, results_from);
 
 template <>
 struct Words<LinuxNamespace> {
@@ -51,7 +53,8 @@ struct Words<VolumeKind> {
 };
 template <>
 struct Words<StageCondition> {
-  static constexpr std::array<std::string_view, 3> all{"succeeded", "failed", "ended"};
+  static constexpr std::array<std::string_view, 4> all{"succeeded", "failed", "ended",
+                                                       "none_failed"};
 };
 template <>
 struct Words<StandardInput> {

@@ -4,10 +4,14 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
+#include <optional>
 #include <utility>
 
 #include "base/field_json.hpp"
+#include "base/task/settings_without_inputs.hpp"
 #include "base/task/task_settings_fields.hpp"
+#include "base/text/json_text.hpp"
 
 namespace cluster {
 
@@ -63,6 +67,14 @@ bool read_download(std::string_view text, Download& out) {
   return !text.empty();
 }
 
+bool read_upload(std::string_view text, Upload& out) {
+  // "SOURCE[:PATH]"
+  const std::size_t colon = text.rfind(':');
+  out.source = text.substr(0, colon);
+  if (colon != text.npos) out.path = text.substr(colon + 1);
+  return !out.source.empty();
+}
+
 bool read_placement(std::string_view text, PlacementRule& out) {
   // "rack spread", "zone is eu-1"
   const std::size_t first = text.find(' ');
@@ -92,6 +104,7 @@ fields::ShortForms short_forms() {
       short_form<PortMapping, read_port>("a port, \"NAME=PORT\" or a table"),
       short_form<ProcessLimit, read_limit>("a number or a table"),
       short_form<Download, read_download>("a URL in quotes or a table"),
+      short_form<Upload, read_upload>("\"SOURCE\", \"SOURCE:PATH\" or a table"),
       short_form<PlacementRule, read_placement>("\"ATTRIBUTE RULE [VALUE]\" or a table")};
   return forms;
 }
@@ -111,6 +124,64 @@ void hide_secrets(std::string& url) {
   if (at != std::string::npos && at > host) url.replace(host, at - host, "***");
 }
 
+// Masters convert a job's settings several times on the node thread, so long lists of inputs bypass
+// the JSON library. It converts the other settings, with one empty input in the place of the list.
+constexpr std::size_t long_inputs_min = 100;
+constexpr std::string_view inputs_key = R"("inputs":[)";
+constexpr std::string_view empty_input = R"("")";
+
+// True if JSON writes the text as it is.
+bool is_verbatim(const std::string& text) {
+  static const std::string verbatim = [] {
+    std::string all;
+    for (char c = ' '; c <= '~'; ++c) {
+      if (c != '"' && c != '\\') all += c;
+    }
+    return all;
+  }();
+  return std::strspn(text.c_str(), verbatim.c_str()) == text.size();
+}
+
+std::string write_with_long_inputs(const TaskSettings& settings) {
+  std::string list;
+  for (const std::string& input : settings.inputs) {
+    if (is_verbatim(input)) {
+      list.append("\"").append(input).append("\",");
+    } else {
+      list.append(printed(fields::Json(input))).append(",");
+    }
+  }
+  list.pop_back();
+  TaskSettings others = SettingsWithoutInputs(settings);
+  others.inputs.emplace_back();
+  std::string json = fields::text_with_newer(others);
+  json.replace(json.find(inputs_key) + inputs_key.size(), empty_input.size(), list);
+  return json;
+}
+
+// Returns none unless `write_with_long_inputs` has written the text, and all inputs are verbatim.
+std::optional<TaskSettings> read_with_long_inputs(std::string_view json) {
+  const std::size_t key = json.find(inputs_key);
+  if (key == json.npos) return std::nullopt;
+  const std::size_t first = key + inputs_key.size();
+  std::vector<std::string> inputs;
+  std::size_t at = first - 1;  // The bracket or comma before the next input.
+  do {
+    const std::size_t end = json.find('"', at + 2);
+    if (end >= json.size() - 1 || json[at + 1] != '"') return std::nullopt;
+    if (!is_verbatim(inputs.emplace_back(json.data() + at + 2, end - at - 2))) return std::nullopt;
+    at = end + 1;
+  } while (json[at] == ',');
+  if (json[at] != ']' || inputs.size() < long_inputs_min) return std::nullopt;
+  const std::string others =
+      std::string(json.substr(0, first)).append(empty_input).append(json.substr(at));
+  auto settings = fields::read_with_newer<TaskSettings>(others, what_settings, short_forms());
+  // This proves that the list is the setting, and no part of another one.
+  if (!settings || !settings->newer.empty() || to_json(*settings) != others) return std::nullopt;
+  settings->inputs = std::move(inputs);
+  return *std::move(settings);
+}
+
 }  // namespace
 
 const std::vector<std::string>& setting_names() {
@@ -123,7 +194,10 @@ bool is_default(const TaskSettings& settings) {
   return settings == plain;
 }
 
-std::string to_json(const TaskSettings& settings) { return fields::text_with_newer(settings); }
+std::string to_json(const TaskSettings& settings) {
+  const bool is_long = settings.inputs.size() >= long_inputs_min && settings.newer.empty();
+  return is_long ? write_with_long_inputs(settings) : fields::text_with_newer(settings);
+}
 
 std::string to_shown_json(const TaskSettings& settings) {
   TaskSettings shown = settings;
@@ -140,6 +214,11 @@ ReadSettings read_settings(std::string_view json) {
     result.problem = std::move(object).error().context;
     return result;
   }
+  if (const auto inputs = object->find("inputs"); inputs != object->end() && inputs->is_array()) {
+    for (auto& input : *inputs) {
+      if (input.is_number() || input.is_boolean()) input = printed(input);
+    }
+  }
   fields::Reader reader("setting", fields::Unknown::refuse, short_forms());
   reader.read(*object, result.settings);
   result.place = std::move(reader.place);
@@ -155,6 +234,7 @@ Result<TaskSettings> parse_task_settings(std::string_view json) {
 }
 
 Result<TaskSettings> read_foreign_settings(std::string_view json) {
+  if (auto settings = read_with_long_inputs(json)) return *std::move(settings);
   return fields::read_with_newer<TaskSettings>(json, what_settings, short_forms());
 }
 

@@ -12,7 +12,6 @@
 #include "gateway/web/lists/overview.hpp"
 #include "gateway/web/login/access_check.hpp"
 #include "gateway/web/metrics_page.hpp"
-#include "gateway/web/native_requests.hpp"
 #include "gateway/web/site.hpp"
 #include "http/target.hpp"
 #include "master/driver.hpp"
@@ -47,10 +46,6 @@ std::string timing_text(double milliseconds) {
   return text;
 }
 
-bool takes_file(const WebCall& call) {
-  return call.is({"jobs"}) || call.is({"services"}) || call.is({"plan"});
-}
-
 // Returns the row with this id, or an error if the caller may see none.
 template <class Rows, class Query, class Id>
 auto row_with(const operators::View& view, const Query& query, const Id& id, const char* kind,
@@ -79,26 +74,30 @@ WebApi::WebApi(const MasterParts& parts, WebSettings settings, std::function<Lea
 void WebApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
   WebCall call{.path = parts_below_root(request), .reply = std::move(reply)};
   call.request = std::move(request);
-  const bool is_returning = call.is({"login", "callback"});
-  const bool is_login = call.is({"session"}) || call.is({"login"}) || is_returning;
+  const auto found = find_route(call);
+  const bool is_login =
+      found && ((*found)->handler == WebHandler::session || (*found)->handler == WebHandler::login);
   auto caller = sessions_.identify(call.request);
   // Whoever has an outdated cookie must be able to log in again.
   if (!caller && !is_login) return call.refuse(caller.error());
   call.is_admitted = caller.has_value();
   call.sender = caller_of(call.request);
   if (caller) call.caller = *std::move(caller);
+  if (!found) return call.reply->respond(route_refusal(call, found.error()));
+  const WebRoute& route = **found;
   if (!call.is_get() && call.request.header("x-cluster-request") != "1") {
     return call.refuse(Errc::invalid_argument,
                        "requests that change something need the header X-Cluster-Request: 1");
   }
-  if (call.is({"session"}) || is_returning) return sessions_.handle(call);
-  if (call.is({"metrics", "history"})) {
-    const auto admitted = admit(call, wire::GetMetrics{});
-    return admitted ? history_.respond(call) : call.refuse(admitted.error());
+  const bool needs_leader =
+      route.handler != WebHandler::session && route.handler != WebHandler::history;
+  if (needs_leader && !parts_.master.is_leading()) return redirect(call);
+  // The operators' service checks the permissions of requests that are forwarded to it.
+  if (route.query != nullptr && route.handler != WebHandler::forward) {
+    if (const auto admitted = admit(call, route.query(call)); !admitted)
+      return call.refuse(admitted.error());
   }
-  if (!parts_.master.is_leading()) return redirect(call);
-  if (call.is({"login"})) return sessions_.handle(call);
-  call.is_get() ? serve_get(std::move(call)) : change(call);
+  dispatch(route, call);
 }
 
 // Says whether the sender may make this request with a tool.
@@ -129,62 +128,53 @@ void WebApi::redirect(const WebCall& call) const {
   call.reply->respond(std::move(elsewhere));
 }
 
-void WebApi::serve_get(WebCall call) {
-  if (call.is({"changes"})) return events_.respond(call);
-  if (call.is({"events"})) return events_.open(call);
-  if (call.is({"tasks", "*", "*", "output"})) return files_.respond_output(call);
-  if (call.is({"tasks", "*", "*", "usage"})) return files_.respond_usage(call);
-  if (call.is({"tasks", "*", "*", "files"})) return files_.respond_files(call);
-  if (call.is({"tasks", "*", "*", "download"})) return files_.respond_download(call);
-  auto native = native_request(call);
-  if (!native) return call.refuse(Errc::not_found, "the web API has no " + call.request.path);
-  if (call.is({"jobs", "*"}) || call.is({"tasks", "*", "*"}) || call.is({"why", "*"})) {
-    return ask(call, *std::move(native));
-  }
-
-  // The answers below are made here, so the rights are examined here, too.
-  if (auto admitted = admit(call, *std::move(native)); !admitted) {
-    return call.refuse(admitted.error());
-  }
+void WebApi::dispatch(const WebRoute& route, const WebCall& call) {
+  using operators::View;
   const registry::CallerRights rights =
       registry::AccessControl(parts_.registry.state()).rights_of(call.caller);
-  if (call.is({"access"})) {
-    auto answer = check_access(call, parts_.registry.state());
-    return answer ? call.respond(*std::move(answer)) : call.refuse(answer.error());
+  switch (route.handler) {
+    case WebHandler::session:
+    case WebHandler::login: return sessions_.handle(call);
+    case WebHandler::history: return history_.respond(call);
+    case WebHandler::changes: return events_.respond(call);
+    case WebHandler::events: return events_.open(call);
+    case WebHandler::output: return files_.respond_output(call);
+    case WebHandler::usage: return files_.respond_usage(call);
+    case WebHandler::files: return files_.respond_files(call);
+    case WebHandler::download: return files_.respond_download(call);
+    case WebHandler::forward: return ask(call, route.query(call));
+    case WebHandler::traffic: return traffic_.respond(call);
+    case WebHandler::services: return serve_services(call);
+    case WebHandler::instances: return serve_instances(parts_, call);
+    case WebHandler::overview: return serve_overview(call, rights);
+    case WebHandler::change: return change(route, call);
+    case WebHandler::access: {
+      auto answer = check_access(call, parts_.registry.state());
+      return answer ? call.respond(*std::move(answer)) : call.refuse(answer.error());
+    }
+    case WebHandler::list: {
+      Make make = [name = call.path[0], parameters = call.request.parameters,
+                   rights](const View& view) { return list_page(name, parameters, view, rights); };
+      return read(call, std::move(make), route.path == "tasks");
+    }
+    case WebHandler::agent:
+      return read(call, [id = call.path[1]](const View& view) -> Result<std::string> {
+        const auto row = row_with<wire::AgentRows>(view, wire::GetAgents{}, id, "agent", {});
+        return row ? Result<std::string>(object_json(*row)) : row.error();
+      });
+    case WebHandler::framework:
+      return read(call, [id = call.path[1], rights](const View& view) -> Result<std::string> {
+        const auto row =
+            row_with<wire::FrameworkRows>(view, wire::GetFrameworks{}, id, "framework", rights);
+        return row ? Result<std::string>(object_json(*row)) : row.error();
+      });
+    case WebHandler::demand: {
+      Make make = [now = parts_.host.wall_now(), rights](const View& view) {
+        return Result<std::string>(operators::to_json(operators::demand_of(view, rights, now)));
+      };
+      return read(call, std::move(make), true);
+    }
   }
-  if (call.is({"traffic"})) return traffic_.respond(call);
-  if (call.is({"services"}) || call.is({"services", "*"})) return serve_services(call);
-  if (call.path.size() == 1 && is_list(call.path[0])) {
-    const bool is_of_tasks = call.path[0] == "tasks";
-    Make make = [name = call.path[0], parameters = call.request.parameters,
-                 rights](const operators::View& view) {
-      return list_page(name, parameters, view, rights);
-    };
-    return read(std::move(call), std::move(make), is_of_tasks);
-  }
-  if (call.is({"agents", "*"})) {
-    Make make = [id = call.path[1]](const operators::View& view) -> Result<std::string> {
-      const auto row = row_with<wire::AgentRows>(view, wire::GetAgents{}, id, "agent", {});
-      return row ? Result<std::string>(object_json(*row)) : row.error();
-    };
-    return read(std::move(call), std::move(make));
-  }
-  if (call.is({"frameworks", "*"})) {
-    Make make = [id = call.path[1], rights](const operators::View& view) -> Result<std::string> {
-      const auto row =
-          row_with<wire::FrameworkRows>(view, wire::GetFrameworks{}, id, "framework", rights);
-      return row ? Result<std::string>(object_json(*row)) : row.error();
-    };
-    return read(std::move(call), std::move(make));
-  }
-  if (call.is({"services", "*", "instances"})) return serve_instances(parts_, call);
-  if (call.is({"demand"})) {
-    Make make = [now = parts_.host.wall_now(), rights](const operators::View& view) {
-      return Result<std::string>(operators::to_json(operators::demand_of(view, rights, now)));
-    };
-    return read(std::move(call), std::move(make), true);
-  }
-  serve_overview(call, rights);
 }
 
 void WebApi::serve_overview(const WebCall& call, const registry::CallerRights& rights) {
@@ -225,15 +215,15 @@ void WebApi::serve_services(const WebCall& call) {
       });
 }
 
-void WebApi::ask(const WebCall& call, wire::AdminBody request, const std::string& done) {
-  parts_.operators.handle(
-      call.request_for(std::move(request)), [this, call, done](const wire::AdminBody& answer) {
-        // Only answers about tasks come on the node thread in any case.
-        const auto* task = answer.get_if<wire::TaskAnswer>();
-        auto json = task == nullptr ? answer_json(answer, done)
-                                    : object_json(*task, parts_.registry.state());
-        json ? call.respond(*std::move(json)) : call.refuse(json.error());
-      });
+void WebApi::ask(const WebCall& call, wire::AdminBody body, const std::string& done,
+                 bool is_dry_run) {
+  operators::Request request = call.request_for(std::move(body));
+  request.is_dry_run = is_dry_run;
+  parts_.operators.handle(std::move(request), [call, done](const wire::AdminBody& answer) {
+    const auto* task = answer.get_if<wire::TaskAnswer>();
+    auto json = task == nullptr ? answer_json(answer, done) : object_json(*task);
+    json ? call.respond(*std::move(json)) : call.refuse(json.error());
+  });
 }
 
 void WebApi::read(WebCall call, Make make, bool with_waiting_tasks) {
@@ -272,14 +262,28 @@ std::string WebApi::tag_of(const WebCall& call) const {
          std::to_string(std::hash<std::string>{}(who)) + '"';
 }
 
-void WebApi::change(const WebCall& call) {
+void WebApi::change(const WebRoute& route, const WebCall& call) {
+  if (route.read_file == nullptr) return perform(call, read_change(call, {}));
   const registry::AccessControl access(parts_.registry.state());
   const registry::CallerRights rights = access.rights_of(call.caller);
   // Nobody without any right makes the master read a job file.
-  if (!rights.allows_some(Right::view) && !rights.allows_some(Right::run) && takes_file(call)) {
+  if (!rights.allows_some(Right::view) && !rights.allows_some(Right::run)) {
     return call.refuse(Errc::permission, access.refusal(call.caller, Right::run, {}));
   }
-  auto change = read_change(call, settings_.read_job);
+  // Parsing a large job file would stall the node thread.
+  const auto shared = std::make_shared<const WebCall>(call);
+  auto then = lifeline_.guard(
+      [this, shared](Result<WebChange> parsed) { perform(*shared, std::move(parsed)); });
+  parts_.operators.read([shared, then, read_job = settings_.read_job,
+                         &host = parts_.host](const operators::View* view) mutable {
+    if (view == nullptr) return shared->refuse(Errc::no_leader, "this master has stopped leading");
+    host.post(
+        [then, parsed = read_change(*shared, read_job)]() mutable { then(std::move(parsed)); });
+  });
+}
+
+void WebApi::perform(const WebCall& call, Result<WebChange> change) {
+  const registry::AccessControl access(parts_.registry.state());
   if (!change) return call.refuse(change.error());
   const bool is_about_access = call.path[0] == "grants" || call.path[0] == "tokens";
   // Before that, nobody has a name here, so the first grant could lock everybody out.
@@ -288,11 +292,7 @@ void WebApi::change(const WebCall& call) {
                        "this cluster has no permissions yet: begin with `cluster rights grant NAME "
                        "admin`");
   }
-  if (change->only_checks) {
-    const auto admitted = admit(call, std::move(change->request));
-    return admitted ? call.respond(std::move(change->done)) : call.refuse(admitted.error());
-  }
-  ask(call, std::move(change->request), change->done);
+  ask(call, std::move(change->request), change->done, change->only_checks);
 }
 
 }  // namespace cluster::gateway

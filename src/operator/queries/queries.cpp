@@ -74,6 +74,7 @@ wire::JobRows job_rows(const View& view, const CallerRights& rights) {
     row.revision = record.revision;
     row.stages = record.stages;
     row.waits_for = record.waits_for;
+    row.attempt_base = record.attempt_base;
     for (const StageSpec& stage : record.spec.stages) {
       row.spec.stages.push_back({.name = stage.name,
                                  .after = stage.after,
@@ -176,9 +177,20 @@ wire::AccessRows access_rows(const View& view, const CallerRights& rights) {
   return response;
 }
 
-wire::AdminBody job_row(const View& view, const wire::GetJob& request, const CallerRights&) {
-  if (const JobRecord* record = view.state.jobs.get(request.job)) return wire::JobAnswer{*record};
-  return no_job(request.job);
+wire::AdminBody job_row(const View& view, const wire::GetJob& request, const CallerRights& rights) {
+  const JobRecord* record = view.state.jobs.get(request.job);
+  if (record == nullptr) return no_job(request.job);
+  wire::JobAnswer response{*record};
+  if (rights.allows(Right::output, object_of(record->spec))) return response;
+  for (JobTasks& tasks : response.job.tasks) {
+    JobTasks without_results;
+    tasks.for_each_run([&](std::size_t, std::size_t count, JobTask task) {
+      task.output = StageOutput{.agent = task.output->agent, .result = {}};
+      without_results.append(count, task);
+    });
+    tasks = std::move(without_results);
+  }
+  return response;
 }
 
 wire::AdminBody task_row(const View& view, const wire::GetTask& request,

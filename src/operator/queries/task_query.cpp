@@ -52,6 +52,15 @@ std::optional<wire::TaskSpan> wait_of(const ClusterState& state, const TaskRecor
   return wire::TaskSpan{.name = "wait", .begins = since, .ends = task.launched_at};
 }
 
+// Returns what the task has written to the file CLUSTER_RESULT.
+Bytes result_of_attempt(const ClusterState& state, const JobRef& ref) {
+  const JobRecord* job = state.find(ref.job);
+  if (job == nullptr || ref.stage >= job->tasks.size() || ref.index >= job->tasks[ref.stage].size())
+    return {};
+  const JobTask& task = job->tasks[ref.stage][ref.index];
+  return task.attempt == ref.attempt ? task.output->result : Bytes();
+}
+
 Bytes without_environment(const Bytes& bytes) {
   auto spec = wire::decode_task_spec(bytes.view());
   if (bytes.empty() || !spec) return {};
@@ -122,6 +131,10 @@ wire::TaskAnswer answer(const ClusterState& state, const master::Core& core,
   if (const StageSpec* stage = registry::stage_of(state.tables(), task.job)) {
     answer.row.standing = standing_of(stage);
     answer.role = answer.row.standing.role;
+  }
+  if (rights.allows(Right::output, registry::object_of(state.tables(), task.job, framework)) &&
+      task.job) {
+    answer.row.status.data = result_of_attempt(state, *task.job);
   }
   const master::Activity& activity = core.activity();
   std::vector<TaskDetails::Step> steps = task.details->steps;

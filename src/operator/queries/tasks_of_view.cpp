@@ -15,6 +15,7 @@ wire::TaskRow task_row(const KnownTask& task, const AgentRecord* agent) {
                     .job = record.job,
                     .launched_at = record.launched_at};
   row.status.state = task.state();
+  if (record.job) row.status.data = {};  // It is the result, which needs the permission `output`.
   if (agent != nullptr) {
     row.hostname = agent->hostname;
     row.agent_endpoint = agent->endpoint;

@@ -7,6 +7,7 @@
 #include "operator/requests/service_requests.hpp"
 #include "registry/state/access_objects.hpp"
 #include "registry/state/format.hpp"
+#include "registry/state/task_inputs.hpp"
 #include "wire/spec_codec.hpp"
 #include "wire/task_messages.hpp"
 
@@ -59,6 +60,9 @@ void submit_job(const Call& call, const wire::SubmitJobRequest& submit) {
     return call.fail(Errc::invalid_argument,
                      "an ordered service has versions; use `cluster deploy`");
   }
+  if (auto stored = registry::check_uploads(call.state, spec); !stored) {
+    return call.reply(wire::Failure{std::move(stored).error()});
+  }
   call.propose("submit job " + spec.id.value(), SubmitJob{.job = spec, .at = call.at.wall},
                [&state = call.state, spec](const std::string& why) -> wire::AdminBody {
                  // A tool that lost its connection may have sent the same request twice.
@@ -101,6 +105,11 @@ RequestNeeds needs_for(const Context& context, const wire::RetryJobRequest& retr
 void retry_job(const Call& call, const wire::RetryJobRequest& retry) {
   if (!call.state.find(retry.job)) return call.reply(no_job(retry.job));
   if (!call.has_format(registry::format_of_conditions)) return;
+  if (auto stored = registry::check_uploads(call.state, call.state.find(retry.job)->spec);
+      !stored) {
+    return call.reply(wire::Failure{std::move(stored).error()});
+  }
+  if (!call.is_allowed(call.state.find(retry.job)->spec)) return;
   call.propose("retry job " + retry.job.value(),
                RetryJob{.job = retry.job, .stage = retry.stage, .at = call.at.wall});
 }

@@ -34,6 +34,7 @@ using RequestKinds = std::span<const RequestKind>;
 RequestKinds access_requests();
 RequestKinds agent_requests();
 RequestKinds booking_requests();
+RequestKinds input_requests();
 RequestKinds job_requests();
 RequestKinds quota_requests();
 RequestKinds schedule_requests();
@@ -45,7 +46,7 @@ RequestKinds task_requests();
 inline const RequestKind* find_request_kind(const wire::AdminBody& body) {
   for (const auto table :
        {job_requests, task_requests, service_requests, schedule_requests, agent_requests,
-        quota_requests, booking_requests, secret_requests, access_requests}) {
+        quota_requests, booking_requests, secret_requests, access_requests, input_requests}) {
     for (const RequestKind& kind : table()) {
       if (kind.matches(body)) return &kind;
     }

@@ -1,12 +1,16 @@
 // Changes of services: operators change a service's record, and the engine (src/services) follows.
 #include "operator/requests/service_requests.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "operator/requests/request_kinds.hpp"
 #include "registry/state/access_objects.hpp"
 #include "registry/state/format.hpp"
+#include "registry/state/quota_rules.hpp"
+#include "registry/state/task_inputs.hpp"
 #include "schedules/times.hpp"
+#include "services/capacity_check.hpp"
 #include "services/changes.hpp"
 #include "services/move_requests.hpp"
 
@@ -18,15 +22,61 @@ using services::ChangedService;
 // Makes the new record; null: there is no such service.
 using MakeService = std::function<Result<ChangedService>(const ServiceRecord* known)>;
 
-DocumentChange::Make make_document(const ClusterState& state, std::string name, MakeService make) {
-  return [&state, name = std::move(name),
+wire::Deployed deployed_of(const ChangedService& changed, bool is_deploy_request) {
+  const ServiceRecord& service = changed.record;
+  wire::Deployed deployed{.version = service.current, .is_same = changed.is_same};
+  if (is_deploying(service)) {
+    const bool is_back = service.deployment->state == DeploymentState::rolling_back;
+    // A job file that leaves a rollback running describes the version to which it returns.
+    if (!is_back || !is_deploy_request) {
+      deployed.version = service.deployment->to;
+      deployed.is_deploying = true;
+      deployed.is_rolling_back = is_back;
+    }
+  }
+  const ServiceVersion* version = find_version(service, deployed.version);
+  if (version != nullptr && !version->image_problem.empty())
+    deployed.warnings.push_back(version->image_problem);
+  return deployed;
+}
+
+// A service that is older than its role's limit may restart and shrink, but not use more.
+std::string problem_of_growth(const ClusterState& state, const ServiceRecord& before,
+                              const ChangedService& changed) {
+  const JobSpec* next = services::target_job(state, changed);
+  if (next == nullptr) return {};
+  const bool is_older = next->version < before.current && before.deployment &&
+                        changed.record.deployment &&
+                        before.deployment->to != changed.record.deployment->to;
+  return is_older || changed.record.instances > before.instances
+             ? registry::problem_of_quota(state, *next)
+             : "";
+}
+
+// The result replaces exactly the revision that it was made from, or is made again.
+template <class Body>
+DocumentChange::Make make_document(const Call& call, const Body& request, std::string name,
+                                   MakeService make) {
+  return [&state = call.state, features = call.core.all_features(), is_forced = request.is_forced,
+          wants_version = request.wants_version, name = std::move(name),
           make = std::move(make)](const DocumentRecord* document) -> Result<ChangedDocument> {
     const auto known = services::find_service(state, name);
     if (!known && known.error().code != Errc::not_found) return known.error();
     auto made = make(known ? &known->record : nullptr);
     if (!made) return std::move(made).error();
-    if (made->is_same) return ChangedDocument{.value = document->value};
-    return ChangedDocument{.value = Bytes(to_json(made->record)), .jobs = std::move(made->jobs)};
+    if (known) {
+      std::string problem = problem_of_growth(state, known->record, *made);
+      if (!problem.empty()) return Error{Errc::permission, std::move(problem)};
+      if (!is_forced)
+        problem = services::problem_of_capacity(state, features, known->record, *made);
+      if (!problem.empty()) return Error{Errc::invalid_argument, std::move(problem)};
+    }
+    ChangedDocument changed{.value =
+                                made->is_same ? document->value : Bytes(to_json(made->record))};
+    if (wants_version)
+      changed.response = deployed_of(*made, std::is_same_v<Body, wire::DeployRequest>);
+    changed.jobs = std::move(made->jobs);
+    return changed;
   };
 }
 
@@ -59,6 +109,13 @@ std::string audit_text(const wire::ChangeServiceRequest& change) {
     case Action::cancel_move:
       return "cancel the move of instance " + std::to_string(change.volume.instance) + " of " +
              name;
+    case Action::use_volume:
+      return "use volume " + change.volume.volume + " of " + name +
+             (change.volume.agent.empty() ? " without its data"
+                                          : " on agent " + change.volume.agent);
+    case Action::grow_volume:
+      return "grow volume " + change.volume.volume + " of " + name + " to " +
+             std::to_string(change.size >> 20) + " MiB";
     case Action::remove: break;
   }
   return "remove service " + name;
@@ -91,11 +148,17 @@ RequestNeeds needs_for(const Context& context, const wire::DeployRequest& deploy
 void deploy_job(const Call& call, const wire::DeployRequest& deploy) {
   if (!call.has_format(registry::format_of_documents) || !call.has_room()) return;
   if (!call.is_allowed(deploy.job)) return;
+  if (deploy.settings.parallel_start && !call.has_format(registry::format_of_volume_identities))
+    return;
+  if (!deploy.settings.pin_images && !call.has_format(registry::format_of_image_pins)) return;
+  if (auto stored = registry::check_uploads(call.state, deploy.job); !stored) {
+    return call.reply(wire::Failure{std::move(stored).error()});
+  }
   if (!deploy.schedule.times.empty()) return create_schedule(call, deploy);
   const services::ChangeOrigin origin{.by = call.request.who, .at = call.at.wall};
   call.change_document(
       document_of_service(deploy.job.name), "deploy " + deploy.job.name,
-      make_document(call.state, deploy.job.name,
+      make_document(call, deploy, deploy.job.name,
                     [&state = call.state, deploy, origin](const ServiceRecord* known) {
                       return services::deploy(state, known, deploy, origin);
                     }));
@@ -142,6 +205,8 @@ void get_services(const Call& call, const wire::GetServices& get) {
 void change_service(const Call& call, const wire::ChangeServiceRequest& change) {
   if (!call.has_format(registry::format_of_documents) || !call.has_room()) return;
   if (services::changes_volumes(change.action)) {
+    const bool is_choice = change.action == wire::ServiceAction::use_volume;
+    if (is_choice && !call.has_format(registry::format_of_volume_identities)) return;
     return call.change_document(document_of_volumes(change.name), audit_text(change),
                                 [&state = call.state, change](const DocumentRecord*) {
                                   return change_volumes(state, change);
@@ -150,12 +215,14 @@ void change_service(const Call& call, const wire::ChangeServiceRequest& change) 
   const bool is_service = call.state.documents().contains(document_of_service(change.name));
   const JobRecord* job = call.state.find(JobId(change.name));
   if (!is_service && job != nullptr && change.action == wire::ServiceAction::scale) {
+    const bool grows = change.number > std::ranges::count_if(job->tasks.front(), is_wanted);
+    if (grows && !call.is_valid(registry::problem_of_quota(call.state, job->spec))) return;
     return call.propose(audit_text(change), services::scale_job(*job, change.number, call.at.wall));
   }
   if (!is_service) return call.fail(Errc::not_found, "no service " + change.name);
   const services::ChangeOrigin origin{.by = call.request.who, .at = call.at.wall};
   call.change_document(document_of_service(change.name), audit_text(change),
-                       make_document(call.state, change.name,
+                       make_document(call, change, change.name,
                                      [&state = call.state, change, origin](
                                          const ServiceRecord* known) -> Result<ChangedService> {
                                        if (known == nullptr) {

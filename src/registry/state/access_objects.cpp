@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/base64.hpp"
+#include "model/job_task_ids.hpp"
 #include "wire/spec_codec.hpp"
 
 namespace cluster::registry {
@@ -41,7 +42,15 @@ AccessObject object_of(const ClusterState& state, const TaskKey& key) {
   const TaskHistory& history = state.history();
   const auto task = std::find_if(history.rbegin(), history.rend(),
                                  [&](const TaskRecord& one) { return one.key == key; });
-  return task == history.rend() ? AccessObject{} : object_of(state.tables(), task->job, framework);
+  if (task != history.rend()) return object_of(state.tables(), task->job, framework);
+  // The outputs of a job outlive the history of its tasks.
+  const JobRecord* job =
+      key.framework == jobs_framework() ? state.find(job_of_task_id(key.task.value())) : nullptr;
+  const auto ref = job == nullptr ? std::nullopt : parse_task_id(job->spec, key.task.value());
+  if (!ref) return {};
+  const JobTask& instance = job->tasks[ref->stage][ref->index];
+  const bool has_outputs = instance.output->agent && instance.attempt == ref->attempt;
+  return has_outputs ? object_of(state.tables(), ref, framework) : AccessObject{};
 }
 
 namespace {

@@ -21,7 +21,8 @@ std::string_view without_line_end(std::string_view text) {
 }
 
 bool is_for_failures(const StageSpec& stage) {
-  return stage.settings.when != StageCondition::succeeded;
+  return stage.settings.when == StageCondition::failed ||
+         stage.settings.when == StageCondition::ended;
 }
 
 // Says why a job that comes after this one can't begin; empty: it can.
@@ -115,7 +116,9 @@ StageRecord::Outcome RegistryApply::outcome_of_waiting(const JobRecord& job,
   }
   if (!is_for_failures(spec)) {
     if (has_failed) return Outcome::failed;
-    if (has_skipped) return Outcome::skipped;
+    const bool accepts_skipped =
+        has_format_10() && spec.settings.when == StageCondition::none_failed;
+    if (has_skipped && !accepts_skipped) return Outcome::skipped;
   }
   if (counts.awaited > 0) return Outcome::open;
   if (spec.settings.when == StageCondition::failed && !has_failed) return Outcome::skipped;
@@ -222,15 +225,23 @@ void RegistryApply::reset_stages(JobRecord& job, const std::string& named) {
     open.insert(open.end(), graph[number].followers.begin(), graph[number].followers.end());
   }
   for (std::uint32_t i = 0; i < graph.size(); ++i) {
+    // Outputs that were lost too often may be computed again.
+    if (has_format_10() && !job.spec.stages[i].settings.outputs.empty() &&
+        !graph[i].followers.empty()) {
+      for (std::size_t index = 0; index < job.tasks[i].size(); ++index) {
+        job.tasks[i].change(index, [](JobTask& task) { task.lost_runs = 0; });
+      }
+    }
     if (!is_again[i]) {
       // Also if it had failed with others, and its tasks succeeded before they could be stopped.
       if (job.stages[i].outcome != Outcome::skipped) job.stages[i].outcome = Outcome::succeeded;
       continue;
     }
     job.stages[i] = {};
-    // Its results are out of date if a stage that it comes after runs again.
+    // Its results are out of date if a stage that it comes after runs again. A gang needs all
+    // members.
     const bool is_whole =
-        job.spec.stages[i].name == named ||
+        (has_format_10() && is_batch_gang(job, i)) || job.spec.stages[i].name == named ||
         std::ranges::any_of(graph[i].before, [&](std::uint32_t one) { return is_again[one]; });
     JobTasks tasks;
     job.tasks[i].for_each_run([&](std::size_t, std::size_t count, const JobTask& task) {

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/text/json_text.hpp"
 #include "operator/json/object_json.hpp"
 #include "operator/lists/text.hpp"
 #include "wire/access_messages.hpp"
@@ -15,17 +16,6 @@ using operators::iso_text;
 using operators::json_of;
 using operators::text_of;
 
-// Returns what the task has written to the file CLUSTER_RESULT.
-std::string result_of(const wire::TaskRow& row, const ClusterState& state) {
-  const JobRecord* job = row.job ? state.find(row.job->job) : nullptr;
-  if (job == nullptr || row.job->stage >= job->tasks.size()) return {};
-  const auto& tasks = job->tasks[row.job->stage];
-  if (row.job->index >= tasks.size()) return {};
-  const JobTask& task = tasks[row.job->index];
-  const bool is_latest = task.attempt == row.job->attempt;
-  return is_latest ? std::string(task.output->result.view()) : std::string();
-}
-
 double seconds_in(Duration time) { return std::chrono::duration<double>(time).count(); }
 
 }  // namespace
@@ -33,16 +23,21 @@ double seconds_in(Duration time) { return std::chrono::duration<double>(time).co
 std::string object_json(const wire::AgentRow& agent) { return text_of(json_of(agent)); }
 std::string object_json(const wire::FrameworkRow& framework) { return text_of(json_of(framework)); }
 std::string object_json(const wire::ServiceRow& service) { return text_of(json_of(service)); }
-std::string object_json(const wire::TaskAnswer& task, const ClusterState& state) {
+std::string object_json(const wire::TaskAnswer& task) {
   operators::Json json = json_of(task);
-  if (std::string result = result_of(task.row, state); !result.empty()) {
-    json["result"] = std::move(result);
-  }
+  const Bytes& result = task.row.status.data;
+  if (task.row.job && !result.empty()) json["result"] = std::string(result.view());
   return text_of(json);
 }
 
 Result<std::string> answer_json(const wire::AdminBody& answer, const std::string& done) {
   if (answer.is<wire::Done>()) return done;
+  if (const auto* deployed = answer.get_if<wire::Deployed>()) {
+    auto json = json_from<nlohmann::ordered_json>(done);
+    json["version"] = deployed->version;
+    if (!deployed->warnings.empty()) json["warnings"] = deployed->warnings;
+    return text_of(json);
+  }
   if (const auto* job = answer.get_if<wire::JobAnswer>()) {
     return text_of(json_of(job->job, {.tasks = false, .settings = true, .commands = true}));
   }

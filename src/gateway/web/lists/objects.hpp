@@ -15,8 +15,7 @@ namespace cluster::gateway {
 std::string object_json(const wire::AgentRow&);
 std::string object_json(const wire::FrameworkRow&);
 std::string object_json(const wire::ServiceRow&);
-// Adds the task's result, which only its job keeps.
-std::string object_json(const wire::TaskAnswer&, const ClusterState&);
+std::string object_json(const wire::TaskAnswer&);
 
 // Returns the JSON of any other response to an operator's request. `done` is that of `Done`.
 Result<std::string> answer_json(const wire::AdminBody&, const std::string& done = "{}");

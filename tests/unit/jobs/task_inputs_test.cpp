@@ -1,0 +1,227 @@
+// Tests lost outputs, failure hooks, and how long uploads are stored.
+#include "registry/state/task_inputs.hpp"
+
+#include "base/bytes/sha256.hpp"
+#include "base/text/base64.hpp"
+#include "jobs/time_limits.hpp"
+#include "jobs/upload_collector.hpp"
+#include "model/failure_hook.hpp"
+#include "model/lost_outputs.hpp"
+#include "model/schedule.hpp"
+#include "model/uploads.hpp"
+#include "tests/unit/jobs/world.hpp"
+#include "wire/spec_codec.hpp"
+
+namespace cluster::jobs {
+namespace {
+
+struct InputWorld : JobWorld {
+  explicit InputWorld(std::uint32_t format = 10) {
+    apply(RaiseFormat{.format = format, .by = "test"});
+    join("a1");
+  }
+  void join(const std::string& id) {
+    agent = id;
+    add_agent(id, "cpus:1000;mem:100000");
+    lead();
+    set_free(id, amount("cpus:1000;mem:100000"), all_needs());
+  }
+  void replace_agent() {
+    apply(LoseAgent{.agent = AgentId(agent), .reason = "silent", .at = wall});
+    join("a2");
+  }
+  // Each stage comes after the one before it.
+  void submit_chain(std::vector<StageSpec> stages) {
+    for (std::size_t i = 1; i < stages.size(); ++i) {
+      stages[i - 1].settings.outputs = {"file"};
+      stages[i].after = {stages[i - 1].name};
+    }
+    submit(job_of("j", JobKind::batch, std::move(stages)));
+  }
+  Ids launch() {
+    pass(std::chrono::seconds(11));
+    place();
+    return commit_placed(agent);
+  }
+  Ids run() {
+    const Ids ids = launch();
+    for (const std::string& id : ids) finish(id);
+    return ids;
+  }
+  void miss(const std::string& task, const std::string& source,
+            const char* cause = outputs_not_kept) {
+    const TaskStatus status{
+        .task = TaskId(task),
+        .state = TaskState::failed,
+        .reason = reason_no_inputs,
+        .message = copy_failed_prefix + source + copy_failed_infix + "a:1: " + cause,
+        .at = wall};
+    apply(EndTask{{jobs_framework(), status.task}, status});
+  }
+  // Returns a job whose upload is stored, and takes `padding` more bytes.
+  JobSpec uploaded(const std::string& id, std::size_t padding = 0) {
+    JobSpec job = job_of(id, JobKind::batch, {stage_of("s", 1)});
+    for (const Bytes& chunk : split_upload(id)) {
+      const std::string checksum = sha256_hex(chunk.view());
+      const std::string value =
+          std::string(chunk.view()) + std::string(std::exchange(padding, 0), 'x');
+      apply(SetDocument{
+          document_of_chunk("", checksum), encode_stored_chunk({wall, value}), 0, {}, wall});
+      job.stages[0].settings.uploads = {{.source = id, .digest = checksum}};
+    }
+    return job;
+  }
+  void collect_after(Duration time) {
+    UploadCollector collector(state, now);
+    pass(time);
+    for (const RemoveDocument& removal : collector.take_due({.now = now, .wall = wall}))
+      apply(removal);
+  }
+  bool has_uploads(const JobSpec& job) const {
+    return registry::check_uploads(state, job).has_value();
+  }
+
+  std::string agent;
+};
+
+}  // namespace
+
+TEST_CASE("outputs of a lost agent are computed again, and so are their inputs", "[jobs][inputs]") {
+  InputWorld world;
+  world.submit_chain({stage_of("a", 1), stage_of("b", 2), stage_of("c", 1)});
+  world.run();
+  world.run();
+  world.replace_agent();
+
+  REQUIRE(world.launch() == Ids{"j.c.0.1"});
+  world.miss("j.c.0.1", "j.b.0.1", outputs_unavailable);
+  CHECK_THAT(world.core->pending(world.now).rows.back().why, Catch::Contains("lost outputs"));
+  REQUIRE(world.launch() == Ids{"j.b.0.2", "j.b.1.2"});
+  world.miss("j.b.0.2", "j.a.0.1", outputs_unavailable);
+  CHECK(world.run() == Ids{"j.a.0.2"});
+  world.miss("j.b.1.2", "j.a.0.1", outputs_unavailable);  // A late report repeats nothing.
+
+  CHECK(world.run() == Ids{"j.b.0.3", "j.b.1.3"});
+  CHECK(world.run() == Ids{"j.c.0.2"});
+  CHECK(world.state_of("j") == JobState::succeeded);
+}
+
+TEST_CASE("a removed sandbox repeats its task, or its whole gang", "[jobs][inputs]") {
+  InputWorld world;
+  StageSpec make = stage_of("a.b", 2);
+  make.settings.gang = GENERATE(false, true);
+  world.submit_chain({make, stage_of("c", 1)});
+  world.run();
+  world.launch();
+
+  world.miss("j.c.0.1", "j.0-a_b.1.1");
+
+  CHECK(world.run() ==
+        (make.settings.gang ? Ids{"j.0-a_b.0.2", "j.0-a_b.1.2"} : Ids{"j.0-a_b.1.2"}));
+  CHECK(world.run() == Ids{"j.c.0.2"});
+}
+
+TEST_CASE("outputs that are always lost fail the job until it is retried", "[jobs][inputs]") {
+  InputWorld world;
+  StageSpec make = stage_of("a", 1);
+  make.settings.array = "1";
+  world.submit_chain({make, stage_of("b", 1)});
+  for (int i = 0; i < 5; ++i) {
+    const std::string source = world.run().at(0);
+    world.miss(world.launch().at(0), source);
+  }
+  REQUIRE(world.state_of("j") == JobState::failed);
+
+  world.apply(RetryJob{.job = JobId("j"), .stage = "", .at = world.wall});
+  world.miss(world.launch().at(0), "j.a.0.5");
+
+  CHECK(world.run() == Ids{"j.a.0.6"});
+}
+
+TEST_CASE("other failed copies, and all before format 10, are failures", "[jobs][inputs]") {
+  const bool is_old = GENERATE(false, true);
+  InputWorld world(is_old ? 9 : 10);
+  world.submit_chain({stage_of("a", 1), stage_of("b", 1)});
+  world.run();
+
+  world.miss(world.launch().at(0), "j.a.0.1", is_old ? outputs_not_kept : "they are too large");
+
+  CHECK(world.state_of("j") == JobState::failed);
+}
+
+TEST_CASE("a failure hook has the settings of the stage that names a user", "[jobs][inputs]") {
+  StageSpec work = stage_of("work", 1);
+  work.command.environment = {{"TO", "ops"}};
+  work.settings = {.user = "ann",
+                   .isolate = {LinuxNamespace::pid},
+                   .processes_max = 9,
+                   .volumes = {{.source = "/a", .target = "/a"}},
+                   .secrets = {{.name = "a/key", .variable = "KEY"}},
+                   .placement = {{.value = "a1"}},
+                   .role = "a"};
+  TaskSettings inherited = work.settings;
+  inherited.when = StageCondition::failed;
+  work.settings.outputs = {"file"};
+  work.settings.array = "1";
+
+  const StageSpec hook =
+      failure_hook_of(job_of("j", JobKind::batch, {stage_of("plain", 1), work}), "true");
+
+  CHECK(hook.settings == inherited);
+  CHECK(hook.command.environment == work.command.environment);
+  CHECK(hook.resources == work.resources);
+}
+
+TEST_CASE("a hook that cannot start does not keep a late job active", "[jobs][inputs]") {
+  InputWorld world;
+  JobSpec job = job_of("j", JobKind::batch, {stage_of("huge", 1, "cpus:5000")});
+  job.settings.job_time_max = std::chrono::minutes(1);
+  job.stages.push_back(failure_hook_of(job, "true"));
+  world.submit(job);
+
+  for (const int minutes : {2, 30, 31}) {
+    CHECK(world.state_of("j") == JobState::active);
+    world.pass(std::chrono::minutes(minutes));
+    for (const FailJob& one :
+         TimeLimits(world.state).take_due({.now = world.now, .wall = world.wall}))
+      world.apply(one);
+  }
+
+  CHECK(world.state_of("j") == JobState::failed);
+}
+
+TEST_CASE("uploads stay while a job or a schedule has them", "[jobs][inputs]") {
+  InputWorld world;
+  const JobSpec active = world.uploaded("active");
+  const JobSpec scheduled = world.uploaded("scheduled");
+  const JobSpec abandoned = world.uploaded("abandoned");
+  world.submit(active);
+  ScheduleRecord schedule{.name = "s"};
+  append_base64(wire::encode(scheduled).view(), schedule.job);
+  world.apply(SetDocument{document_of_schedule("s"), Bytes(to_json(schedule)), 0, {}, world.wall});
+
+  world.collect_after(std::chrono::minutes(30));
+  CHECK(world.has_uploads(abandoned));
+  world.collect_after(std::chrono::minutes(31));
+
+  CHECK_FALSE(world.has_uploads(abandoned));
+  CHECK(world.has_uploads(active));
+  CHECK(world.has_uploads(scheduled));
+}
+
+TEST_CASE("uploads of ended jobs stay until their space is needed", "[jobs][inputs]") {
+  InputWorld world;
+  const JobSpec ended = world.uploaded("ended");
+  world.submit(ended);
+  world.run();
+  world.collect_after(std::chrono::hours(2));
+  CHECK(world.has_uploads(ended));
+
+  const JobSpec large = world.uploaded("large", role_upload_size_max / 2);
+  world.collect_after(std::chrono::minutes(2));
+
+  CHECK_FALSE(world.has_uploads(ended));
+  CHECK(world.has_uploads(large));
+}
+
+}  // namespace cluster::jobs
