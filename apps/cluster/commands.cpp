@@ -55,6 +55,7 @@ void add_commands(CliCommand program) {
   program.group("Jobs and tasks", true);
   ADD(job);
   ADD(result);
+  ADD(outputs);
   ADD(retry);
   ADD(schedules);
   ADD(task);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "text.hpp"
+#include "wire/access_messages.hpp"
 #include "wire/task_messages.hpp"
 
 namespace cluster::app {
@@ -32,6 +33,16 @@ Result<JobRecord> find_whole_job(Client& client, const std::string& wanted) {
   auto answer = client.ask<wire::JobAnswer>(wire::GetJob{.job = jobs->back().spec.id});
   if (!answer) return std::move(answer).error();
   return std::move(answer->job);
+}
+
+Result<JobRecord> find_job_to_read(Client& client, const std::string& wanted) {
+  auto job = find_whole_job(client, wanted);
+  if (!job) return job;
+  const auto access = client.ask<wire::AccessAnswer>(
+      wire::CheckAccess{.right = Right::output, .object = {.job = job->spec.id.value()}});
+  if (!access) return access.error();
+  if (!access->refusal.empty()) return Error{Errc::permission, access->refusal};
+  return job;
 }
 
 Result<std::size_t> find_stage(const JobSpec& job, const std::string& name) {

@@ -23,4 +23,7 @@ Result<std::size_t> find_stage(const JobSpec&, const std::string& name);
 // Replaces the names of jobs in `after_jobs` by the ids of the latest jobs that have them.
 Result<void> find_jobs_before(Client&, JobSettings&);
 
+// Like `find_whole_job`, but fails without the permission to read its results and outputs.
+Result<JobRecord> find_job_to_read(Client&, const std::string& wanted);
+
 }  // namespace cluster::app

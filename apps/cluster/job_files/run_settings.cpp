@@ -8,6 +8,8 @@
 #include "base/task/task_settings_json.hpp"
 #include "base/text/json_text.hpp"
 #include "job_files/job_file.hpp"
+#include "job_files/volume_targets.hpp"
+#include "text.hpp"
 
 namespace cluster::app {
 namespace {
@@ -32,6 +34,9 @@ constexpr SettingFlag setting_flags[] = {
      "or the "
      "name of a volume"},
     {"--download", "downloads", true, "URL of a file to put into the sandbox"},
+    {"--upload", "uploads", true,
+     "SOURCE[:PATH]: a file or directory of this machine to put into the sandbox"},
+    {"--output", "outputs", true, "A file, directory or pattern to keep for `cluster outputs`"},
     {"--isolate", "isolate", true, "A namespace of its own: pid, mount, ipc, uts, user or cgroup"},
     {"--network", "network.mode", false, "host, none or bridge; with --port: bridge"},
     {"--port", "network.ports", true, "[NAME=]PORT[/udp] of the task, to be reached from outside"},
@@ -150,6 +155,7 @@ Result<TaskSettings> settings_of(const std::vector<SettingOption>& options) {
   if (!object.contains("network") || !object["network"].contains("mode")) {
     choose_network(read.settings);
   }
+  for (const std::string& warning : resolve_volume_targets(read.settings)) complain(warning);
   if (std::string problem = problem_of(read.settings); !problem.empty()) {
     return Error{Errc::invalid_argument, std::move(problem)};
   }

@@ -5,6 +5,7 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "job_files/job_file.hpp"
+#include "jobs/job_uploads.hpp"
 #include "listing.hpp"
 #include "services/service_reach.hpp"
 #include "text.hpp"
@@ -58,6 +59,7 @@ int cmd_plan(const PlanOptions& options) {
   if (!options.file.empty()) {
     auto file = read_job_file(options.file, JobUse::deploy, options.parameters);
     if (!file) return fail(file.error());
+    if (auto packed = pack_files(file->job, options.file); !packed) return fail(packed.error());
     file->job.settings = {};  // They say when a batch begins and ends, not where it runs.
     request.deploy = wire::DeployRequest{.job = std::move(file->job), .settings = file->service};
   }

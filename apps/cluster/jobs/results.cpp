@@ -59,7 +59,7 @@ void print_result(std::string text) {
 int cmd_result(const ResultOptions& options) {
   auto client = Client::open(options.client);
   if (!client) return fail(client.error());
-  const auto found = find_whole_job(**client, options.job);
+  const auto found = find_job_to_read(**client, options.job);
   if (!found) return fail(found.error());
   const JobRecord& job = *found;
   JobResults results{.list = empty_results(job.spec)};

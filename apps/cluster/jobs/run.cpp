@@ -17,6 +17,8 @@
 #include "job_finder.hpp"
 #include "job_input.hpp"
 #include "job_result.hpp"
+#include "jobs/job_uploads.hpp"
+#include "jobs/schedules.hpp"
 #include "model/job.hpp"
 #include "run_session.hpp"
 #include "signals.hpp"
@@ -38,6 +40,7 @@ struct RunOptions {
   std::uint32_t attempts = 1;
   Duration kill_grace = std::chrono::seconds(5);
   std::vector<SettingOption> settings;
+  ScheduleSettings schedule;
   bool has_input = false;
   bool has_terminal = false;
 
@@ -115,12 +118,15 @@ Result<JobSpec> job_of(const RunOptions& options) {
   stage.resources.set("mem", Scalar::from_double(options.mem));
   add_disk_of_volumes(stage.settings, stage.resources);
   job.stages.push_back(std::move(stage));
-  if (auto set = set_settings(job, *std::move(of_job), "", wall_now()); !set) {
+  const std::string deadline = of_job->deadline;
+  if (auto set = set_settings(job, *std::move(of_job), options.schedule.time_zone, wall_now());
+      !set) {
     return std::move(set).error();
   }
   if (auto problem = problem_of(job); !problem.empty()) {
     return Error{Errc::invalid_argument, problem};
   }
+  if (!options.schedule.times.empty()) job.settings.deadline = deadline;  // Each run resolves it.
   return job;
 }
 
@@ -156,13 +162,35 @@ int follow_job(RunSession& session, Client& client, JobInput* input, SignalWait&
   return first_signal;
 }
 
+int schedule_command(const RunOptions& options, JobSpec job) {
+  if (options.is_connected()) {
+    return fail(Error{Errc::invalid_argument,
+                      "a scheduled run has no input; leave out --interactive and --tty"});
+  }
+  auto client = Client::open(options.client);
+  if (!client) return fail(client.error());
+  // Different commands often begin with the same program.
+  if (options.name.empty() && scheduled_job_toml(**client, job.name, nullptr)) {
+    return fail(Error{
+        Errc::already_exists,
+        fmt::format(
+            "there is a schedule {0} already; choose another --name, or replace it with --name {0}",
+            job.name)});
+  }
+  if (auto sent = upload_files(**client, job, job.name); !sent) return fail(sent.error());
+  return submit_schedule(
+      **client, {.job = std::move(job), .service = {}, .schedule = options.schedule}, false);
+}
+
 int cmd_run(const RunOptions& options) {
   auto job = job_of(options);
   if (!job) return fail(job.error());
+  if (!options.schedule.times.empty()) return schedule_command(options, *std::move(job));
   SignalWait signals;
   auto client = Client::open(options.client);
   if (!client) return fail(client.error());
   if (auto found = find_jobs_before(**client, job->settings); !found) return fail(found.error());
+  if (auto sent = upload_files(**client, *job, job->id.value()); !sent) return fail(sent.error());
   auto submitted = ask_any_when_able(**client, wire::SubmitJobRequest{.job = *job});
   if (!submitted) return fail(submitted.error());
 
@@ -239,6 +267,12 @@ void add_run(CliCommand program) {
   command.flag("-i,--interactive", options->has_input,
                "Connect the command to standard input; otherwise its input is empty");
   command.flag("-t,--tty", options->has_terminal, "Give the command a terminal; implies -i");
+  command
+      .option("--schedule", options->schedule.times,
+              "Create a schedule instead of running now: \"0 2 * * *\", @daily")
+      .not_empty();
+  command.option("--time-zone", options->schedule.time_zone,
+                 "That of the schedule and the deadline; default: UTC");
   add_settings(command, options->settings);
   add_client(command, options->client);
   command.footer(
@@ -248,6 +282,8 @@ void add_run(CliCommand program) {
       "  cluster run --cpus 1 --mem 256 -e SEED=4 -- python3 simulate.py\n"
       "  cluster run --instances 50 -- sh -c 'echo I am $CLUSTER_INDEX of $CLUSTER_INSTANCES'\n"
       "  cluster run --image alpine:3 --volume /srv/data:/data:ro -- ls /data\n"
+      "  cluster run --schedule @daily --name backup -- /srv/backup.sh\n"
+      "  cluster run --upload train.py --upload data --output model.bin -- python3 train.py\n"
       "  cluster run --tty --image alpine:3 --mem 512 -- sh\n"
       "  cluster run -i -- wc -l < words.txt\n\n"
       "The command's standard output and error appear here; with several instances, each line\n"
@@ -256,8 +292,8 @@ void add_run(CliCommand program) {
       "it, 127 if there is no such program, and for several instances the first that is not 0.\n"
       "The job stops on Ctrl-C, on any signal that ends this program, and when nobody reads its\n"
       "output any more (| head). Without -i or -t, it goes on if this program or its machine\n"
-      "dies. No files are copied: programs and data must be on the agents' machines, in the\n"
-      "image, or named by --download.\n\n"
+      "dies. Programs and data must be on the agents' machines, in the\n"
+      "image, or named by --upload or --download.\n\n"
       "With -i or -t, the command starts once it is connected to this program, and ends with it:\n"
       "at once if this program ends by itself, and after a minute if its machine or connection\n"
       "is gone. With -t, Ctrl-C goes to the command.");

@@ -1,13 +1,17 @@
 // `cluster submit`: submits a job file. The job does not depend on this program afterwards.
 #include <cstdio>
+#include <filesystem>
 #include <memory>
 
 #include "cli.hpp"
 #include "client.hpp"
 #include "job_files/job_file.hpp"
+#include "job_files/run_settings.hpp"
 #include "job_finder.hpp"
 #include "job_result.hpp"
+#include "jobs/job_uploads.hpp"
 #include "jobs/schedules.hpp"
+#include "model/uploads.hpp"
 #include "text.hpp"
 #include "wire/task_messages.hpp"
 
@@ -19,6 +23,7 @@ struct SubmitOptions {
   std::string file;
   ParameterValues parameters;
   std::vector<std::string> after_jobs;
+  std::vector<SettingOption> uploads;
   bool wait = false;
   bool check = false;  // Only check the file.
 };
@@ -35,6 +40,21 @@ Result<void> add_after(JobFile& file, const std::vector<std::string>& jobs) {
   return problem.empty() ? Result<void>() : Error{Errc::invalid_argument, problem};
 }
 
+// Adds what `--upload` names to all stages. Unlike in the file, sources begin in the working
+// directory.
+Result<void> add_uploads(JobSpec& job, const std::vector<SettingOption>& options) {
+  auto given = settings_of(options);
+  if (!given) return std::move(given).error();
+  for (Upload& upload : given->uploads) {
+    const std::string path = path_of(upload);
+    std::error_code ignored;
+    upload = {.source = std::filesystem::absolute(upload.source, ignored).string(),
+              .path = path.empty() ? "." : path};
+    for (StageSpec& stage : job.stages) stage.settings.uploads.push_back(upload);
+  }
+  return {};
+}
+
 int cmd_submit(const SubmitOptions& options) {
   auto file = read_job_file(options.file, options.check ? JobUse::deploy : JobUse::submit,
                             options.parameters);
@@ -42,7 +62,9 @@ int cmd_submit(const SubmitOptions& options) {
   JobSpec* job = &file->job;
   const bool is_scheduled = !file->schedule.times.empty();
   if (auto added = add_after(*file, options.after_jobs); !added) return fail(added.error());
+  if (auto added = add_uploads(*job, options.uploads); !added) return fail(added.error());
   if (options.check) {
+    if (auto packed = pack_files(*job, options.file); !packed) return fail(packed.error());
     std::size_t tasks = 0;
     for (const StageSpec& stage : job->stages) tasks += stage.instances;
     std::printf("%s is right: a %s of %s in %s\n", options.file.c_str(),
@@ -55,6 +77,10 @@ int cmd_submit(const SubmitOptions& options) {
   }
   auto client = Client::open(options.client);
   if (!client) return fail(client.error());
+  if (auto sent =
+          upload_files(**client, *job, is_scheduled ? job->name : job->id.value(), options.file);
+      !sent)
+    return fail(sent.error());
   if (is_scheduled) return submit_schedule(**client, *file, options.wait);
   if (auto found = find_jobs_before(**client, job->settings); !found) return fail(found.error());
   auto submitted = ask_any_when_able(**client, wire::SubmitJobRequest{.job = *job});
@@ -85,6 +111,12 @@ void add_submit(CliCommand program) {
       "--after", [options](const std::string& job) { options->after_jobs.push_back(job); },
       "Begin when this job has succeeded; JOB:failed and JOB:ended wait for another end; "
       "may be repeated");
+  command.each(
+      "--upload",
+      [options](const std::string& value) {
+        options->uploads.push_back({"--upload", "uploads", value, true});
+      },
+      "SOURCE[:PATH]: a file or directory of this machine for every task; may be repeated");
   command.flag("--wait", options->wait,
                "Show progress until a batch ends or a service is launched");
   command.flag("--check", options->check, "Only check the file");

@@ -13,6 +13,7 @@
 #include "operator/lists/lists.hpp"
 #include "registry/state/holdings.hpp"
 #include "text.hpp"
+#include "transfers/outputs.hpp"
 #include "volumes/moves.hpp"
 
 namespace cluster::app {
@@ -84,6 +85,17 @@ Result<AgentRecord> wait_until_drained(Client& client, const AgentId& agent, Dur
   }
 }
 
+// Waits until later tasks have copied the outputs on the agent. Returns those that they have not.
+Result<std::string> await_copies(Client& client, const AgentId& agent,
+                                 std::chrono::steady_clock::time_point deadline) {
+  for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
+    auto needed = transfers::needed_outputs(client.admin(), client.timeout());
+    if (!needed) return std::move(needed).error();
+    if (!needed->contains(agent) || std::chrono::steady_clock::now() >= deadline)
+      return (*needed)[agent];
+  }
+}
+
 std::string told(const AgentRecord& agent) {
   std::string text = fmt::format("agent {} is {}", agent.id.value(), registry::standing_of(agent));
   if (!agent.maintenance) return text;
@@ -102,11 +114,21 @@ int cmd_change_agent(const ChangeAgentOptions& options) {
   if (!agent) return fail(agent.error());
   auto done = ask_when_able<wire::Done>(**client, request_of(options, agent->id));
   if (!done) return fail(done.error());
+  const auto deadline = std::chrono::steady_clock::now() + options.wait;
   auto now = options.wait > Duration::zero() ? wait_until_drained(**client, agent->id, options.wait)
                                              : find_agent(**client, agent->id.value());
   if (!now) return fail(now.error());
   std::printf("%s\n", told(*now).c_str());
-  return 0;
+  std::fflush(stdout);
+  if (options.action != AgentAction::drain) return 0;
+  const auto needed = await_copies(**client, agent->id, deadline);
+  if (!needed) return fail(needed.error());
+  if (needed->empty()) return 0;
+  complain(
+      fmt::format("warning: later tasks still need the outputs of {} from this agent; if it stops "
+                  "before they have copied them, these are computed again",
+                  *needed));
+  return options.wait > Duration::zero() ? 1 : 0;
 }
 
 int cmd_agents(const AgentsOptions& options) {
@@ -177,7 +199,8 @@ void add_agents(CliCommand program) {
   const auto drain = std::make_shared<ChangeAgentOptions>();
   const CliCommand command = add_change(agents, list, AgentAction::drain, "drain",
                                         "End an agent's tasks, before work on its machine", drain);
-  command.duration("--wait", drain->wait, "How long to wait for the last task to end");
+  command.duration("--wait", drain->wait,
+                   "How long to wait for the last task to end, and for its outputs to be copied");
   command.footer(
       "Examples:\n"
       "  cluster agents drain --wait 10m web-7 && ssh web-7 reboot\n"

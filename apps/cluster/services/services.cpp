@@ -8,6 +8,7 @@
 #include "client.hpp"
 #include "job_files/job_file.hpp"
 #include "job_finder.hpp"
+#include "jobs/job_uploads.hpp"
 #include "jobs/schedules.hpp"
 #include "listing.hpp"
 #include "operator/lists/lists.hpp"
@@ -21,6 +22,7 @@ struct DeployOptions {
   ClientOptions client;
   std::string file;
   ParameterValues parameters;
+  bool is_forced = false;
   bool wait = false;
 };
 
@@ -62,20 +64,22 @@ int cmd_deploy(const DeployOptions& options) {
   if (!file) return fail(file.error());
   auto client = Client::open(options.client);
   if (!client) return fail(client.error());
+  if (auto sent = upload_files(**client, file->job, file->job.name, options.file); !sent)
+    return fail(sent.error());
   if (!file->schedule.times.empty()) return submit_schedule(**client, *file, options.wait);
   const std::string name = file->job.name;
-  const std::optional<ServiceRecord> before = record_of(**client, name);
-  auto done = ask_when_able<wire::Done>(
-      **client, wire::DeployRequest{.job = file->job, .settings = file->service});
-  if (!done) return fail(done.error());
+  const auto deployed = ask_for_version(**client, name,
+                                        wire::DeployRequest{.job = file->job,
+                                                            .settings = file->service,
+                                                            .wants_version = true,
+                                                            .is_forced = options.is_forced});
+  if (!deployed) return fail(deployed.error());
   std::printf("%s\n", name.c_str());
   std::fflush(stdout);
-  const std::optional<ServiceRecord> now = record_of(**client, name);
-  if (before && !before->versions.empty() && now == before) {
-    complain("nothing has changed since version " + std::to_string(before->versions.back().number));
-  }
-  if (!options.wait) return 0;
-  return wait_for(**client, name, now ? wish_after_deploy(before, *now) : ServiceWish());
+  for (const std::string& warning : deployed->warnings) complain("warning: " + warning);
+  if (deployed->is_same)
+    complain("nothing has changed since version " + std::to_string(deployed->version));
+  return options.wait ? wait_for(**client, name, wish_of(*deployed)) : 0;
 }
 
 int cmd_change_service(const ChangeServiceOptions& options) {
@@ -86,29 +90,25 @@ int cmd_change_service(const ChangeServiceOptions& options) {
       {"restart", wire::ServiceAction::restart}};
   auto client = Client::open(options.client);
   if (!client) return fail(client.error());
-  auto done = ask_when_able<wire::Done>(
-      **client, wire::ChangeServiceRequest{.name = options.name,
-                                           .action = actions.at(options.action),
-                                           .number = options.number,
-                                           .is_forced = options.is_forced});
+  auto done = ask_for_version(**client, options.name,
+                              wire::ChangeServiceRequest{.name = options.name,
+                                                         .action = actions.at(options.action),
+                                                         .number = options.number,
+                                                         .is_forced = options.is_forced,
+                                                         .wants_version = true});
   if (!done) return fail(with_hint(**client, options.name, done.error()));
   if (!options.wait) return 0;
-  const std::optional<ServiceRecord> now = record_of(**client, options.name);
   if (options.action == "scale") {
     // The name may also be the id of a job that belongs to no service.
-    return now ? wait_for(**client, options.name, {.instances = options.number})
+    return record_of(**client, options.name)
+               ? wait_for(**client, options.name, {.instances = options.number})
                : wait_for_instances(**client, JobId(options.name), options.number);
   }
   // All others begin, continue or end a deployment.
-  ServiceWish wish;
-  if (now && now->deployment) {
-    const DeploymentState state = now->deployment->state;
-    wish.version = now->deployment->to;
-    // Otherwise `cluster rollback` has begun a deployment of its own, which may fail.
-    wish.goes_back =
-        (options.action == "rollback" || options.action == "cancel") &&
-        (state == DeploymentState::rolling_back || state == DeploymentState::rolled_back);
-  }
+  ServiceWish wish = wish_of(*done);
+  // Otherwise `cluster rollback` has begun a deployment of its own, which may fail.
+  wish.goes_back =
+      done->is_rolling_back && (options.action == "rollback" || options.action == "cancel");
   return wait_for(**client, options.name, wish);
 }
 
@@ -133,6 +133,8 @@ int cmd_versions(const ServicesOptions& options) {
   Listing(operators::versions_of(services->rows.front().record, wall_now())).print(options.json);
   return 0;
 }
+
+constexpr const char* force_help = "Stop running instances even for a version that does not fit";
 
 struct ChangeCommand {
   const char* name;
@@ -171,6 +173,8 @@ void add_change(CliCommand program, const ChangeCommand& change) {
   if (options->action == "scale") {
     command.flag("--force", options->is_forced,
                  "Also if an ordered service loses most of its instances at once");
+  } else if (options->action == "rollback" || options->action == "restart") {
+    command.flag("--force", options->is_forced, force_help);
   }
   command.flag("--wait", options->wait,
                "Show progress until the service has what this command asks for");
@@ -208,6 +212,7 @@ void add_deploy(CliCommand program) {
   command.option("file", options->file, "The job file of the service; -: standard input")
       .required();
   add_parameters(command, options->parameters);
+  command.flag("--force", options->is_forced, force_help);
   command.flag("--wait", options->wait,
                "Show progress until the file's version runs with so many instances as it says");
   add_client(command, options->client);

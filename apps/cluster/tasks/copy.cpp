@@ -1,4 +1,4 @@
-// `cluster cp`: copies files and directories into and out of a running task.
+// `cluster cp`: copies files and directories into a running task, and out of any task.
 #include <fcntl.h>
 #include <unistd.h>
 #include <memory>
@@ -72,7 +72,8 @@ int cmd_copy(const CopyOptions& options) {
   std::signal(SIGPIPE, SIG_IGN);
   auto client = Client::open(options.client);
   if (!client) return fail(client.error());
-  auto row = find_task(**client, from ? from->task : to->task);
+  auto row = find_task(**client, from ? from->task : to->task,
+                       from ? EndedTask::allowed : EndedTask::refused);
   if (!row) return fail(row.error());
   const std::string& path = from ? from->path : to->path;
   wire::StartExec exec{.kind = from ? wire::ExecKind::read_files : wire::ExecKind::write_files,
@@ -89,7 +90,7 @@ int cmd_copy(const CopyOptions& options) {
 void add_copy(CliCommand program) {
   const auto options = std::make_shared<CopyOptions>();
   const CliCommand command =
-      program.add("cp", "Copy files and directories into or out of a running task",
+      program.add("cp", "Copy files and directories into a running task, or out of a task",
                   [options] { return cmd_copy(*options); });
   command.option("from", options->from, "TASK:PATH, or a path on this machine").required();
   command.option("to", options->to, "TASK:PATH, or a path on this machine").required();
@@ -101,7 +102,8 @@ void add_copy(CliCommand program) {
       "  cluster cp ./site web-1f0c9a3b.main.0.1:/srv/\n\n"
       "A path in the task is relative to its working directory. Into an existing directory, the\n"
       "copy gets the name of its source. Devices are left out, and so are links that lead out of\n"
-      "the copied directory when they come from a task.");
+      "the copied directory when they come from a task. Of an ended task, only the sandbox is "
+      "left.");
 }
 
 }  // namespace cluster::app
