@@ -80,6 +80,12 @@ void Rooms::give_back(const AgentId& agent, const Resources& resources) {
   on_grown(room);
 }
 
+void Rooms::refresh(const AgentId& agent, const Market& market) {
+  const auto [room, is_new] = rooms_.try_emplace(agent);
+  room->second.free = market.allocator.available(agent);
+  if (is_new) room->second.has_problem = market.facts_of(agent).has_problem;
+}
+
 void Rooms::close(const AgentId& agent) {
   rooms_.at(agent).is_closed = true;
   closed_.insert(agent);

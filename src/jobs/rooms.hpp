@@ -50,6 +50,8 @@ class Rooms {
 
   void take(Time now, const AgentId&, const Resources&);
   void give_back(const AgentId&, const Resources&);
+  // Takes over what is free on the agent after a reservation was released or restored.
+  void refresh(const AgentId&, const Market&);
   void close(const AgentId&);  // The agent gets no further task in this round.
   // Returns when an agent with a problem may get its next task.
   Time next_trial() const;

@@ -7,6 +7,7 @@
 #include "master/parts/offers.hpp"
 #include "master/parts/reserves.hpp"
 #include "master/parts/tasks.hpp"
+#include "master/reservation_holder.hpp"
 
 namespace cluster::master {
 namespace {
@@ -56,6 +57,7 @@ std::string broken_invariant(const Parts& parts) {
     if (found == used.end()) continue;
     for (const auto& [role, resources] : kept) add(found->second, resources);
   }
+  for (auto& [id, amounts] : used) add(amounts, parts.allocator.allocated(reservation_holder(id)));
 
   for (const auto& [id, amounts] : used) {
     if (parts.offers.is_settling(id)) continue;

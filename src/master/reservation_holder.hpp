@@ -1,0 +1,15 @@
+// Names who holds resources in the allocator for instances that will return to their volumes
+// (jobs/volume_reservations.hpp).
+#pragma once
+
+#include "cluster/types.hpp"
+
+namespace cluster::master {
+
+// Each agent has its own holder, so that the allocator can say what is reserved there. No framework
+// can have this id, because of the spaces.
+inline FrameworkId reservation_holder(const AgentId& agent) {
+  return FrameworkId("stopped instances on " + agent.value());
+}
+
+}  // namespace cluster::master
