@@ -1,6 +1,6 @@
 """A CSI plug-in for tests, which keeps volumes in directories and mounts them with bind mounts.
 
-    csi_plugin.py STORAGE NODE SOCKET [--plain]
+    csi_plugin.py STORAGE NODE SOCKET [--plain] [--zone-b] [--strict] [--node-only]
 
 One process is the plug-in of one machine, and all share the directory STORAGE:
 
@@ -9,7 +9,9 @@ One process is the plug-in of one machine, and all share the directory STORAGE:
     violations   a line for each call that breaks the order that the specification demands
     fail-METHOD  while this file exists, the method fails with the status that it names
 
-With --plain it can only create, delete and mount volumes. It needs Debian's python3-grpcio.
+With --plain it can only create, delete and mount volumes. With --zone-b the machine is in zone b instead
+of a. With --strict it detaches only from a named node, and reports a volume that is attached elsewhere
+as INTERNAL. With --node-only its controller runs elsewhere. It needs Debian's python3-grpcio.
 """
 import fcntl
 import functools
@@ -89,10 +91,12 @@ class Refusal(Exception):
 class Plugin:
     """Its methods with capital letters are the calls of the specification."""
 
-    def __init__(self, storage: str, node: str, is_plain: bool) -> None:
+    def __init__(self, storage: str, node: str, options: tuple[str, ...]) -> None:
         self.storage = storage
         self.node = node
-        self.is_plain = is_plain
+        self.is_plain = "--plain" in options
+        self.is_strict = "--strict" in options
+        self.topology = {"zone": "b" if "--zone-b" in options else "a"}
         self.state: Json = {}
 
     def append(self, name: str, line: str) -> None:
@@ -160,13 +164,13 @@ class Plugin:
         return b"" if self.is_plain else capabilities(1, 2, 3)
 
     def NodeGetInfo(self, _: Message) -> bytes:
-        return field(1, self.node) + (b"" if self.is_plain else field(3, entries(1, {"zone": "a"})))
+        return field(1, self.node) + (b"" if self.is_plain else field(3, entries(1, self.topology)))
 
     def CreateVolume(self, request: Message) -> bytes:
         name, size = request.text(1), request.message(2).number(1)
         self.demand(0 < len(name) <= 128 and request.message(3).message(3).number(1),
                     "a new volume has a name and an access mode")
-        self.demand(request.message(7).message(1).map(1) == ({} if self.is_plain else {"zone": "a"}),
+        self.demand(request.message(7).message(1).map(1) == ({} if self.is_plain else self.topology),
                     "a new volume is where the node is")
         volumes = self.state["volumes"]
         known = next((key for key, one in volumes.items() if one["name"] == name), None)
@@ -183,7 +187,8 @@ class Plugin:
             os.makedirs(self.files(known), exist_ok=True)
         if size > volumes[known]["size"]:
             raise Refusal("ALREADY_EXISTS", "it is smaller")
-        return field(1, field(1, volumes[known]["size"]) + field(2, known) + entries(3, {"of": known}))
+        topology = b"" if self.is_plain else field(5, entries(1, self.topology))
+        return field(1, field(1, volumes[known]["size"]) + field(2, known) + entries(3, {"of": known}) + topology)
 
     def DeleteVolume(self, request: Message) -> bytes:
         if request.text(1) in self.state["volumes"]:
@@ -198,13 +203,16 @@ class Plugin:
         self.demand(node == self.node and not request.number(4), "it is attached here, for writing")
         others = [one for one in volume["nodes"] if one != node]
         if others and request.message(3).message(3).number(1) == ONE_WRITER:
-            raise Refusal("FAILED_PRECONDITION", "it is attached to " + others[0])
+            raise Refusal("INTERNAL" if self.is_strict else "FAILED_PRECONDITION", "it is attached to " + others[0])
         volume["nodes"] = others + [node]
         return entries(1, {"device": "of " + node})
 
     def ControllerUnpublishVolume(self, request: Message) -> bytes:
         volume, node = self.volume(request), request.text(2)
-        self.demand(node not in volume["staged"], "a volume is unstaged before it is detached")
+        if self.is_strict and not node:
+            raise Refusal("INVALID_ARGUMENT", "name a node")
+        # A lost machine cannot unstage anything.
+        self.demand(node != self.node or node not in volume["staged"], "a volume is unstaged before it is detached")
         volume["nodes"] = [one for one in volume["nodes"] if node not in ("", one)]
         return b""
 
@@ -281,9 +289,11 @@ def service_of(method: str) -> str:
 
 
 def main(storage: str, node: str, socket: str, *options: str) -> None:
-    plugin = Plugin(storage, node, "--plain" in options)
+    plugin = Plugin(storage, node, options)
     server = grpc.server(futures.ThreadPoolExecutor(max_workers=1))
     for method in (name for name in dir(Plugin) if name[0].isupper()):
+        if "--node-only" in options and service_of(method) == "Controller":
+            continue
         handler = grpc.unary_unary_rpc_method_handler(functools.partial(plugin.serve, method))
         server.add_generic_rpc_handlers(
             [grpc.method_handlers_generic_handler("csi.v1." + service_of(method), {method: handler})])

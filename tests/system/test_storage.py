@@ -218,13 +218,14 @@ class ExternalVolumesTest(AgentsTest):
     def test_the_successor_of_a_lost_machine_takes_the_volume_from_it(self) -> None:
         lost = self.start_machine("a")
         self.deploy(service_text(volume_text()), "--wait")
-        self.start_machine("b")
+        self.start_machine("far", "--zone-b")
         self.kill("a")
         kill_all(processes_of(self.base + "/a"))
         self.cluster("agents", "gone", lost, check=True)
+        until(lambda: "accessible only from zone=a" in self.cluster("why", "db").stdout, 30, "the instance waits")
+        self.start_machine("b", "--strict")
         self.await_starts(["1", "1"])
-        self.assertEqual(self.calls("b"), ["CreateVolume", "ControllerPublishVolume FAILED_PRECONDITION",
-                                           "ControllerUnpublishVolume"] + ATTACH)
+        self.assertEqual((self.calls("far"), self.calls("b")), ([], ["ControllerUnpublishVolume"] + ATTACH))
 
         # The lost agent returns. It cleans up, and leaves the volume where it is.
         self.run_agent("a", "--csi-plugin", self.base + "/a.sock")
@@ -237,7 +238,7 @@ class ExternalVolumesTest(AgentsTest):
         second = self.start_machine("b")
         self.cluster("volumes", "move", "db.0.data", "--to", "b", timeout=90, check=True)
         self.await_starts(["1", "1"])
-        self.assertEqual((self.calls("a")[4:], self.calls("b")), (RELEASE, ["CreateVolume"] + ATTACH))
+        self.assertEqual((self.calls("a")[4:], self.calls("b")), (RELEASE, ATTACH))
         self.assertEqual([row["agent"] for row in self.cluster.json("volumes")], [second])
         self.assertIn("a task on b uses", self.cluster("volumes", "--remove", "db.0.data", "--agent", first).stderr)
 
@@ -245,12 +246,37 @@ class ExternalVolumesTest(AgentsTest):
         self.break_call("ControllerPublishVolume", "PERMISSION_DENIED")
         self.cluster("restart", "db", check=True)
         self.await_message("PERMISSION_DENIED")
+        until(lambda: "PERMISSION_DENIED" in self.cluster("why", "db").stdout, 30, "`why` has the reason")
         self.assertNotEqual(self.cluster("volumes", "--remove", "db.0.data", "--agent", first).returncode, 0)
         self.assertEqual(list(self.stored()), ["vol-1"])
 
         self.remove_service()
         self.cluster("volumes", "--remove", "db.0.data", check=True)
         self.assertEqual((self.stored(), self.cluster.json("volumes")), ({}, []))
+
+    def test_a_drain_and_its_plan_choose_an_agent_that_can_attach_the_volume(self) -> None:
+        self.start_machine("a")
+        self.deploy(service_text(volume_text(), more="volume_moves = true"), "--wait")
+        others = [self.start_agent("without"), self.start_machine("far", "--zone-b")]
+        self.assertIn("accessible only from zone=a", self.cluster("volumes", "move", "db.0", "--to", "far").stderr)
+        plan = self.cluster("plan", "--drain", "a").stdout
+        self.assertEqual([agent for agent in others if agent in plan], [])
+        near = self.start_machine("b")
+        self.assertIn(near, self.cluster("plan", "--drain", "a").stdout)
+        self.cluster("agents", "drain", "a", check=True)
+        self.await_starts(["1", "1"])
+        self.assertEqual((self.calls("far"), self.calls("b")), ([], ATTACH))
+
+    def test_a_node_without_a_controller_mounts_a_volume_for_its_role_only(self) -> None:
+        self.start_machine("a", "--plain")
+        shared = volume_text(more="shared = true")
+        self.run_job("echo kept > data/file", shared)
+        self.start_machine("b", "--plain", "--node-only")
+        by_id = volume_text('id = "vol-1", parameters = { of = "vol-1" }', "shared = true").replace('"data"', '"mine"')
+        for volume in (shared, by_id):
+            on_b = 'placement = [{ value = "b" }]\n' + volume
+            self.assertIn("belongs to role *", self.run_job("true", 'role = "other"\n' + on_b)["why"])
+            self.assertEqual(self.run_job("grep kept data/file", on_b)["state"], "finished")
 
     def test_a_task_that_restarts_in_place_takes_its_volume_from_nobody(self) -> None:
         self.start_machine("a")
@@ -284,7 +310,7 @@ class ExternalVolumesTest(AgentsTest):
         self.cluster("agents", "gone", first, check=True)
         self.start_machine("b")
         self.deploy(service_text(volume_text(more='size_max = "9GiB"')), "--wait")
-        self.assertEqual(self.calls("b"), ["CreateVolume ALREADY_EXISTS", "CreateVolume", "ControllerExpandVolume"]
+        self.assertEqual(self.calls("b"), ["ControllerUnpublishVolume", "ControllerExpandVolume"]
                          + ATTACH + ["NodeExpandVolume"])
         self.assertEqual(len(self.lines("files/vol-1/starts")), 2)
 

@@ -73,9 +73,12 @@ Result<void> CsiPlugin::ask_info() {
   if (!name) return name.error();
   const auto services = ask("Identity/GetPluginCapabilities", read_csi_capabilities);
   if (!services) return services.error();
-  const auto controller = services->contains(service_controller)
-                              ? ask("Controller/ControllerGetCapabilities", read_csi_capabilities)
-                              : std::set<std::uint64_t>();
+  auto controller = services->contains(service_controller)
+                        ? ask("Controller/ControllerGetCapabilities", read_csi_capabilities)
+                        : std::set<std::uint64_t>();
+  // A plug-in announces the controller service even if that runs on another machine.
+  if (!controller && controller.error().code == Errc::unsupported)
+    controller = std::set<std::uint64_t>();
   if (!controller) return controller.error();
   const auto of_node = ask("Node/NodeGetCapabilities", read_csi_capabilities);
   if (!of_node) return of_node.error();

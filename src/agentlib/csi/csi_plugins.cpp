@@ -7,6 +7,7 @@
 #include "agentlib/csi/backoff.hpp"
 #include "agentlib/files/worker.hpp"
 #include "base/task/external_volumes.hpp"
+#include "model/volume_identity.hpp"
 
 namespace cluster::agentlib {
 
@@ -37,6 +38,7 @@ bool CsiPlugins::look_at(std::size_t index, const std::stop_token& stop) {
   std::lock_guard lock(mutex_);
   if (plugin) {
     socket.driver = plugin->info().name;
+    socket.topology = plugin->info().node.topology;
     logger_.info("found a CSI plug-in", "name", socket.driver, "socket", socket.path);
   } else {
     socket.problem = plugin.error().context;
@@ -60,6 +62,10 @@ std::vector<AgentFeature> CsiPlugins::with_features(std::vector<AgentFeature> al
     if (socket.driver.empty()) continue;
     has_any = true;
     all.push_back({.name = need_of_driver(socket.driver)});
+    all.push_back({.name = feature_of_csi_handles});
+    for (const auto& segment : socket.topology) {
+      all.push_back({.name = feature_of_topology(socket.driver, segment)});
+    }
   }
   all.push_back({.name = std::string(need_of_plugins), .missing = has_any ? "" : why_silent()});
   std::ranges::sort(all, {}, &AgentFeature::name);

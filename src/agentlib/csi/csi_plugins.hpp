@@ -33,6 +33,7 @@ class CsiPlugins {
     std::string path;
     std::string driver{};  // Empty: its plug-in has not answered yet.
     std::string problem = "it was not asked yet";
+    TextMap topology{};
   };
 
   bool look_at(std::size_t socket, const std::stop_token& stop);  // True if there is news.

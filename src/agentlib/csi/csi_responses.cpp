@@ -72,6 +72,18 @@ Result<CsiNode> read_csi_node(std::string_view response) {
   return CsiNode{.id = *id, .topology = *segments};
 }
 
+Result<std::vector<TextMap>> read_csi_topologies(const ProtoMessage& message, int field) {
+  const auto places = message.messages(field);
+  if (!places) return places.error();
+  std::vector<TextMap> all;
+  for (const ProtoMessage& place : *places) {
+    auto segments = place.map(1);
+    if (!segments) return segments.error();
+    all.push_back(*std::move(segments));
+  }
+  return all;
+}
+
 Result<CsiVolume> read_csi_volume(std::string_view response) {
   const auto in = content_of(response);
   if (!in) return in.error();
@@ -79,7 +91,9 @@ Result<CsiVolume> read_csi_volume(std::string_view response) {
   if (!id) return id.error();
   const auto context = in->map(3);
   if (!context) return context.error();
-  return CsiVolume{.id = *id, .bytes = size_in(*in, 1), .context = *context};
+  const auto topology = read_csi_topologies(*in, 5);
+  if (!topology) return topology.error();
+  return CsiVolume{.id = *id, .bytes = size_in(*in, 1), .context = *context, .topology = *topology};
 }
 
 Result<TextMap> read_publish_context(std::string_view response) {

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "agentlib/csi/protobuf.hpp"
 #include "cluster/result.hpp"
@@ -21,6 +22,7 @@ struct CsiVolume {
   std::string id;
   std::uint64_t bytes = 0;  // 0: not known.
   TextMap context{};
+  std::vector<TextMap> topology{};  // Where it is accessible. Empty: everywhere.
 };
 
 struct CsiExpansion {
@@ -37,6 +39,7 @@ Result<std::string> read_plugin_name(std::string_view response);
 // For the plug-in's services, and the capabilities of its controller or node.
 Result<std::set<std::uint64_t>> read_csi_capabilities(std::string_view response);
 Result<CsiNode> read_csi_node(std::string_view response);
+Result<std::vector<TextMap>> read_csi_topologies(const ProtoMessage&, int field);
 Result<CsiVolume> read_csi_volume(std::string_view response);
 Result<TextMap> read_publish_context(std::string_view response);
 Result<CsiExpansion> read_csi_expansion(std::string_view response);

@@ -14,6 +14,9 @@
 #include "agentlib/csi/volume_steps.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/whole_file.hpp"
+#include "agentlib/monitor/persistent_volumes.hpp"
+#include "agentlib/volumes/identity_files.hpp"
+#include "agentlib/volumes/volume_inventory.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 
@@ -73,6 +76,23 @@ bool ExternalVolumes::has(const std::string& name) const {
   return found != volumes_.end() && !found->second.record.driver.empty();
 }
 
+std::map<std::string, CsiHandle> ExternalVolumes::handles() const {
+  std::map<std::string, CsiHandle> all;
+  std::lock_guard lock(mutex_);
+  for (const auto& [name, volume] : volumes_) {
+    const VolumeRecord& record = volume.record;
+    if (record.id.empty() || record.is_given) continue;
+    // Until the next step begins, the call that attaches the volume may still fail.
+    all[name] = {.driver = record.driver,
+                 .id = record.id,
+                 .context = record.context,
+                 .bytes = record.needs_node_expansion ? 0 : record.bytes,
+                 .topology = record.topology,
+                 .node = record.step > AttachStep::attached ? record.node : ""};
+  }
+  return all;
+}
+
 void ExternalVolumes::set_standing(std::string scope, bool is_registered) {
   std::lock_guard lock(mutex_);
   scope_ = std::move(scope);
@@ -108,12 +128,13 @@ std::vector<std::string> ExternalVolumes::replace_users(
 Result<void> ExternalVolumes::attach(const TaskSpec& task, bool is_restart,
                                      const PrepareCall& call) {
   for (const VolumeMount& mount : external_volumes_of(task.settings)) {
-    Result<void> done = check_instance(task, mount);
-    if (done) done = attach_once(mount, is_restart, call.cancel);
+    const auto claim = claim_of_task(task, mount.source);
+    Result<void> done = claim ? check_instance(task, mount) : claim.error();
+    if (done) done = attach_once(mount, *claim, is_restart, call.cancel);
     for (Backoff backoff(csi_pause_max); !done && is_temporary(done.error());) {
       call.on_progress("waits for its volume " + mount.source + ": " + done.error().context);
       if (!backoff.wait(call.cancel)) return csi_cancelled();
-      done = attach_once(mount, is_restart, call.cancel);
+      done = attach_once(mount, *claim, is_restart, call.cancel);
     }
     if (done) continue;
     Error error = std::move(done).error();
@@ -123,8 +144,8 @@ Result<void> ExternalVolumes::attach(const TaskSpec& task, bool is_restart,
   return {};
 }
 
-Result<void> ExternalVolumes::attach_once(const VolumeMount& mount, bool is_restart,
-                                          const std::stop_token& cancel) {
+Result<void> ExternalVolumes::attach_once(const VolumeMount& mount, const VolumeClaim& claim,
+                                          bool is_restart, const std::stop_token& cancel) {
   const std::string& name = mount.source;
   const Turn volume = take_turn(name, cancel);
   if (!volume) return csi_cancelled();
@@ -143,6 +164,11 @@ Result<void> ExternalVolumes::attach_once(const VolumeMount& mount, bool is_rest
   record->used_at_ms = milliseconds_since_1970();
   const auto plugin = plugins_.open(record->driver, closing_.get_token());
   if (!plugin) return note(name, *volume, plugin.error());
+  auto claimed = apply_handle(claim.csi, plugin->info().node.topology, *record);
+  if (claimed)
+    claimed =
+        claim_external_volume(agent_directory_ + "/volumes", name, claim, !record->id.empty());
+  if (!claimed) return claimed;
   // A task that starts again in place had the volume. If another machine has it now, the masters
   // have given this task up.
   const auto may_fence = [&] {
@@ -157,7 +183,8 @@ Result<void> ExternalVolumes::attach_once(const VolumeMount& mount, bool is_rest
               steps.attach({.name = storage_name(scope(), name),
                             .settings = mount.csi,
                             .bytes = mount.size_max,
-                            .may_fence = may_fence}));
+                            .may_fence = may_fence,
+                            .last_node = claim.csi.node}));
 }
 
 bool ExternalVolumes::release(const std::string& name) {
@@ -213,6 +240,7 @@ std::vector<wire::VolumeRow> ExternalVolumes::list() {
                     .problem = volume.problem});
   }
   lock.unlock();
+  for (wire::VolumeRow& row : rows) add_identity(agent_directory_ + "/volumes", row);
   measure(rows);
   return rows;
 }
@@ -267,9 +295,10 @@ Result<void> ExternalVolumes::remove(const std::string& name) {
   for (const std::string& empty : {places.target, places.staging, directory}) {
     ::rmdir(empty.c_str());
   }
+  auto removed = remove_identity(agent_directory_ + "/volumes", name);
   std::lock_guard lock(mutex_);
   volume.record = {};
-  return {};
+  return removed;
 }
 
 Result<wire::VolumeProgress> ExternalVolumes::snapshot(const std::string& name,

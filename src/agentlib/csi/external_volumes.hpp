@@ -24,6 +24,7 @@
 #include "cluster/task.hpp"
 #include "model/reservations.hpp"
 #include "model/task_key.hpp"
+#include "model/volume_identity.hpp"
 #include "wire/monitor_messages.hpp"
 
 namespace cluster::agentlib {
@@ -37,6 +38,7 @@ class ExternalVolumes {
   CsiPlugins& plugins() { return plugins_; }
   bool is_unused() const;  // True if there is no plug-in and no volume.
   bool has(const std::string& name) const;
+  std::map<std::string, CsiHandle> handles() const;  // By name.
   // Names in the storage system are unique to the scope, which stands for the cluster.
   // Only an agent that the masters know takes volumes away from other machines: one that they have
   // given up must leave them to its successor.
@@ -78,7 +80,7 @@ class ExternalVolumes {
   Turn take_turn(const std::string& name, const std::stop_token& cancel);  // Null: cancelled.
   Turn take_free_turn(const std::string& name);                            // Needs the lock.
   Result<Turn> take_known(const std::string& name);
-  Result<void> attach_once(const VolumeMount& mount, bool is_restart,
+  Result<void> attach_once(const VolumeMount& mount, const VolumeClaim& claim, bool is_restart,
                            const std::stop_token& cancel);
   Result<void> release_once(const std::string& name);
   void measure(std::vector<wire::VolumeRow>& rows);

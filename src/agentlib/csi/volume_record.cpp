@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "agentlib/csi/csi_responses.hpp"
+
 namespace cluster::agentlib {
 
 // A record is a message of Protocol Buffers, so later versions can add fields.
@@ -17,6 +19,7 @@ std::string encode(const VolumeRecord& record) {
   for (const std::string& option : record.mount_options) {
     out.message(8, ProtoWriter().text(1, option));
   }
+  for (const TextMap& place : record.topology) out.message(13, ProtoWriter().map(1, place));
   // The last field is never 0, so a record that was cut off lacks it.
   return out.text(9, record.node)
       .number(10, static_cast<std::uint64_t>(record.step))
@@ -36,7 +39,8 @@ std::optional<VolumeRecord> decode_volume_record(std::string_view bytes) {
                         (access == static_cast<std::uint64_t>(VolumeAccess::one_writer) ||
                          access == static_cast<std::uint64_t>(VolumeAccess::readers) ||
                          access == static_cast<std::uint64_t>(VolumeAccess::writers));
-  if (!context || !options || !is_known || in->text(1).empty()) return std::nullopt;
+  auto topology = read_csi_topologies(*in, 13);
+  if (!topology || !context || !options || !is_known || in->text(1).empty()) return std::nullopt;
   VolumeRecord record{.driver = std::string(in->text(1)),
                       .id = std::string(in->text(2)),
                       .is_given = in->number(3) != 0,
@@ -47,7 +51,8 @@ std::optional<VolumeRecord> decode_volume_record(std::string_view bytes) {
                       .file_system = std::string(in->text(7)),
                       .node = std::string(in->text(9)),
                       .step = static_cast<AttachStep>(step),
-                      .used_at_ms = in->number(11)};
+                      .used_at_ms = in->number(11),
+                      .topology = *std::move(topology)};
   for (const ProtoMessage& option : *options) record.mount_options.emplace_back(option.text(1));
   return record;
 }

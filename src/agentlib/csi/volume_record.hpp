@@ -36,7 +36,8 @@ struct VolumeRecord {
   std::vector<std::string> mount_options{};
   std::string node{};  // The plug-in's id of the machine to which it is attached.
   AttachStep step = AttachStep::detached;
-  std::uint64_t used_at_ms = 0;  // Since 1970.
+  std::uint64_t used_at_ms = 0;     // Since 1970.
+  std::vector<TextMap> topology{};  // Where it is accessible. Empty: everywhere, or not known.
   friend bool operator==(const VolumeRecord&, const VolumeRecord&) = default;
 };
 

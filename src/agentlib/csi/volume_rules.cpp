@@ -84,4 +84,31 @@ Result<VolumeRecord> record_for(const VolumeMount& mount, VolumeRecord known,
   return known;
 }
 
+Result<void> apply_handle(const CsiHandle& handle, const TextMap& node_topology,
+                          VolumeRecord& record) {
+  if (handle.driver != record.driver || record.is_given) return {};
+  if (record.id != handle.id) {
+    // An agent stays with a shared volume that it has, because the masters record none.
+    if (!record.id.empty() && record.access != VolumeAccess::one_writer) return {};
+    if (record.step != AttachStep::detached) {
+      return Error{Errc::already_exists, "the masters know it as " + handle.id + ", but " +
+                                             record.id + " is attached here"};
+    }
+    const auto has_node = [&](const TextMap& place) {
+      return std::ranges::includes(node_topology, place);
+    };
+    if (!handle.topology.empty() && std::ranges::none_of(handle.topology, has_node)) {
+      return Error{Errc::permission,
+                   "this node is outside the topology of " + handle.id +
+                       "; add a placement rule for the agents that can attach it"};
+    }
+    record.id = handle.id;
+    record.context = handle.context;
+    record.topology = handle.topology;
+    record.bytes = 0;
+  }
+  record.bytes = std::max(record.bytes, handle.bytes);
+  return {};
+}
+
 }  // namespace cluster::agentlib

@@ -8,6 +8,7 @@
 #include "agentlib/csi/volume_record.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task.hpp"
+#include "model/volume_identity.hpp"
 
 namespace cluster::agentlib {
 
@@ -25,5 +26,8 @@ Result<void> check_instance(const TaskSpec& task, const VolumeMount& mount);
 // Returns the record with which a task gets the volume, or why it cannot. `known` is the present
 // one, which has no driver if there is none.
 Result<VolumeRecord> record_for(const VolumeMount& mount, VolumeRecord known, bool has_other_users);
+
+// Makes the record describe the volume that the masters know. Fails if this node cannot attach it.
+Result<void> apply_handle(const CsiHandle&, const TextMap& node_topology, VolumeRecord&);
 
 }  // namespace cluster::agentlib

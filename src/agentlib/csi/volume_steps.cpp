@@ -32,7 +32,9 @@ auto VolumeSteps::as_only_machine(const AttachOrder& order, Call call) -> declty
   if (!is_elsewhere(result) || !can_.attaches) return result;
   // Other clusters and services may use a volume with a given id, and we know nothing of them.
   if (record_.access == VolumeAccess::one_writer && !record_.is_given && order.may_fence()) {
-    if (auto fenced = plugin_.detach(record_, {}); !fenced) return std::move(fenced).error();
+    // Some plug-ins detach only from a named node. The task then waits until the volume is free.
+    auto fenced = plugin_.detach(record_, {});
+    if (!fenced && fenced.error().code != Errc::invalid_argument) return std::move(fenced).error();
     result = call();
     if (!is_elsewhere(result)) return result;
   }
@@ -58,6 +60,7 @@ Result<void> VolumeSteps::attach(const AttachOrder& order) {
     if (auto created = create(order); !created) return created;
   }
   if (auto saved = save_(record_); !saved) return saved;
+  if (auto fenced = fence_last_node(order); !fenced) return fenced;
   if (order.bytes > record_.bytes) {
     if (auto expanded = expand(order); !expanded) return expanded;
   }
@@ -69,23 +72,35 @@ Result<void> VolumeSteps::attach(const AttachOrder& order) {
   return context ? mount(*context) : context.error();
 }
 
-// The name finds the volume again on any machine, so nobody has to pass its id on.
+// Plug-ins differ in how they say that a volume is attached elsewhere, so this does not ask first.
+Result<void> VolumeSteps::fence_last_node(const AttachOrder& order) {
+  const bool is_elsewhere = can_.attaches && !order.last_node.empty() &&
+                            order.last_node != can_.node.id && record_.step <= AttachStep::attached;
+  if (!is_elsewhere || !order.may_fence()) return {};
+  auto detached = plugin_.detach(record_, order.last_node);
+  return !detached && detached.error().code == Errc::not_found ? Result<void>()
+                                                               : std::move(detached);
+}
+
+// The name is always the same, so a call whose response was lost creates no second volume.
 Result<void> VolumeSteps::create(const AttachOrder& order) {
   if (!can_.creates) {
     return Error{Errc::unsupported, "the plug-in " + can_.name +
                                         " creates no volumes; name one that exists in csi.id"};
   }
-  std::uint64_t asked = order.bytes;
-  auto volume = plugin_.create(order.name, record_, order.settings, asked);
-  if (!volume && volume.error().code == Errc::already_exists && asked != 0) {
-    // It may have been created with a smaller size.
-    asked = 0;
-    volume = plugin_.create(order.name, record_, order.settings, asked);
+  auto volume = plugin_.create(order.name, record_, order.settings, order.bytes);
+  // After this refusal, some plug-ins answer another call with a new, empty volume.
+  if (!volume && volume.error().code == Errc::already_exists) {
+    return Error{Errc::already_exists, volume.error().context + "; the storage system has it as " +
+                                           order.name +
+                                           "; start it once with the size and parameters with "
+                                           "which it was created, or name it in csi.id"};
   }
   if (!volume) return std::move(volume).error();
   record_.id = volume->id;
   record_.context = volume->context;
-  record_.bytes = std::max(volume->bytes, asked);
+  record_.topology = volume->topology;
+  record_.bytes = std::max(volume->bytes, order.bytes);
   return {};
 }
 

@@ -25,6 +25,7 @@ struct AttachOrder {
   std::uint64_t bytes = 0;  // 0: any size.
   // Asked right before the volume is taken away from other machines.
   std::function<bool()> may_fence;
+  std::string last_node{};  // The masters know that the volume may still be attached to this node.
 };
 
 class VolumeSteps {
@@ -46,6 +47,7 @@ class VolumeSteps {
 
  private:
   Result<void> create(const AttachOrder& order);
+  Result<void> fence_last_node(const AttachOrder& order);
   Result<void> expand(const AttachOrder& order);
   Result<void> mount(const TextMap& context);
   // Makes the call, and again after the fence if another machine has the volume.
