@@ -243,6 +243,8 @@ interface ServiceSettings {
   moves_max?: number;
   volume_lost?: string;
   volume_moves?: boolean;
+  parallel_start?: boolean;
+  pin_images?: boolean;
 }
 interface ServiceVersion {
   version: number;
@@ -250,6 +252,7 @@ interface ServiceVersion {
   deployed: string | null;
   by: string;
   outcome: string;
+  images?: Record<string, string>;
   settings: ServiceSettings;
 }
 interface Service {

@@ -96,6 +96,11 @@ void AgentDriver::set_features(const std::vector<AgentFeature>& features) {
   feed([&](const Timestamp&, Effects& effects) { core_.on_features(features, effects); });
 }
 
+void AgentDriver::set_volumes(const std::string& report) {
+  options_.volumes = report;  // For the core that follows a full disk.
+  feed([&](const Timestamp&, Effects& effects) { core_.on_volumes(report, effects); });
+}
+
 bool AgentDriver::ask(const wire::AccessQuery& question) {
   bool is_asked = false;
   feed([&](const Timestamp&, Effects& effects) {

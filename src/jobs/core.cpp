@@ -39,6 +39,8 @@ void JobCore::on(Time now, WallTime wall, const std::vector<ClusterEvent>& event
   clock_ = {.now = now, .wall = wall};
   for (const ClusterEvent& event : events) {
     instances_.on(event, now, wall);
+    reservations_.on(event);
+    if (reservations_.is_due()) is_round_due_ = true;
     if (holds_.on(event)) on_holds_changed();
     using Kind = ClusterEvent::Kind;
     const bool is_of_cluster =

@@ -19,9 +19,11 @@
 #include "jobs/holds.hpp"
 #include "jobs/homes.hpp"
 #include "jobs/instances.hpp"
+#include "jobs/pinned_images.hpp"
 #include "jobs/room_maker.hpp"
 #include "jobs/rooms.hpp"
 #include "jobs/stage_agents.hpp"
+#include "jobs/volume_reservations.hpp"
 #include "master/effects.hpp"
 #include "model/importance.hpp"
 #include "registry/state/cluster_state.hpp"
@@ -48,6 +50,7 @@ struct JobTuning {
   // limited, because one agent could otherwise keep all others without work.
   std::size_t backlog_max = 1'000;
   Duration backlog_wait_max = std::chrono::seconds(5);
+  std::size_t job_history = 0;  // See `NodeOptions`.
 };
 
 // The instances that wait, and their total number.
@@ -104,10 +107,12 @@ class JobCore {
   void place(Time now, const Market&, JobEffects&);
 
   // Returns the first `limit` instances that are to be launched but are not yet, for one job or for
-  // all, with the reason in `why`.
+  // all, with the reason in `why`. The jobs, services and tasks in `named` come first, so that no
+  // other job can hide them.
   PendingInstances pending(Time now, const JobId& only = {}, std::size_t limit = 1000,
                            const HeldBackAgents& held_back = {},
-                           const FeaturesOfAgents& features = {}) const;
+                           const FeaturesOfAgents& features = {},
+                           const std::set<std::string>& named = {}) const;
 
   Metrics metrics() const;
 
@@ -129,6 +134,10 @@ class JobCore {
   bool place_gang(Time now, const StageKey&, Round&);
   std::optional<Place> find_next(Time now, const StageKey&, Round&);
   std::optional<Place> find_place(Time now, const StageKey&, std::uint32_t index, Round&);
+  // `is_reserved`: the instance's resources were held for it, so nobody else comes first.
+  std::optional<Place> claim_place(Time now, const StageKey&, std::uint32_t index, bool is_reserved,
+                                   Round&);
+  void update_reservations(const Market&);
   void open_again(AgentRoom&, const StageKey&, Round&);
   void launch(Time now, Place&&, Round&);
   void give_back(const Place&, Round&);
@@ -157,11 +166,16 @@ class JobCore {
                        const FeaturesOfAgents& reported = {}) const;
 
   // pending.cpp
+  struct Listing;
+  void list_pending(Time now, const StageKey&, Listing&) const;
+  std::string why_blocked(const StageKey&) const;
+  std::string why_no_agent(const StageKey&, const std::vector<std::string>& needs, const Listing&,
+                           std::string& away) const;
   WallTime waits_since(const Instance&, const JobTask&, const JobRecord&) const;
   std::string why(Time now, const StageKey&, std::uint32_t index, std::string& ready_why,
-                  const HeldBackAgents&, const FeaturesOfAgents&) const;
-  std::string why_ready(const JobQueueKey&, std::size_t stage, const HeldBackAgents&,
-                        const FeaturesOfAgents&) const;
+                  Listing&) const;
+  std::string why_ready(const JobQueueKey&, std::size_t stage, Listing&) const;
+  std::string why_unattachable(const JobSpec&, std::uint32_t index, const FeaturesOfAgents&) const;
   std::string why_awaited(const StageKey&) const;
   std::string why_held(const StageKey&) const;
   std::string why_not_home(const StageKey&, std::uint32_t index, const AgentId& home,
@@ -181,6 +195,8 @@ class JobCore {
   Rooms rooms_;
   RoomMaker room_maker_;
   const Homes homes_;
+  PinnedImages images_;
+  VolumeReservations reservations_{registry_, homes_};
   Holds holds_;
   master::Timestamp clock_;  // As of the last input that had both times.
   WallTime wall_;            // That of the last round.

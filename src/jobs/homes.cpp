@@ -3,12 +3,33 @@
 #include <utility>
 
 #include "jobs/placement_rules.hpp"
+#include "registry/state/format.hpp"
 
 namespace cluster::jobs {
+namespace {
+
+// Returns the record of a volume whose instance starts on another agent without a move.
+VolumeHome relocated(VolumeHome home, const JobSpec& job) {
+  if (!job.stages.front().settings.ordered) {
+    // Other jobs may use the volume of this name on the new agent, so it is taken as it is.
+    if (!home.agent.empty()) {
+      home.note = "its data was left on agent " + home.agent + ", because that was not in service";
+    }
+    return {.instance = home.instance, .volume = home.volume, .note = home.note};
+  }
+  if (!find_mount(job, home)->csi.driver.empty()) {
+    home.note.clear();
+  } else if (home.agent.empty()) {
+    begin_generation(home, VolumeOrigin::empty);
+  }
+  return home;
+}
+
+}  // namespace
 
 bool must_return(const JobSpec& job, const AgentRecord* agent) {
   if (agent != nullptr && agent->state == AgentRecord::State::gone) return false;
-  if (job.stages.front().settings.ordered) return true;
+  if (is_pinned(job)) return true;
   return agent != nullptr && agent->state == AgentRecord::State::registered &&
          agent->service == AgentRecord::Service::active &&
          PlacementRules::why_never(job, 0, *agent).empty();
@@ -33,24 +54,50 @@ std::optional<AgentId> Homes::home_of(const JobSpec& job, std::uint32_t instance
   const Stored& stored = of(job.service);
   const VolumeMove* move = find_move(stored.volumes, instance);
   if (!stored.is_readable || (move != nullptr && holds_back(*move))) return AgentId();
+  if (find_blocking(job, instance) != nullptr) return AgentId();
   for (const std::string& volume : volumes) {
     const VolumeHome* home = find_home(stored.volumes, instance, volume);
-    if (home == nullptr) continue;  // It is new in this version of the service.
+    // It is new in this version of the service, or was given up.
+    if (home == nullptr || home->agent.empty()) continue;
     const AgentId agent(home->agent);
+    // If the agent is gone, the engine of services first looks for the volume on other agents.
+    if (has_identities() && is_pinned(job)) return agent;
     return must_return(job, state_.find(agent)) ? std::optional(agent) : std::nullopt;
   }
   return std::nullopt;
+}
+
+const VolumeHome* Homes::find_blocking(const JobSpec& job, std::uint32_t instance) const {
+  for (const std::string& volume : volumes_of(job, instance)) {
+    const VolumeHome* home = find_home(of(job.service).volumes, instance, volume);
+    if (home == nullptr || (!home->must_stop && home->problem.empty())) continue;
+    if (is_pinned(job) || must_return(job, state_.find(AgentId(home->agent)))) return home;
+  }
+  return nullptr;
+}
+
+std::string Homes::why_inaccessible(const JobSpec& job, std::uint32_t instance,
+                                    const std::vector<AgentFeature>& features) const {
+  if (!job.stages.front().settings.ordered) return {};
+  return cluster::why_inaccessible(of(job.service).volumes, job, instance, features);
 }
 
 std::vector<VolumeHome> Homes::missing_on(const AgentId& agent, const JobSpec& job,
                                           std::uint32_t instance) const {
   std::vector<VolumeHome> missing;
   for (std::string& volume : volumes_of(job, instance)) {
-    const VolumeHome* home = find_home(of(job.service).volumes, instance, volume);
-    if (home != nullptr && home->agent == agent.value()) continue;
-    missing.push_back({.instance = instance, .volume = std::move(volume), .agent = agent.value()});
+    const VolumeHome* known = find_home(of(job.service).volumes, instance, volume);
+    if (known != nullptr && known->agent == agent.value()) continue;
+    VolumeHome home{.instance = instance, .volume = std::move(volume)};
+    if (known != nullptr && has_identities()) home = relocated(*known, job);
+    home.agent = agent.value();
+    missing.push_back(std::move(home));
   }
   return missing;
+}
+
+bool Homes::has_identities() const {
+  return state_.format() >= registry::format_of_volume_identities;
 }
 
 SetDocument Homes::add(const std::string& service, std::vector<VolumeHome> homes) const {

@@ -39,8 +39,14 @@ class Homes {
   const Stored& of(const std::string& service) const;
 
   // Returns the agent on which the instance has to run. An empty id: it must not run now, because
-  // its volumes are moving or this version does not know where they are. None: it may run anywhere.
+  // its volumes are moving or have a problem, or this version does not know where they are. None:
+  // it may run anywhere.
   std::optional<AgentId> home_of(const JobSpec&, std::uint32_t instance) const;
+  // Returns the volume that keeps the instance from starting, or null.
+  const VolumeHome* find_blocking(const JobSpec&, std::uint32_t instance) const;
+  // See `cluster::why_inaccessible`.
+  std::string why_inaccessible(const JobSpec&, std::uint32_t instance,
+                               const std::vector<AgentFeature>&) const;
 
   // Returns the volumes of the instance that are not stored as those of this agent.
   std::vector<VolumeHome> missing_on(const AgentId&, const JobSpec&, std::uint32_t instance) const;
@@ -48,6 +54,8 @@ class Homes {
   SetDocument add(const std::string& service, std::vector<VolumeHome>) const;
 
  private:
+  bool has_identities() const;
+
   const ClusterState& state_;
   mutable std::map<std::string, Stored> known_;  // As of their last revisions.
 };

@@ -51,6 +51,7 @@ class RoomMaker {
   // A task of the stage was placed there. Returns true if others may use the rest from now on.
   bool use(const AgentId&, const StageKey&, Allocator&);
   bool keeps_room() const { return !kept_.empty(); }
+  bool keeps_room_on(const AgentId& agent) const { return kept_.contains(agent); }
 
   // Says for people where room is being made for the stage; empty if nowhere.
   std::string what_for(const StageKey&) const;

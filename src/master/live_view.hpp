@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/task/task_needs.hpp"
+#include "master/volume_reports.hpp"
 #include "model/records.hpp"
 #include "registry/state/table.hpp"
 #include "wire/agent_problem.hpp"
@@ -40,6 +41,7 @@ struct LiveView {
   std::map<AgentId, std::vector<wire::AgentProblem>> problems;    // Only agents that have some.
   std::map<AgentId, Shared<std::vector<AgentFeature>>> features;  // Has only connected agents.
   LivingTasks::View tasks;
+  VolumeReports::ByAgent volumes{};
 };
 
 }  // namespace cluster::master

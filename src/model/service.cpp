@@ -166,6 +166,9 @@ std::string problem_of(const ServiceSettings& settings) {
 
 std::string problem_of_ordered(const ServiceSettings& settings, const StageSpec& stage) {
   if (!stage.settings.ordered) {
+    if (settings.parallel_start) {
+      return "parallel_start is set, but only services with ordered = true start one by one";
+    }
     if (settings.volume_moves) {
       return "volume_moves is set, but only services with ordered = true move with their volumes";
     }

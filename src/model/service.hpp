@@ -139,8 +139,11 @@ struct ServiceSettings {
   std::string volume_lost = "wait";
   // For ordered services: a drain moves instances to other machines together with their volumes.
   bool volume_moves = false;
+  // For ordered services: new instances do not wait until those before them are ready.
+  bool parallel_start = false;
+  bool pin_images = true;  // False: each new instance gets what the tags mean at that time.
   CLUSTER_FIELDS(deployment, scaling, depends_on, moves_max, notes, expose, volume_lost,
-                 volume_moves)
+                 volume_moves, parallel_start, pin_images)
   friend bool operator==(const ServiceSettings&, const ServiceSettings&) = default;
 };
 
@@ -171,7 +174,9 @@ struct ServiceVersion {
   std::string by{};
   // How its latest deployment has ended; `running`: it has not.
   DeploymentState outcome = DeploymentState::running;
-  CLUSTER_FIELDS(number, job, settings, deployed_at, by, outcome)
+  std::map<std::string, std::string> images{};  // Digests by name: see model/image_pins.hpp.
+  std::string image_problem{};  // Why the latest deployment could not look up a tag.
+  CLUSTER_FIELDS(number, job, settings, deployed_at, by, outcome, images, image_problem)
   friend bool operator==(const ServiceVersion&, const ServiceVersion&) = default;
 };
 

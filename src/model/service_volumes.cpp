@@ -98,6 +98,94 @@ void set_home(ServiceVolumes& volumes, VolumeHome home) {
   }
 }
 
+bool has_home_on(const ServiceVolumes& volumes, const AgentId& agent) {
+  return std::ranges::find(volumes.homes, agent.value(), &VolumeHome::agent) != volumes.homes.end();
+}
+
+const VolumeMount* find_mount(const JobSpec& job, const VolumeHome& home) {
+  const TaskSettings& settings = job.stages.front().settings;
+  for (const VolumeMount& mount : settings.volumes) {
+    const std::string name =
+        settings.ordered ? own_name(job.service, home.instance, mount.source) : mount.source;
+    if (is_lone(mount) && name == home.volume) return &mount;
+  }
+  return nullptr;
+}
+
+bool is_pinned(const JobSpec& job) {
+  const TaskSettings& settings = job.stages.front().settings;
+  return settings.ordered || settings.unreachable_max >= pinned_unreachable_max;
+}
+
+bool is_disputed(const VolumeHome& home) {
+  return home.newest > home.generation || !home.rival.empty();
+}
+
+void begin_generation(VolumeHome& home, VolumeOrigin origin) {
+  // The agent may have created the first generation without the masters' knowledge.
+  home.generation = std::max<std::uint64_t>({home.generation, home.newest, 1}) + 1;
+  home.origin = origin;
+  home.newest = 0;
+  home.rival.clear();
+  home.problem.clear();
+}
+
+void give_up(VolumeHome& home, const std::string& why) {
+  if (home.csi.driver.empty()) {
+    home.note = "it was replaced by an empty volume, because agent " + home.agent + " " + why;
+  }
+  home.agent.clear();
+  home.problem.clear();
+}
+
+VolumeClaim claim_of(const VolumeHome& home, const VolumeMount& mount, std::string role,
+                     const std::vector<std::string>& roles) {
+  VolumeClaim claim{.role = std::move(role), .owner = home.role};
+  claim.is_transfer = claim.role != home.role && std::ranges::count(roles, home.role) > 0;
+  if (mount.csi.driver.empty()) {
+    claim.id = home.id;
+    claim.generation = std::max<std::uint64_t>(home.generation, 1);
+    claim.origin = home.origin;
+  } else if (mount.csi.driver == home.csi.driver && mount.csi.id.empty()) {
+    claim.csi = home.csi;
+  }
+  return claim;
+}
+
+bool may_use_volume(const std::vector<std::string>& roles, std::string_view owner) {
+  return std::ranges::any_of(roles,
+                             [&](const std::string& role) { return may_use_volume(role, owner); });
+}
+
+std::string why_inaccessible(const ServiceVolumes& volumes, const JobSpec& job,
+                             std::uint32_t instance, const std::vector<AgentFeature>& features) {
+  for (auto at = place_in(volumes.homes, instance, "");
+       at != volumes.homes.end() && at->instance == instance; ++at) {
+    const VolumeHome& home = *at;
+    if (home.csi.driver.empty()) continue;
+    const VolumeMount* mount = find_mount(job, home);
+    if (mount == nullptr || mount->csi.driver != home.csi.driver || !mount->csi.id.empty())
+      continue;
+    std::string places;
+    bool is_accessible = home.csi.topology.empty();
+    for (const CsiTopology& place : home.csi.topology) {
+      std::vector<std::string> needs;
+      for (const auto& segment : place) {
+        if (!places.empty()) places += needs.empty() ? " or " : ",";
+        places += segment.first + "=" + segment.second;
+        needs.push_back(feature_of_topology(home.csi.driver, segment));
+      }
+      is_accessible = is_accessible || unmet_need(needs, features).empty();
+    }
+    if (!is_accessible) return "the volume " + home.volume + " is accessible only from " + places;
+    if (!unmet_need({feature_of_csi_handles}, features).empty()) {
+      return "the volume " + home.volume + " needs an agent of this version with the plug-in " +
+             home.csi.driver;
+    }
+  }
+  return {};
+}
+
 const VolumeMove* find_move(const ServiceVolumes& volumes, std::uint32_t instance) {
   const auto found = std::ranges::find(volumes.moves, instance, &VolumeMove::instance);
   return found == volumes.moves.end() ? nullptr : &*found;

@@ -13,9 +13,11 @@
 #include <vector>
 
 #include "base/fields.hpp"
+#include "base/task/task_needs.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task_settings.hpp"
 #include "model/job.hpp"
+#include "model/volume_identity.hpp"
 
 namespace cluster {
 
@@ -23,12 +25,28 @@ namespace cluster {
 // an entry of the log. Ordered services have no more instances.
 inline constexpr std::uint32_t instances_with_homes_max = 1'000;
 
+// A service that waits this long for an unreachable agent waits for its volumes: see `is_pinned`.
+inline constexpr Duration pinned_unreachable_max = std::chrono::hours(24 * 365);
+
 // A volume, and the agent that has it.
 struct VolumeHome {
   std::uint32_t instance = 0;  // The number of the instance that uses the volume.
   std::string volume{};        // Its name on the agent: "db.0.data".
-  std::string agent{};         // The agent's id.
-  CLUSTER_FIELDS(instance, volume, agent)
+  std::string agent{};         // The agent's id. Empty: the agent was given up.
+  // The other fields need `format_of_volume_identities`.
+  std::string id{};  // Empty: the agent has not reported it yet.
+  std::uint64_t generation = 0;
+  VolumeOrigin origin = VolumeOrigin::current;  // `current` once the agent has the generation.
+  std::string role{};
+  std::uint32_t megabytes = 0;  // Its size, which stays reserved.
+  CsiHandle csi{};
+  std::uint64_t newest = 0;  // Not 0: agents know of this higher generation.
+  std::string rival{};       // This agent has a different copy that is at least as new.
+  bool must_stop = false;    // The instance's task uses another copy, and has to end.
+  std::string problem{};     // Why the instance does not start, as a sentence about "it".
+  std::string note{};        // Why the instance has changed to this copy without a request.
+  CLUSTER_FIELDS(instance, volume, agent, id, generation, origin, role, megabytes, csi, newest,
+                 rival, must_stop, problem, note)
   friend bool operator==(const VolumeHome&, const VolumeHome&) = default;
 };
 
@@ -83,6 +101,26 @@ std::optional<std::string> owner_of_volume(std::string_view volume);
 const VolumeHome* find_home(const ServiceVolumes&, std::uint32_t instance,
                             const std::string& volume);
 void set_home(ServiceVolumes&, VolumeHome);  // Replaces the one that is known.
+bool has_home_on(const ServiceVolumes&, const AgentId&);
+// Returns null if this version of the service does not write to the volume.
+const VolumeMount* find_mount(const JobSpec&, const VolumeHome&);
+
+// True if the instances wait for the agents with their volumes, instead of starting elsewhere.
+bool is_pinned(const JobSpec&);
+// True if the recorded copy may not be the newest, so that no task may run on it.
+bool is_disputed(const VolumeHome&);
+// Begins a generation above all that are known, which ends a dispute.
+void begin_generation(VolumeHome&, VolumeOrigin);
+// Lets the instance start on any agent. `why` is said about its agent: "was declared gone".
+void give_up(VolumeHome&, const std::string& why);
+// `roles` are those of all versions of the service.
+VolumeClaim claim_of(const VolumeHome&, const VolumeMount&, std::string role,
+                     const std::vector<std::string>& roles);
+bool may_use_volume(const std::vector<std::string>& roles, std::string_view owner);
+// Says which external volume of the instance an agent with these features cannot attach; empty if
+// it can attach all.
+std::string why_inaccessible(const ServiceVolumes&, const JobSpec&, std::uint32_t instance,
+                             const std::vector<AgentFeature>&);
 
 // Returns the instance's latest move, unless that has succeeded; else null.
 const VolumeMove* find_move(const ServiceVolumes&, std::uint32_t instance);

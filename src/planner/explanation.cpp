@@ -302,7 +302,6 @@ class Explainer {
                                " further tasks are not ready either; `cluster tasks --job " +
                                job.spec.id.value() + "` lists them");
     }
-    add_lost_tasks(job, answer);
     // Tasks of a stage wait for few different reasons.
     std::map<std::pair<std::uint32_t, std::string>, std::vector<std::uint32_t>> reasons;
     std::map<std::uint32_t, std::vector<std::uint32_t>> listed;  // By stage.
@@ -336,6 +335,7 @@ class Explainer {
         add_agents(job, stage, answer);
       }
     }
+    if (!reasons.empty() && !is_pinned(job.spec)) add_lost_tasks(job, answer);
     return ready;
   }
 

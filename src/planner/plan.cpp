@@ -13,6 +13,8 @@
 #include "model/importance.hpp"
 #include "planner/simulation.hpp"
 #include "registry/state/access_objects.hpp"
+#include "registry/state/quota_rules.hpp"
+#include "services/capacity_check.hpp"
 #include "services/changes.hpp"
 #include "services/instances.hpp"
 
@@ -77,10 +79,15 @@ Result<void> drain(Simulation& simulation, const std::vector<std::string>& names
   return {};
 }
 
-Result<void> deploy(Simulation& simulation, const wire::DeployRequest& request) {
+// Sets `rejection` if the deployment would have to be forced.
+Result<void> deploy(Simulation& simulation, const wire::DeployRequest& request,
+                    const master::LiveView& live, std::string& rejection) {
   const JobSpec& job = request.job;
   std::string too_important = problem_of_importance(job, simulation.state().roles());
   if (!too_important.empty()) return wrong(std::move(too_important));
+  if (auto problem = registry::problem_of_quota(simulation.state(), job); !problem.empty()) {
+    return wrong(std::move(problem));
+  }
   if (job.kind == JobKind::batch) {
     JobSpec batch = job;
     batch.settings.deadline.clear();  // A schedule has a time of day there until a run begins.
@@ -98,6 +105,9 @@ Result<void> deploy(Simulation& simulation, const wire::DeployRequest& request) 
                                   {.by = "plan", .at = simulation.now()});
   if (!changed) return std::move(changed).error();
   if (changed->is_same) return {};
+  if (known)
+    rejection =
+        services::problem_of_capacity(simulation.state(), live.features, known->record, *changed);
   std::string refusal = simulation.apply(SetDocument{.name = document_of_service(job.name),
                                                      .value = Bytes(to_json(changed->record)),
                                                      .replaces = known ? known->revision : 0,
@@ -212,6 +222,27 @@ std::string interruptions_of(const std::vector<wire::PlannedStep>& steps,
          " end before others replace them, because they write to a persistent volume";
 }
 
+// Warns of tasks that move to another machine while their volumes stay behind.
+std::string abandoned_volumes_of(const std::vector<wire::PlannedStep>& steps,
+                                 const ClusterState& state) {
+  std::set<std::string> warnings;
+  for (const wire::PlannedStep& step : steps) {
+    const JobRecord* job = step.action == "move" ? state.find(JobId(step.job)) : nullptr;
+    if (job == nullptr || job->spec.kind != JobKind::service) continue;
+    const TaskSettings& settings = job->spec.stages.front().settings;
+    for (const VolumeMount& volume : settings.volumes) {
+      if (volume.kind != VolumeKind::persistent || !volume.csi.driver.empty()) continue;
+      if (settings.ordered && is_lone(volume)) continue;
+      warnings.insert("; warning: " + job->spec.name +
+                      " would start with an empty or different volume " + volume.source +
+                      ", because its data stays on the drained machine");
+    }
+  }
+  std::string text;
+  for (const std::string& warning : warnings) text += warning;
+  return text;
+}
+
 // Names the services whose instances wait, because they return to their volumes.
 std::string stays_of(const std::vector<Happening>& happenings,
                      const std::set<std::string>& waited_before, const ClusterState& state,
@@ -248,8 +279,10 @@ Result<wire::PlanAnswer> plan(const ClusterView& view, const master::LiveView& l
     if (one.kind == Kind::wait) waited_before.insert(one.name);
   }
   if (auto drained = drain(simulation, request.drain); !drained) return std::move(drained).error();
+  std::string rejection;
   if (request.deploy) {
-    if (auto done = deploy(simulation, *request.deploy); !done) return std::move(done).error();
+    if (auto done = deploy(simulation, *request.deploy, live, rejection); !done)
+      return std::move(done).error();
   }
   simulation.run();
   const std::vector<Happening> happenings = simulation.take_happenings();
@@ -265,7 +298,9 @@ Result<wire::PlanAnswer> plan(const ClusterView& view, const master::LiveView& l
     if (!outcome.empty()) answer.summary = outcome + "; " + answer.summary;
   }
   answer.summary += interruptions_of(answer.steps, simulation.state());
+  answer.summary += abandoned_volumes_of(answer.steps, simulation.state());
   answer.summary += stays_of(happenings, waited_before, simulation.state(), rights);
+  if (!rejection.empty()) answer.summary = rejection + ". If forced, " + answer.summary;
   if (answer.steps.size() > steps_max) {
     answer.summary += "; the first " + std::to_string(steps_max) + " steps are listed";
     answer.steps.resize(steps_max);

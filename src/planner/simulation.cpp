@@ -10,6 +10,7 @@ namespace cluster::planner {
 namespace {
 
 constexpr int moments_max = 20'000;
+constexpr std::size_t noted_max = 1'000;  // Waiting tasks.
 constexpr Duration time_max = std::chrono::hours(24);
 // Nothing more happens if nothing has happened for so long: tasks rest for ten seconds at most.
 constexpr Duration quiet_max = std::chrono::seconds(15);
@@ -54,6 +55,10 @@ std::string Simulation::apply(const ClusterCommand& command) {
   for (const ClusterEvent& event : events) {
     if (event.kind == ClusterEvent::Kind::refused) return event.message;
     if (event.kind == ClusterEvent::Kind::task_kill_requested) killed_.push_back(event.task);
+    if (event.job && (event.kind == ClusterEvent::Kind::job_submitted ||
+                      event.kind == ClusterEvent::Kind::task_ended)) {
+      affected_.insert(event.job.value());
+    }
     update_allocator(event);
   }
   jobs_->on(now_, wall_, events, effects_);
@@ -92,11 +97,16 @@ void Simulation::update_reserved(const AgentId& id) {
 void Simulation::run() {
   const Time end = now_ + time_max;
   Time last_change = now_;
+  std::optional<Position> noted;
   for (int moment = 0; moment < moments_max && now_ < end; ++moment) {
     while (act()) last_change = now_;
-    const Time next = std::min(jobs_->deadline(), services_->deadline());
+    // The job scheduler searches room for large jobs every few seconds. While nothing changes, it
+    // does so less and less often here.
+    const Duration quiet = now_ - last_change;
+    const Time next_round = std::max(jobs_->deadline(), quiet > quiet_max ? now_ + quiet : now_);
+    const Time next = std::min(next_round, services_->deadline());
     if (next > now_ + quiet_max || now_ > last_change + quiet_max) {
-      note_waiting();
+      if (std::exchange(noted, position_) != position_) note_waiting();
       if (continue_deployments()) {
         last_change = now_;
         continue;
@@ -129,8 +139,13 @@ bool Simulation::run_services() {
     status.healthy = status.ready = true;
     return status;
   };
-  services_->settle(
-      {now_, wall_}, status_of, [](const AgentId&) { return true; }, effects);
+  const auto features = [this] {
+    services::FeaturesByAgent all;
+    for (const auto& [id, machine] : machines_) all.emplace(id, machine.features);
+    return all;
+  };
+  services_->settle({now_, wall_}, status_of, [](const AgentId&) { return true; }, effects,
+                    {.features = features});
   for (const auto& [service, command] : effects.proposals) {
     const std::string refusal = apply(command);
     services_->on_result(now_, service,
@@ -231,7 +246,7 @@ void Simulation::note_waiting() {
   for (const Happening& one : happenings_) {
     if (one.kind == Happening::Kind::wait) known.insert(one.name);
   }
-  for (wire::TaskRow& row : jobs_->pending(now_).rows) {
+  for (wire::TaskRow& row : jobs_->pending(now_, {}, noted_max, {}, {}, affected_).rows) {
     if (!known.insert(row.key.task.value()).second) continue;
     happenings_.push_back({.kind = Happening::Kind::wait,
                            .job = row.job,

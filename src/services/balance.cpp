@@ -151,6 +151,7 @@ Result<AgentId> find_new_home(const ClusterState& state, const Instances& now,
   const StageSpec& stage = now.job->spec.stages.front();
   Places places = places_of(state, now, bookings, at);
   places.erase(search.from);
+  for (const auto& [agent, why] : search.excluded) places.erase(agent);
   for (auto& [agent, place] : places) {
     const auto promised = search.promised.find(agent);
     if (promised == search.promised.end()) continue;
@@ -168,9 +169,13 @@ Result<AgentId> find_new_home(const ClusterState& state, const Instances& now,
       const auto best = next_place(*some, ranks, stage, counted);
       if (best != some->end()) return best->first;
     }
-    return none("no other agent is in service, suits the instance and has room for it");
+    return none("no other agent is in service, suits the instance and has room for it" +
+                (search.excluded.empty() ? "" : "; " + search.excluded.begin()->second));
   }
   const std::string name = "agent " + search.wanted.value();
+  if (const auto why = search.excluded.find(search.wanted); why != search.excluded.end()) {
+    return none(name + " does not suit: " + why->second);
+  }
   const Place& place = places[search.wanted];
   if (!place.is_active) return none(name + " is not in service");
   if (!place.is_open) return none(name + " is reserved, or its maintenance is scheduled");

@@ -39,10 +39,11 @@ using FeaturesByAgent = std::map<AgentId, Shared<std::vector<AgentFeature>>>;
 struct HomeSearch {
   std::uint32_t index = 0;
   AgentId from{};
-  AgentId wanted{};                         // Empty: any agent.
-  std::set<AgentId> avoided{};              // They are chosen only if no other suits.
-  FeaturesByAgent features{};               // Other agents are assumed to support everything.
-  std::map<AgentId, Resources> promised{};  // Other instances are moving there.
+  AgentId wanted{};                           // Empty: any agent.
+  std::set<AgentId> avoided{};                // They are chosen only if no other suits.
+  FeaturesByAgent features{};                 // Other agents are assumed to support everything.
+  std::map<AgentId, Resources> promised{};    // Other instances are moving there.
+  std::map<AgentId, std::string> excluded{};  // These cannot attach its volumes, and why.
 };
 // Returns the best agent. The error says why there is none.
 Result<AgentId> find_new_home(const ClusterState&, const Instances&, const jobs::Bookings&,

@@ -8,6 +8,8 @@
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_template.hpp"
 #include "model/service_volumes.hpp"
+#include "services/version_images.hpp"
+#include "services/volume_growth.hpp"
 
 namespace cluster::services {
 namespace {
@@ -125,7 +127,7 @@ bool has_same_tasks(const JobSpec& a, const JobSpec& b) {
 // `outcome`: `succeeded` if the tasks are known to work, so that the deployment needs no batches.
 Result<ChangedService> add_version(const ClusterState& state, ServiceRecord service, JobSpec job,
                                    ServiceSettings settings, std::optional<std::uint32_t> instances,
-                                   const ChangeOrigin& origin,
+                                   const ChangeOrigin& origin, VersionImages images,
                                    DeploymentState outcome = DeploymentState::running) {
   const std::uint32_t number = next_version(state, service);
   job.id = JobId(job_of(service.name, number));
@@ -141,7 +143,9 @@ Result<ChangedService> add_version(const ClusterState& state, ServiceRecord serv
                               .settings = std::move(settings),
                               .deployed_at = origin.at,
                               .by = origin.by,
-                              .outcome = outcome});
+                              .outcome = outcome,
+                              .images = std::move(images.pins),
+                              .image_problem = std::move(images.problem)});
   begin_deployment(state, service, number, instances, origin.at);
   if (to_json(service).size() > record_size_max) {
     return wrong("the settings of all versions of service " + service.name +
@@ -384,11 +388,18 @@ Result<ChangedService> deploy(const ClusterState& state, const ServiceRecord* kn
   if (!danger.empty()) return wrong(std::move(danger));
   const std::uint32_t target = target_of(service);
   const JobRecord* running = active_job(state, service, target);
-  if (running == nullptr || !has_same_tasks(running->spec, job)) {
-    return add_version(state, std::move(service), job, request.settings, instances, origin);
+  const ServiceVersion* version = find_version(service, target);
+  const bool is_unchanged = running != nullptr && has_same_tasks(running->spec, job);
+  auto images = images_to_deploy(state, request, version, is_unchanged);
+  if (!images) return std::move(images).error();
+  if (!is_unchanged || images->pins != version->images) {
+    return add_version(state, std::move(service), job, request.settings, instances, origin,
+                       *std::move(images));
   }
   // Only how the service is run has changed, so its tasks go on.
-  std::ranges::find(service.versions, target, &ServiceVersion::number)->settings = request.settings;
+  ServiceVersion& kept = *std::ranges::find(service.versions, target, &ServiceVersion::number);
+  kept.settings = request.settings;
+  kept.image_problem = images->problem;
   if (std::string problem = problem_of_scale(state, service, instances); !problem.empty()) {
     return wrong(std::move(problem));
   }
@@ -462,11 +473,18 @@ Result<ChangedService> change(const ClusterState& state, const ServiceRecord& kn
       const JobRecord* job = active_job(state, service, service.current);
       if (job == nullptr) return wrong("service " + service.name + " has no current version");
       return add_version(state, service, job->spec, current->settings, std::nullopt, origin,
-                         State::succeeded);
+                         {.pins = current->images}, State::succeeded);
+    }
+    case Action::grow_volume: {
+      const auto grown =
+          deployment_to_grow(known, active_job(state, known, known.current), request);
+      if (!grown) return grown.error();
+      return deploy(state, &known, *grown, origin);
     }
     case Action::remove: service.is_stopping = true; break;
     case Action::move_volumes:
     case Action::cancel_move:
+    case Action::use_volume:
     case Action::forget_volume: return wrong("a service's volumes are not in its record");
   }
   if (!done) return std::move(done).error();

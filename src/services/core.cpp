@@ -90,6 +90,7 @@ void ServiceCore::on(Time now, const std::vector<ClusterEvent>& events) {
       mark(event.job, now, has_index ? std::optional(task->job->index) : std::nullopt,
            event.kind == Kind::task_ended);
     } else if (event.kind == Kind::agent_lost) {
+      on_volumes(now, event.agent, {});
       static_cast<void>(has_begun_to_drain(event.agent, now));
       mark_all_on(event.agent, now);
       for (auto& [name, live] : services_) {
@@ -98,6 +99,7 @@ void ServiceCore::on(Time now, const std::vector<ClusterEvent>& events) {
     } else if (event.kind == Kind::agent_registered || event.kind == Kind::agent_changed) {
       if (has_begun_to_drain(event.agent, now)) mark_all_on(event.agent, now);
       const AgentRecord* agent = state_.find(event.agent);
+      on_volumes(now, event.agent, {});
       const bool may_lose_volumes = agent != nullptr && is_leaving(*agent);
       for (auto& [name, live] : services_) {
         const bool may_move = !live.volume_moves.empty() || (may_lose_volumes && live.is_ordered);
@@ -187,6 +189,7 @@ void ServiceCore::examine(Round& round) {
   count_instances(round);
   keep_versions_apart(round);
   round.live.is_ordered = round.is_ordered;
+  if (check_volumes(round)) return;
   if (round.is_ordered && move_volumes(round)) return;
   if (round.service.is_stopping) {
     remove(round);

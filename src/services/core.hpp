@@ -25,6 +25,7 @@
 #include "jobs/bookings/bookings.hpp"
 #include "jobs/homes.hpp"
 #include "master/effects.hpp"
+#include "master/volume_reports.hpp"
 #include "registry/state/cluster_state.hpp"
 #include "services/balance.hpp"
 #include "services/changes.hpp"
@@ -73,7 +74,7 @@ struct ApprovalRequest {
   friend bool operator==(const ApprovalRequest&, const ApprovalRequest&) = default;
 };
 
-// A step of a move, for the agent that gets the volume.
+// A step of a move, for the agent that gets the volume, or the news that a copy is stale.
 struct VolumeRequest {
   std::string service;
   std::uint32_t instance = 0;
@@ -88,6 +89,7 @@ struct AgentNews {
   std::function<FeaturesByAgent()> features{};  // Empty: all agents support everything.
   // True unless the agent has said that it runs no task which has ended for the masters.
   std::function<bool(const AgentId&)> may_have_strays{};
+  const master::VolumeReports* volumes = nullptr;  // Null: no agent reports its volumes.
 };
 
 struct ServiceEffects {
@@ -111,6 +113,7 @@ class ServiceCore {
   void on_report(Time now, const TaskKey&, const TaskStatus&);  // By the task's agent.
   void on_result(Time now, const std::string& service, const Result<void>&);  // A proposal ended.
   void on_approval(Time now, const ApprovalRequest&, const Result<HttpAnswer>&);
+  void on_volumes(Time now, const AgentId&, const std::set<std::string>& volumes);  // A new report.
   // Call it once for each request.
   void on_volume_answer(Time now, const VolumeRequest&, const Result<wire::VolumeProgress>&);
 
@@ -153,6 +156,8 @@ class ServiceCore {
   bool can_spare(const Round&, std::uint32_t index) const;
 
   // volumes.cpp
+  bool check_volumes(Round&);
+  bool stop_on_other_copies(Round&);
   bool record_homes(Round&);
   bool give_up_homes(Round&);
   bool save(Round&, const ServiceVolumes&);

@@ -13,6 +13,14 @@ ServiceManager::ServiceManager(runtime::Host& host, const ClusterState& state,
       surroundings_(std::move(surroundings)),
       core_(state, host.now(), host.logger().with_part("services"), tuning),
       alarm_(host.make_alarm([this] { settle(); })) {
+  master_.act(lifeline_.guard([this](master::Timestamp, master::Core* core, master::Effects&) {
+    if (core == nullptr) return;
+    core->volume_reports().set_observer(
+        lifeline_.guard([this](const AgentId& agent, const std::set<std::string>& volumes) {
+          core_.on_volumes(host_.now(), agent, volumes);
+          set_alarm();
+        }));
+  }));
   set_alarm();
 }
 
@@ -42,10 +50,10 @@ void ServiceManager::settle() {
       if (!is_connected(task.agent)) return std::nullopt;
       return master->status_of(task);
     };
-    core_.settle(
-        at, status_of, is_connected, wishes,
-        {.features = [&] { return master->all_features(); },
-         .may_have_strays = [&](const AgentId& id) { return master->may_have_strays(id); }});
+    core_.settle(at, status_of, is_connected, wishes,
+                 {.features = [&] { return master->all_features(); },
+                  .may_have_strays = [&](const AgentId& id) { return master->may_have_strays(id); },
+                  .volumes = &master->volume_reports()});
     for (ServiceEffects::Proposal& proposal : wishes.proposals) {
       effects.propose(
           std::move(proposal.command),

@@ -56,6 +56,8 @@ struct LiveService {
   std::uint32_t instances = 0;  // Includes those that are being stopped.
   bool is_healthy = false;      // Enough of them were ready.
   bool is_ordered = false;
+  bool has_volumes = false;
+  Time supersede_at{};  // Stale copies are not told again before.
 
   // The progress of the current step of a deployment.
   struct Progress {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "registry/state/task_volumes.hpp"
 #include "services/changes.hpp"
 
 namespace cluster::services {
@@ -46,7 +47,9 @@ Result<void> forget_volume(const ClusterState& state, const ServiceRecord* servi
                             " is being moved; `cluster volumes move --cancel` stops that");
     }
   }
-  std::erase(volumes.homes, home);
+  std::erase_if(volumes.homes, [&](const VolumeHome& one) {
+    return one.instance == home.instance && one.volume == home.volume && one.agent == home.agent;
+  });
   std::erase_if(volumes.moves,
                 [&](const VolumeMove& one) { return one.instance == home.instance; });
   return {};
@@ -95,12 +98,74 @@ Result<void> cancel_move(std::uint32_t instance, ServiceVolumes& volumes) {
   return {};
 }
 
+// Lets the instance start with an empty volume. If its agent is away, all its volumes stay behind.
+Result<void> use_empty_volume(const ClusterState& state, const VolumeHome& named,
+                              ServiceVolumes& volumes) {
+  const AgentRecord* agent = state.find(AgentId(named.agent));
+  const bool stays = agent != nullptr && agent->state == AgentRecord::State::registered;
+  for (VolumeHome& home : volumes.homes) {
+    const bool is_named = home.volume == named.volume && home.agent == named.agent;
+    if (!is_named && (stays || home.instance != named.instance)) continue;
+    if (!home.csi.driver.empty() && !home.agent.empty()) {
+      return refused_change("the volume " + home.volume +
+                            " is external; stop its instance and delete it with `cluster volumes "
+                            "--remove`, or use `cluster agents gone` if its machine is lost");
+    }
+    if (is_named) home.csi = {};
+    if (!stays) home.agent.clear();
+    begin_generation(home, VolumeOrigin::empty);
+    home.id.clear();
+    home.note.clear();
+    home.must_stop = true;
+  }
+  return {};
+}
+
+// Makes the copies on an agent the volumes of the instance.
+Result<void> use_copies_on(const ClusterState& state, const VolumeHome& wanted,
+                           ServiceVolumes& volumes) {
+  const AgentRecord* agent = state.find(AgentId(wanted.agent));
+  if (agent == nullptr || agent->state != AgentRecord::State::registered) {
+    return Error{Errc::not_found, "no agent " + wanted.agent + " is registered"};
+  }
+  for (VolumeHome& home : volumes.homes) {
+    if (home.instance != wanted.instance) continue;
+    home.note.clear();
+    const bool is_in_use =
+        home.agent == wanted.agent && home.problem.empty() && home.origin == VolumeOrigin::current;
+    if (is_in_use) continue;
+    if (home.csi.driver.empty()) begin_generation(home, VolumeOrigin::chosen);
+    home.agent = wanted.agent;
+    home.id.clear();
+    home.must_stop = true;
+  }
+  return {};
+}
+
+Result<void> use_volume(const ClusterState& state, const ServiceRecord* service,
+                        const VolumeHome& wanted, ServiceVolumes& volumes) {
+  const std::string title = title_of(volumes, wanted.instance);
+  const VolumeHome* named = find_home(volumes, wanted.instance, wanted.volume);
+  if (named == nullptr) return Error{Errc::not_found, title + " has no volume " + wanted.volume};
+  if (service != nullptr && move_under_way(volumes, wanted.instance) != nullptr) {
+    return refused_change(title + " is being moved; `cluster volumes move --cancel` stops that");
+  }
+  // A request that is sent again must not set aside what the instance has written since.
+  if (wanted.generation != 0 && wanted.generation != named->generation) {
+    return refused_change("the volume " + wanted.volume +
+                          " has changed meanwhile; see `cluster volumes`");
+  }
+  if (!wanted.agent.empty()) return use_copies_on(state, wanted, volumes);
+  const VolumeHome before = *named;
+  return use_empty_volume(state, before, volumes);
+}
+
 }  // namespace
 
 bool changes_volumes(wire::ServiceAction action) {
   using Action = wire::ServiceAction;
   return action == Action::forget_volume || action == Action::move_volumes ||
-         action == Action::cancel_move;
+         action == Action::cancel_move || action == Action::use_volume;
 }
 
 Result<ServiceVolumes> change_volumes(const ClusterState& state,
@@ -115,11 +180,20 @@ Result<ServiceVolumes> change_volumes(const ClusterState& state,
   const auto known = find_service(state, change.name);
   if (!known && known.error().code != Errc::not_found) return known.error();
   const ServiceRecord* service = known ? &known->record : nullptr;
+  // Another team may have deployed a service with the name of a removed one.
+  for (const VolumeHome& home : volumes->homes) {
+    if (service == nullptr || service->is_stopping || home.instance != change.volume.instance)
+      continue;
+    if (may_use_volume(registry::roles_of_service(state, *service), home.role)) continue;
+    return Error{Errc::permission, "the volume " + home.volume + " belongs to role " + home.role};
+  }
   Result<void> done;
   if (change.action == wire::ServiceAction::move_volumes) {
     done = begin_move(state, service, change.volume, *volumes);
   } else if (change.action == wire::ServiceAction::cancel_move) {
     done = cancel_move(change.volume.instance, *volumes);
+  } else if (change.action == wire::ServiceAction::use_volume) {
+    done = use_volume(state, service, change.volume, *volumes);
   } else {
     done = forget_volume(state, service, change.volume, *volumes);
   }

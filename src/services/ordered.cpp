@@ -88,6 +88,15 @@ bool ServiceCore::adjust_in_order(Round& round) {
     if (number.instance != nullptr) return set(number.version, number, false);
     if (number.old != nullptr && number.old->is_running) return false;
   }
+  // Members that have data may be ready only with a quorum, so they do not wait for each other.
+  const std::vector<VolumeHome>& homes = homes_.of(round.name).volumes.homes;
+  for (const Number& number : numbers) {
+    if (number.instance != nullptr || number.old != nullptr || round.find(number.goal) == nullptr)
+      continue;
+    const bool has_data =
+        std::ranges::binary_search(homes, number.index, {}, &VolumeHome::instance);
+    if (has_data || round.settings().parallel_start) return set(number.goal, number, true);
+  }
   for (const Number& number : numbers) {
     if (number.goal == 0) continue;
     if (number.instance == nullptr) {

@@ -37,6 +37,14 @@ struct ServiceCore::Round {
     const auto found = versions.find(version);
     return found == versions.end() ? nullptr : &found->second;
   }
+  // Returns the version that has a task for this instance; null: none has.
+  const Instances* version_with_task(std::uint32_t index) const {
+    for (const auto& [number, version] : versions) {
+      const JobTasks& tasks = version.job->tasks.front();
+      if (index < tasks.size() && tasks[index].state == JobTask::State::launched) return &version;
+    }
+    return nullptr;
+  }
   // The settings of the version that replaces others, or is kept running.
   const ServiceSettings& settings() const {
     static const ServiceSettings plain;

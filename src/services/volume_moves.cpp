@@ -15,6 +15,8 @@
 #include <tuple>
 #include <utility>
 
+#include "jobs/volume_reservations.hpp"
+#include "registry/state/format.hpp"
 #include "services/move_requests.hpp"
 #include "services/round.hpp"
 
@@ -55,14 +57,27 @@ std::string absence_of(const ClusterState& state, const std::string& id) {
   return "agent " + id + (is_gone ? " is gone" : " is unreachable");
 }
 
-// Returns the version that has a task for this instance; null: none has.
-const Instances* version_with_task(const std::map<std::uint32_t, Instances>& versions,
-                                   std::uint32_t index) {
-  for (const auto& [number, version] : versions) {
-    const JobTasks& tasks = version.job->tasks.front();
-    if (index < tasks.size() && tasks[index].state == JobTask::State::launched) return &version;
+// Says why the instance's volumes must not be copied; empty if they may.
+std::string problem_of_source(const ServiceVolumes& volumes, const VolumeMove& move) {
+  if (home_agent(volumes, move.instance).value() != move.from) return "the instance began anew";
+  for (const VolumeHome& home : volumes.homes) {
+    if (home.instance != move.instance || home.problem.empty()) continue;
+    return "volume " + home.volume + ": " + home.problem;
   }
-  return nullptr;
+  return {};
+}
+
+// The copy that has arrived becomes the next generation, which makes the source stale.
+void record_arrival(VolumeHome& home, const VolumeCopy* source) {
+  home.csi.node.clear();  // The task has ended, so its agent has detached the volume.
+  home.note.clear();
+  const bool has_files = !home.id.empty() || home.origin == VolumeOrigin::chosen ||
+                         (source != nullptr && source->csi.driver.empty());
+  if (home.origin == VolumeOrigin::empty) {
+    begin_generation(home, VolumeOrigin::empty);
+  } else if (has_files) {
+    begin_generation(home, VolumeOrigin::chosen);
+  }
 }
 
 }  // namespace
@@ -105,7 +120,7 @@ bool ServiceCore::begin_move_of_drain(Round& round) {
     has_some = true;
     // One instance moves at a time. One that is down does not wait, because the others need it.
     const VolumeMove* known = find_move(volumes, home.instance);
-    const bool runs = version_with_task(round.versions, home.instance) != nullptr;
+    const bool runs = round.version_with_task(home.instance) != nullptr;
     if (runs ? std::ranges::any_of(volumes.moves, is_under_way)
              : known != nullptr && is_under_way(*known))
       continue;
@@ -155,12 +170,12 @@ bool ServiceCore::continue_move(Round& round, const VolumeMove& move) {
   std::string problem = absence_of(state_, move.from);
   if (problem.empty() && !move.to.empty()) problem = absence_of(state_, move.to);
   if (problem.empty()) problem = live.problem;
-  if (home_agent(volumes, move.instance).value() != move.from) problem = "the instance began anew";
+  if (std::string own = problem_of_source(volumes, move); !own.empty()) problem = std::move(own);
   if (round.service.is_stopping) problem = "the service was removed";
   if (!problem.empty()) return set_step(round, move, MoveStep::failed, std::move(problem));
   if (move.step == MoveStep::copying) return copy_while_running(round, move, live);
 
-  if (const Instances* version = version_with_task(round.versions, move.instance)) {
+  if (const Instances* version = round.version_with_task(move.instance)) {
     return kill(round, *version, move.instance);
   }
   // Nothing else keeps a task that was given up away from an external volume.
@@ -177,7 +192,12 @@ bool ServiceCore::continue_move(Round& round, const VolumeMove& move) {
   ServiceVolumes moved = volumes;
   std::erase(moved.moves, move);
   for (VolumeHome& home : moved.homes) {
-    if (home.instance == move.instance && home.agent == move.from) home.agent = move.to;
+    if (home.instance != move.instance || home.agent != move.from) continue;
+    home.agent = move.to;
+    if (state_.format() < registry::format_of_volume_identities) continue;
+    const master::VolumeReports* reports = round.news.volumes;
+    record_arrival(home,
+                   reports == nullptr ? nullptr : reports->find(AgentId(move.from), home.volume));
   }
   logger_.info("volumes moved", "service", round.name, "instance", move.instance, "from", move.from,
                "to", move.to);
@@ -190,6 +210,15 @@ bool ServiceCore::copy_while_running(Round& round, const VolumeMove& move, LiveM
     if (!target) return set_step(round, move, MoveStep::failed, target.error().context);
     VolumeMove chosen = move;
     chosen.to = target->value();
+    // Masters that were restored from a backup would use the numbers of earlier moves again.
+    if (round.news.volumes != nullptr && chosen == move) {
+      if (!round.is_connected(*target)) {
+        round.wake(round.at.now + tuning_.silence_interval);
+        return false;
+      }
+      const VolumeReport* report = round.news.volumes->of(*target);
+      if (report != nullptr) chosen.number = std::max(move.number, report->last_move + 1);
+    }
     if (chosen != move) return set_step(round, std::move(chosen), MoveStep::copying);
     live.has_target = true;
   }
@@ -206,7 +235,7 @@ bool ServiceCore::copy_while_running(Round& round, const VolumeMove& move, LiveM
     }
   }
   // The instance will stand still for what it has written since the last copy began.
-  const bool runs = version_with_task(round.versions, move.instance) != nullptr;
+  const bool runs = round.version_with_task(move.instance) != nullptr;
   const bool is_old = round.at.now - live.copy_began > tuning_.copy_short;
   if (runs && is_spared && is_old && live.copies < tuning_.copies_max) {
     live.done.clear();
@@ -251,6 +280,7 @@ bool ServiceCore::has_done(Round& round, const VolumeMove& move, LiveMove& live,
 
 void ServiceCore::on_volume_answer(Time now, const VolumeRequest& request,
                                    const Result<wire::VolumeProgress>& answer) {
+  if (request.change.action == wire::VolumeAction::supersede) return;  // A report follows.
   const auto service = services_.find(request.service);
   if (service == services_.end()) return;
   const auto found = service->second.volume_moves.find(request.instance);
@@ -275,7 +305,7 @@ void ServiceCore::on_volume_answer(Time now, const VolumeRequest& request,
 
 // Returns the agent to which the instance can move: `move.to`, unless that is empty.
 Result<AgentId> ServiceCore::find_target(const Round& round, const VolumeMove& move) const {
-  const Instances* version = version_with_task(round.versions, move.instance);
+  const Instances* version = round.version_with_task(move.instance);
   if (version == nullptr) version = round.find(round.goals.front().version);
   if (version == nullptr) return Error{Errc::not_found, "the service has no version that can run"};
   HomeSearch search{.index = move.instance,
@@ -294,11 +324,18 @@ Result<AgentId> ServiceCore::find_target(const Round& round, const VolumeMove& m
       search.promised[AgentId(other.to)] += job->spec.stages.front().resources;
     }
   }
-  // Instances of this service that do not run at present will return to their volumes.
-  const ServiceVolumes& volumes = homes_.of(round.name).volumes;
-  for (std::uint32_t other = 0; other < round.service.instances; ++other) {
-    if (version_with_task(round.versions, other) != nullptr) continue;
-    search.promised[home_agent(volumes, other)] += version->job->spec.stages.front().resources;
+  // Instances that do not run at present will return to their volumes.
+  for (const auto& [name, document] : state_.documents()) {
+    const auto service = service_of_volumes(name);
+    if (!service) continue;
+    for (const jobs::VolumeReservation& one : jobs::reservations_of(state_, homes_, *service)) {
+      Resources& promised = search.promised[one.agent];
+      if (!one.is_move_target && promised.compatible(one.resources)) promised += one.resources;
+    }
+  }
+  for (const auto& [agent, features] : search.features) {
+    std::string why = homes_.why_inaccessible(version->job->spec, move.instance, features.get());
+    if (!why.empty() && agent != search.from) search.excluded.emplace(agent, std::move(why));
   }
   return find_new_home(state_, *version, bookings_, round.at.wall, search);
 }

@@ -3,9 +3,89 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.hpp"
+#include "registry/state/format.hpp"
+#include "registry/state/task_volumes.hpp"
 #include "services/round.hpp"
+#include "services/volume_reconciliation.hpp"
 
 namespace cluster::services {
+namespace {
+
+// A document has to fit into an entry of the log, also with the homes of further instances.
+constexpr std::size_t identities_size_max = 600u << 10;
+
+}  // namespace
+
+void ServiceCore::on_volumes(Time now, const AgentId& agent, const std::set<std::string>& volumes) {
+  std::set<std::string> owners;
+  for (const std::string& volume : volumes) owners.insert(owner_of_volume(volume).value_or(""));
+  for (auto& [name, live] : services_) {
+    if (!live.has_volumes) continue;
+    if (owners.contains(name) || has_home_on(homes_.of(name).volumes, agent)) wake(live, now);
+  }
+}
+
+// Brings the record of the volumes in line with the agents' reports.
+bool ServiceCore::check_volumes(Round& round) {
+  round.live.has_volumes = round.is_alone || round.is_ordered;
+  if (!round.live.has_volumes || state_.format() < registry::format_of_volume_identities)
+    return false;
+  const jobs::Homes::Stored& stored = homes_.of(round.name);
+  const Instances* version = round.find(round.goals.front().version);
+  if (!stored.is_readable || version == nullptr) return false;
+  const master::VolumeReports none;
+  const master::VolumeReports* reports = round.news.volumes;
+  const DocumentRecord* document = state_.documents().get(document_of_volumes(round.name));
+  const VolumeFacts facts{
+      .state = state_,
+      .reports = reports == nullptr ? none : *reports,
+      .job = version->job->spec,
+      .roles = registry::roles_of_service(state_, round.service),
+      .instances = round.service.is_stopping ? 0 : round.service.instances,
+      .is_old_agent =
+          [&](const AgentId& agent) { return reports != nullptr && round.is_connected(agent); },
+      .is_full = document != nullptr && document->value.size() > identities_size_max};
+  ServiceVolumes next = reconcile_volumes(stored.volumes, facts);
+  if (next != stored.volumes) return save(round, next);
+  if (stop_on_other_copies(round)) return true;
+
+  const std::vector<StaleCopy> stale = find_stale_copies(next, facts);
+  Time& again = round.live.supersede_at;
+  if (stale.empty()) {
+    again = {};
+    return false;
+  }
+  if (round.at.now >= again) {
+    again = round.at.now + tuning_.refusal_interval;
+    for (const StaleCopy& copy : stale) {
+      round.effects.volume_requests.push_back({.service = round.name,
+                                               .agent = copy.agent,
+                                               .endpoint = state_.find(copy.agent)->endpoint,
+                                               .change = {.name = copy.volume,
+                                                          .action = wire::VolumeAction::supersede,
+                                                          .move = copy.generation}});
+    }
+  }
+  round.wake(again);
+  return false;
+}
+
+// Ends the tasks that write to a copy which is not, or may not be, their instance's volume.
+bool ServiceCore::stop_on_other_copies(Round& round) {
+  const ServiceVolumes& stored = homes_.of(round.name).volumes;
+  ServiceVolumes next = stored;
+  for (VolumeHome& home : next.homes) {
+    if (!home.must_stop && !is_disputed(home)) continue;
+    const Instances* version = round.version_with_task(home.instance);
+    if (version == nullptr) {
+      home.must_stop = false;
+    } else if (kill(round, *version, home.instance)) {
+      return true;
+    }
+  }
+  return next != stored && save(round, next);
+}
 
 // Stores the volumes of instances that an earlier version of the masters has started.
 bool ServiceCore::record_homes(Round& round) {
@@ -34,12 +114,18 @@ bool ServiceCore::give_up_homes(Round& round) {
   std::map<AgentId, Time> away = std::exchange(round.live.away, {});
   if (!patience) return false;
   const jobs::Homes::Stored& stored = homes_.of(round.name);
+  const auto has_dispute = [&](std::uint32_t instance) {
+    return std::ranges::any_of(stored.volumes.homes, [&](const VolumeHome& home) {
+      return home.instance == instance && is_disputed(home);
+    });
+  };
   ServiceVolumes left = stored.volumes;
   std::erase_if(left.homes, [&](const VolumeHome& home) {
     const AgentId id(home.agent);
     const AgentRecord* agent = state_.find(id);
     const bool is_there = agent != nullptr && agent->state == AgentRecord::State::registered;
-    if (is_there || home.instance >= round.service.instances) return false;
+    if (is_there || id.empty() || home.instance >= round.service.instances) return false;
+    if (has_dispute(home.instance)) return false;
     const auto known = away.find(id);
     const Time since = known == away.end() ? round.at.now : known->second;
     round.live.away.emplace(id, since);
@@ -59,10 +145,27 @@ bool ServiceCore::give_up_homes(Round& round) {
   }
   logger_.warning("instances begin anew without their volumes", "service", round.name, "volumes",
                   stored.volumes.homes.size() - left.homes.size());
-  return save(round, left);
+  if (state_.format() < registry::format_of_volume_identities) return save(round, left);
+  ServiceVolumes next = stored.volumes;
+  for (VolumeHome& home : next.homes) {
+    if (find_home(left, home.instance, home.volume) == nullptr)
+      give_up(home, "was unreachable for longer than volume_lost");
+  }
+  return save(round, next);
 }
 
 bool ServiceCore::save(Round& round, const ServiceVolumes& changed) {
+  for (const VolumeHome& home : changed.homes) {
+    const VolumeHome* before = find_home(homes_.of(round.name).volumes, home.instance, home.volume);
+    if (before == nullptr) continue;
+    CLUSTER_CHECK(home.generation >= before->generation, "generations only grow", home.volume);
+    if (!home.problem.empty() && home.problem != before->problem) {
+      logger_.warning("volume cannot be used", "volume", home.volume, "why", home.problem);
+    }
+    if (!home.note.empty() && home.note != before->note) {
+      logger_.warning("volume changed", "volume", home.volume, "how", home.note);
+    }
+  }
   propose(round, SetDocument{.name = document_of_volumes(round.name),
                              .value = Bytes(to_json(changed)),
                              .replaces = homes_.of(round.name).revision,

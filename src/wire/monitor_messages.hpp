@@ -36,7 +36,11 @@ struct VolumeRow {
   std::string driver{};         // The CSI plug-in that provides it; empty: it is on this disk.
   std::string id{};             // The plug-in knows it by this.
   std::string problem{};        // Why tasks cannot use it; empty: nothing is known to be wrong.
-  CLUSTER_FIELDS(name, bytes, used_at, tasks, bytes_max, driver, id, problem)
+  std::string role{};           // Empty: it is unassigned.
+  std::uint64_t generation = 0;
+  bool is_stale = false;  // Another agent has a newer generation.
+  CLUSTER_FIELDS(name, bytes, used_at, tasks, bytes_max, driver, id, problem, role, generation,
+                 is_stale)
   friend bool operator==(const VolumeRow&, const VolumeRow&) = default;
 };
 struct VolumeRows {
@@ -59,8 +63,10 @@ enum class VolumeAction : std::uint8_t {
   discard = 3,     // Stops copying, and deletes the copy.
   // The plug-in of an external volume takes a snapshot with the name `other`.
   snapshot = 4,
+  supersede = 5,  // Marks the copy as stale, unless it has reached the generation `move`.
+  assign = 6,     // Gives the volume to the role `other`.
 };
-constexpr VolumeAction last_value(VolumeAction) { return VolumeAction::snapshot; }
+constexpr VolumeAction last_value(VolumeAction) { return VolumeAction::assign; }
 // Begins work on a volume, or asks how far it is. The response is VolumeProgress, at the work's end
 // or after `wait`. After a failure, the same request begins anew.
 struct ChangeVolume {
@@ -102,6 +108,19 @@ struct NameRows {
   friend bool operator==(const NameRows&, const NameRows&) = default;
 };
 
+// Asks an agent for the digest that the name of an image means now. The response is ImageDigest.
+struct ResolveImage {
+  std::string image;
+  std::string task{};  // Asks instead for the digest that this running task of a job uses.
+  CLUSTER_FIELDS(image, task)
+  friend bool operator==(const ResolveImage&, const ResolveImage&) = default;
+};
+struct ImageDigest {
+  std::string digest;
+  CLUSTER_FIELDS(digest)
+  friend bool operator==(const ImageDigest&, const ImageDigest&) = default;
+};
+
 struct StopAgent {
   bool kill_tasks = false;
   CLUSTER_FIELDS(kill_tasks)
@@ -112,10 +131,11 @@ struct StopAgent {
 using MonitorRequests =
     NamedTypes<ReadOnly<"getUsage", GetUsage>, ReadOnly<"getVolumes", GetVolumes>,
                Named<"removeVolume", RemoveVolume>, Named<"stopAgent", StopAgent>,
-               ReadOnly<"getNames", GetNames>, Named<"changeVolume", ChangeVolume>>;
+               ReadOnly<"getNames", GetNames>, ReadOnly<"resolveImage", ResolveImage>,
+               Named<"changeVolume", ChangeVolume>>;
 using MonitorAnswers =
     NamedTypes<Named<"usage", UsageRows>, Named<"volumes", VolumeRows>, Named<"names", NameRows>,
-               Named<"volumeProgress", VolumeProgress>>;
+               Named<"imageDigest", ImageDigest>, Named<"volumeProgress", VolumeProgress>>;
 template <In<MonitorRequests, MonitorAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -36,8 +37,28 @@ struct DeployRequest {
   JobSpec job;  // Its id is not used.
   ServiceSettings settings;
   ScheduleSettings schedule{};  // Without `times`, there is none.
-  CLUSTER_FIELDS(job, settings, schedule)
+  // The digests to pin, by the names of images. The leader looks up those that are missing, and
+  // says in `image_problem` why it could not. An empty digest prevents the look-up.
+  std::map<std::string, std::string> images{};
+  std::string image_problem{};
+  // A new schedule also gets a run for a time that has passed by at most this much.
+  Duration start_grace{};
+  bool wants_version = false;  // For a service, the response is Deployed. Older masters send Done.
+  bool is_forced = false;      // Instances may be stopped for a version that cannot fit.
+  CLUSTER_FIELDS(job, settings, schedule, images, image_problem, start_grace, wants_version,
+                 is_forced)
   friend bool operator==(const DeployRequest&, const DeployRequest&) = default;
+};
+
+// The state of a service directly after a change.
+struct Deployed {
+  std::uint32_t version = 0;  // The version that it has, or that is being deployed.
+  bool is_deploying = false;
+  bool is_rolling_back = false;  // The deployment of `version` is being undone.
+  bool is_same = false;          // The request has changed nothing.
+  std::vector<std::string> warnings{};
+  CLUSTER_FIELDS(version, is_deploying, is_rolling_back, is_same, warnings)
+  friend bool operator==(const Deployed&, const Deployed&) = default;
 };
 
 enum class ServiceAction : std::uint8_t {
@@ -56,6 +77,10 @@ enum class ServiceAction : std::uint8_t {
   // to any that has room.
   move_volumes = 9,
   cancel_move = 10,  // That of the instance `volume.instance`.
+  // The instance of `volume` uses the copies on the agent `volume.agent`; empty: it starts with
+  // this volume empty. Refused if `volume.generation` is neither 0 nor the current one.
+  use_volume = 11,
+  grow_volume = 12,  // Deploys the current version with `size` for `volume`.
 };
 // The response is Done.
 struct ChangeServiceRequest {
@@ -64,7 +89,9 @@ struct ChangeServiceRequest {
   std::uint32_t number = 0;
   bool is_forced = false;  // An ordered service may lose the majority of its instances at once.
   VolumeHome volume{};
-  CLUSTER_FIELDS(name, action, number, is_forced | named("force"), volume)
+  std::uint64_t size = 0;      // In bytes.
+  bool wants_version = false;  // If the service's record is changed, the response is Deployed.
+  CLUSTER_FIELDS(name, action, number, is_forced | named("force"), volume, size, wants_version)
   friend bool operator==(const ChangeServiceRequest&, const ChangeServiceRequest&) = default;
 };
 
@@ -87,7 +114,8 @@ struct ServiceRow {
 struct ServiceRows {
   std::vector<ServiceRow> rows{};
   std::vector<ServiceVolumes> volumes{};  // If the request asks for them.
-  CLUSTER_FIELDS(rows, volumes)
+  std::vector<VolumeHome> unassigned{};   // With them: the first volumes that belong to no role.
+  CLUSTER_FIELDS(rows, volumes, unassigned)
   friend bool operator==(const ServiceRows&, const ServiceRows&) = default;
 };
 
@@ -218,9 +246,9 @@ using ServiceRequests =
     NamedTypes<ReadOnly<"getServices", GetServices>, Named<"deploy", DeployRequest>,
                Named<"changeService", ChangeServiceRequest>, ReadOnly<"getInstances", GetInstances>,
                ReadOnly<"explain", GetExplanation>, ReadOnly<"plan", PlanRequest>>;
-using ServiceAnswers =
-    NamedTypes<Named<"services", ServiceRows>, Named<"instances", InstanceRows>,
-               Named<"explanation", Explanation>, Named<"planAnswer", PlanAnswer>>;
+using ServiceAnswers = NamedTypes<Named<"services", ServiceRows>, Named<"instances", InstanceRows>,
+                                  Named<"explanation", Explanation>,
+                                  Named<"planAnswer", PlanAnswer>, Named<"deployed", Deployed>>;
 template <In<ServiceRequests, ServiceAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 
@@ -228,7 +256,8 @@ inline constexpr bool is_admin_body<T> = true;
 
 template <>
 struct cluster::Words<cluster::wire::ServiceAction> {
-  static constexpr std::array<std::string_view, 11> all{
-      "scale",   "rollback", "pause",         "resume",       "promote",    "cancel",
-      "restart", "remove",   "forget_volume", "move_volumes", "cancel_move"};
+  static constexpr std::array<std::string_view, 13> all{
+      "scale",       "rollback",   "pause",      "resume",        "promote",
+      "cancel",      "restart",    "remove",     "forget_volume", "move_volumes",
+      "cancel_move", "use_volume", "grow_volume"};
 };

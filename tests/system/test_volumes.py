@@ -177,9 +177,12 @@ class MoveTest(VolumeTest):
         self.cluster("scale", "--force", "young", "0", check=True)
         until(lambda: self.rows("young.0.log")[0]["tasks"] == 0, 30, "the instance has ended")
         shutil.rmtree(self.path(home))
-        self.assertIn("has no directory", self.volumes("move", "young.0", "--to", other["id"]).stderr)
+        until(lambda: "it is missing" in self.cluster("doctor").stdout, 30, "the masters know")
+        self.assertIn("it is missing", self.volumes("move", "young.0", "--to", other["id"]).stderr)
 
         os.remove(self.path(home).replace("/volumes/", "/volumes.known/"))
+        self.assertIn("it is missing", self.volumes("move", "young.0", "--to", other["id"]).stderr)
+        self.volumes("use", "young.0.log", "--empty", check=True)
         self.volumes("move", "young.0", "--to", other["id"], check=True)
         self.cluster("scale", "--wait", "young", "1", timeout=90, check=True)
 

@@ -12,7 +12,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr const char* all_roles = "*";
+constexpr const char* unreserved_role = "*";
 
 Error refuse_offered(std::string why) { return {Errc::invalid_argument, std::move(why)}; }
 
@@ -20,7 +20,7 @@ Error refuse_offered(std::string why) { return {Errc::invalid_argument, std::mov
 std::string add_offered(OfferedResources& all, const std::string& role, const Resources& part) {
   if (std::string problem = rules::problem_of_role(role); !problem.empty()) return problem;
   if (part.empty()) return {};
-  Resources& sum = role == all_roles ? all.free : all.reserved[role];
+  Resources& sum = role == unreserved_role ? all.free : all.reserved[role];
   if (!sum.compatible(part)) return part.to_string() + " has another type than before";
   sum += part;
   return {};
@@ -28,11 +28,11 @@ std::string add_offered(OfferedResources& all, const std::string& role, const Re
 
 // Errors tell the column, so each role gets the whole text, with blanks for what others have.
 Result<OfferedResources> parse_offered_text(const std::string& text) {
-  std::map<std::string, std::string> texts = {{all_roles, std::string(text.size(), ' ')}};
+  std::map<std::string, std::string> texts = {{unreserved_role, std::string(text.size(), ' ')}};
   for (std::size_t at = 0; at < text.size();) {
     const std::size_t end = std::min(text.find(';', at), text.size());
     std::string entry = text.substr(at, end - at);
-    std::string role = all_roles;
+    std::string role = unreserved_role;
     const std::size_t open = entry.find('(');
     if (open < entry.find(':')) {
       const std::size_t close = entry.find(')', open);
@@ -81,7 +81,7 @@ bool is_amount(const ResourceValue& value) {
 // A role is named in one of two ways.
 std::string offered_role(const Json& one) {
   const auto reservations = one.find("reservations");
-  if (reservations == one.end() || reservations->empty()) return one.value("role", all_roles);
+  if (reservations == one.end() || reservations->empty()) return one.value("role", unreserved_role);
   return reservations->size() == 1 ? reservations->at(0).at("role").get<std::string>() : "";
 }
 

@@ -13,6 +13,7 @@
 #include "volumes/copies.hpp"
 #include "volumes/external_volumes.hpp"
 #include "volumes/moves.hpp"
+#include "volumes/ownership.hpp"
 #include "volumes/volume_finder.hpp"
 
 namespace cluster::app {
@@ -33,6 +34,9 @@ std::string state_of(const wire::VolumeRow& row, const VolumeUser* user, const A
   if (row.tasks > 0) return "in use";
   if (find_reserved(agent, row.name) != nullptr) return "reserved";
   if (user == nullptr) return "unused";
+  const bool may_be_newest = user->home.agent != agent.id.value() && !row.is_stale &&
+                             user->home.generation != 0 && row.generation >= user->home.generation;
+  if (may_be_newest || is_disputed(user->home)) return "conflict";
   return user->is_needed && user->home.agent == agent.id.value() ? "needed" : "left over";
 }
 
@@ -58,7 +62,10 @@ Listing volume_table(const VolumesOfAgents& answers, const std::vector<VolumeUse
                 {"state", "STATE"},
                 {"driver", ""},
                 {"id", ""},
-                {"problem", ""}});
+                {"problem", ""},
+                {"role", ""},
+                {"generation", ""},
+                {"stale", ""}});
   const auto text_of = [](const std::string& text) {
     return text.empty() ? Cell::none() : Cell(text);
   };
@@ -78,16 +85,19 @@ Listing volume_table(const VolumesOfAgents& answers, const std::vector<VolumeUse
                 Cell(iso_text(row.used_at),
                      row.tasks > 0 ? "now" : age_text(age_of(row.used_at)) + " ago"),
                 Cell::number(row.tasks), state_of(row, user, agent), text_of(row.driver),
-                text_of(row.id), text_of(row.problem)});
+                text_of(row.id), text_of(row.problem), text_of(row.role),
+                Cell::number(static_cast<std::int64_t>(row.generation)),
+                Cell::truth(row.is_stale)});
     }
   }
   for (const VolumeUser& user : users) {
     const std::string& agent = user.home.agent;
+    if (agent.empty()) continue;
     const auto is_its = [&](const auto& answer) { return answer.agent.id.value() == agent; };
     if (std::ranges::any_of(answers, is_its) || (!only.empty() && only != agent)) continue;
     list.add({user.home.volume, name_of(&user), number_of(&user), agent, Cell::none(), Cell::none(),
               Cell::none(), Cell::none(), Cell::none(), "no answer", Cell::none(), Cell::none(),
-              Cell::none()});
+              Cell::none(), Cell::none(), Cell::none(), Cell::none()});
   }
   return list;
 }
@@ -161,6 +171,7 @@ void add_volumes(CliCommand program) {
       "those\n"
       "that are `reserved`.");
   add_volume_moves(command, options);
+  add_volume_ownership(command, options);
   add_volume_copies(command, options);
   add_volume_backups(command, options);
 }

@@ -40,9 +40,10 @@ void import_crontab(Source&, std::vector<ImportedJob>&);
 void import_slurm(Source&, std::vector<ImportedJob>&);
 void import_chronos(Source&, std::vector<ImportedJob>&);
 
-// True if all lines are those of a crontab. Errors begin with "LINE:COLUMN: ".
+// True if the text is meant as a crontab, even if some of its lines are wrong.
 bool is_crontab(std::string_view text);
-Result<Document> read_crontab(std::string_view text);
+// Leaves out wrong lines, and adds an error for each that begins with "LINE:COLUMN: ".
+Document read_crontab(std::string_view text, std::vector<std::string>& errors);
 
 // True if a line begins with #SBATCH.
 bool is_slurm_script(std::string_view text);
@@ -71,11 +72,14 @@ bool is_shell_line(const std::vector<std::string>& before);
 // Reports that agents need an attribute, because the job will only run where it is.
 void tell_attribute(const std::string& attribute, const std::string& place, Findings&);
 
+// Reports that the job gets `mem = 0`, because its file names no amount.
+void tell_no_memory(const std::string& place, Findings&);
+
 // Lets no task of the job start, because the other system would start none either.
 void suspend(StageSpec&, const std::string& place, Findings&);
 
-// A task that writes to a persistent volume waits for its machine while that cannot be reached,
-// because a task elsewhere would begin without the data.
+// A task that writes to a persistent volume waits for its machine while that is unreachable or
+// drained, because a task elsewhere would begin without the data.
 void stay_with_volumes(StageSpec&);
 
 // Gives a task that uses the machine's own network these ports of the machine. Ports with the

@@ -13,6 +13,7 @@
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/preparation/volume_health.hpp"
+#include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/volume_names.hpp"
 #include "base/task/spec_rules.hpp"
 
@@ -25,14 +26,14 @@ std::vector<wire::VolumeRow> list_volumes(const std::string& directory, const Vo
        at.increment(error)) {
     const std::string name = at->path().filename().string();
     struct stat info {};
-    if (!rules::is_id(name) || ::lstat(at->path().c_str(), &info) != 0 || !S_ISDIR(info.st_mode)) {
+    if (!rules::is_id(name) || ::stat(at->path().c_str(), &info) != 0 || !S_ISDIR(info.st_mode)) {
       continue;
     }
     const auto used = uses.find(name);
     const VolumeUse use = used == uses.end() ? VolumeUse{} : used->second;
     // Each start of a task with this volume sets the time of its directory.
     rows.push_back({.name = name,
-                    .bytes = disk_use(at->path().string()),
+                    .bytes = disk_use(at->path().string() + "/."),
                     .used_at = WallTime(std::chrono::milliseconds(
                         info.st_mtim.tv_sec * 1000 + info.st_mtim.tv_nsec / 1'000'000)),
                     .tasks = use.tasks,
@@ -47,8 +48,20 @@ std::vector<wire::VolumeRow> list_volumes(const std::string& directory, const Vo
                     .tasks = used == uses.end() ? 0 : used->second.tasks,
                     .problem = std::move(problem)});
   }
+  for (wire::VolumeRow& row : rows) add_identity(directory, row);
   std::ranges::sort(rows, {}, &wire::VolumeRow::name);
   return rows;
+}
+
+void add_identity(const std::string& directory, wire::VolumeRow& row) {
+  const auto identity = read_identity(directory, row.name);
+  if (!identity) {
+    row.problem = identity.error().context;
+    return;
+  }
+  row.role = identity->role;
+  row.generation = identity->generation;
+  row.is_stale = identity->superseded_by != 0;
 }
 
 Result<void> remove_volume(const std::string& directory, const std::string& name) {
@@ -61,12 +74,14 @@ Result<void> remove_volume(const std::string& directory, const std::string& name
   remove_tree(doomed);                                 // Left by an earlier attempt.
   if (std::rename((directory + "/" + name).c_str(), doomed.c_str()) != 0) {
     const int code = errno;
-    if (code == ENOENT && forget_volume(directory, name)) return {};
+    if (code == ENOENT && forget_volume(directory, name)) return remove_identity(directory, name);
     if (code == ENOENT) return Error{Errc::not_found, "this agent has no volume " + name};
     return Error{Errc::storage, "cannot remove the volume " + name + ": " + std::strerror(code)};
   }
   forget_volume(directory, name);
-  if (remove_tree(doomed)) return {};
+  // On a full disk, the roles of its snapshots can be stored only after its files are gone.
+  const bool has_identity = !remove_identity(directory, name);
+  if (remove_tree(doomed)) return has_identity ? remove_identity(directory, name) : Result<void>();
   return Error{Errc::storage, "some files of the volume " + name + " are left in " + doomed};
 }
 

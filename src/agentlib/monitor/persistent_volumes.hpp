@@ -19,8 +19,10 @@ struct VolumeUse {
 using VolumeUses = std::map<std::string, VolumeUse>;
 
 std::vector<wire::VolumeRow> list_volumes(const std::string& directory, const VolumeUses& uses);
+// Fills in the role and the generation.
+void add_identity(const std::string& directory, wire::VolumeRow& row);
 
-// Deletes a volume that no task uses.
+// Deletes a volume that no task uses. If it is a link, the files at its target stay.
 Result<void> remove_volume(const std::string& directory, const std::string& name);
 
 }  // namespace cluster::agentlib

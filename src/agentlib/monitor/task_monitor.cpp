@@ -8,6 +8,7 @@
 #include "agentlib/monitor/persistent_volumes.hpp"
 #include "agentlib/monitor/unused_resources.hpp"
 #include "agentlib/monitor/usage_metrics.hpp"
+#include "agentlib/volumes/volume_inventory.hpp"
 #include "wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
@@ -154,6 +155,14 @@ bool TaskMonitor::serve(const wire::AdminBody& request, Answer answer) {
   } else if (const auto* change = request.get_if<wire::ChangeVolume>();
              change != nullptr && change->action == wire::VolumeAction::snapshot) {
     snapshot_for(*change, std::move(answer));
+  } else if (change != nullptr && options_.inventory &&
+             (change->action == wire::VolumeAction::supersede ||
+              change->action == wire::VolumeAction::assign)) {
+    answer_later(std::move(answer), [inventory = options_.inventory, asked = *change] {
+      const auto changed = inventory->change(asked);
+      return changed ? Result<wire::AdminBody>(wire::VolumeProgress{.is_done = true})
+                     : changed.error();
+    });
   } else {
     return false;
   }
@@ -187,14 +196,17 @@ void TaskMonitor::remove_volume_for(const std::string& name, Answer answer) {
   }
   if (options_.holds->has(name)) return answer(held(name));
   if (has_external(name)) {
-    return answer_later(std::move(answer), [external = options_.external, name] {
-      const auto removed = external->remove(name);
-      return removed ? Result<wire::AdminBody>(wire::Done{}) : removed.error();
-    });
+    return answer_later(std::move(answer),
+                        [external = options_.external, inventory = options_.inventory, name] {
+                          const auto removed = external->remove(name);
+                          if (inventory) inventory->refresh();
+                          return removed ? Result<wire::AdminBody>(wire::Done{}) : removed.error();
+                        });
   }
   host_.post_background([&host = host_, directory = options_.directory + "/volumes", name,
-                         answer = std::move(answer)] {
+                         inventory = options_.inventory, answer = std::move(answer)] {
     auto removed = remove_volume(directory, name);
+    if (inventory) inventory->refresh();
     host.post([answer, removed = std::move(removed)] {
       answer(removed ? Result<wire::AdminBody>(wire::Done{}) : removed.error());
     });

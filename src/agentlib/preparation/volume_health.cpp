@@ -30,6 +30,11 @@ std::string why_volume_is_full(const std::string& path) {
 
 }  // namespace
 
+OwnedFile open_volume_marks(const std::string& directory) {
+  ::mkdir(marks_directory(directory).c_str(), 0755);
+  return OwnedFile(::open(marks_directory(directory).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+}
+
 void remember_volume(const std::string& directory, const std::string& name) {
   ::mkdir(marks_directory(directory).c_str(), 0755);
   const std::string mark = marks_directory(directory) + "/" + name;
@@ -54,8 +59,16 @@ std::vector<std::string> remembered_volumes(const std::string& directory) {
 std::string why_volume_is_missing(const std::string& directory, const std::string& name) {
   const std::string path = directory + "/" + name;
   struct stat info {};
-  if (::stat(path.c_str(), &info) == 0) return {};
+  if (::stat(path.c_str(), &info) == 0) {
+    return S_ISDIR(info.st_mode) ? "" : "it is missing: " + path + " does not lead to a directory";
+  }
   const int code = errno;
+  std::error_code no_link;
+  const std::string target = std::filesystem::read_symlink(path, no_link).string();
+  if (!no_link) {
+    return "it is missing: " + path + " is a link to " + target +
+           ", which cannot be read: " + std::strerror(code) + "; mount its disk";
+  }
   if (::access((marks_directory(directory) + "/" + name).c_str(), F_OK) != 0) return {};
   if (code != ENOENT) return "its disk fails: cannot read " + path + ": " + std::strerror(code);
   return "it is missing: " + path +

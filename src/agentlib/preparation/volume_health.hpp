@@ -8,10 +8,12 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/files/owned_file.hpp"
 #include "cluster/task_settings.hpp"
 
 namespace cluster::agentlib {
 
+OwnedFile open_volume_marks(const std::string& directory);  // Creates their directory if needed.
 void remember_volume(const std::string& directory, const std::string& name);
 // Call it when a volume is deleted or renamed. Returns false if it was not remembered.
 bool forget_volume(const std::string& directory, const std::string& name);

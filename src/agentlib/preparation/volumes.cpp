@@ -17,6 +17,8 @@
 #include "agentlib/files/host_file.hpp"
 #include "agentlib/files/layered_files.hpp"
 #include "agentlib/preparation/volume_health.hpp"
+#include "agentlib/volumes/identity_files.hpp"
+#include "agentlib/volumes/volume_inventory.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 
@@ -161,27 +163,35 @@ class VolumePreparation {
       return Error{Errc::invalid_argument,
                    name + " is an external volume; give it its csi, or choose another name"};
     }
-    std::string problem = why_volume_is_missing(options_.directory, name);
-    if (problem.empty() && !volume.read_only) {
-      problem = why_volume_is_read_only(options_.directory, name);
-    }
-    // The agent's other tasks can run, so this is no failure of its disk.
-    if (!problem.empty()) return Error{Errc::permission, std::move(problem)};
-    auto path = find_persistent(name, volume.target);
-    if (path) remember_volume(options_.directory, name);
-    return path;
-  }
-
-  Result<std::string> find_persistent(const std::string& name, const std::string& target) {
     if (!rules::is_id(name)) {
       return Error{Errc::invalid_argument, "\"" + name +
                                                "\" is no name for a persistent volume: use up to "
                                                "255 letters, digits, '.', '_' and '-'"};
     }
+    std::string problem = volume.read_only ? "" : why_volume_is_read_only(options_.directory, name);
+    // The agent's other tasks can run, so this is no failure of its disk.
+    if (!problem.empty()) return Error{Errc::permission, std::move(problem)};
+    const auto claim = claim_of_task(task_, name);
+    if (!claim) return claim.error();
+    if (auto claimed = claim_local_volume(options_.directory, name, *claim); !claimed)
+      return claimed.error();
+    auto path = find_persistent(name, volume.target);
+    if (!path) return path;
+    remember_volume(options_.directory, name);
+    // An operator may have replaced the directory by a link to another disk.
+    std::error_code error;
+    if (!std::filesystem::is_symlink(*path, error)) return path;
+    std::string target = std::filesystem::canonical(*path, error).string();
+    if (error) return system_error("follow the link " + *path, error.value());
+    return target;
+  }
+
+  Result<std::string> find_persistent(const std::string& name, const std::string& target) {
     const std::string path = options_.directory + "/" + name;
     struct stat info {};
     std::vector<std::string> contents;
-    if (image_ != nullptr && ::lstat(path.c_str(), &info) != 0) {
+    const bool is_new = ::lstat(path.c_str(), &info) != 0;
+    if (image_ != nullptr && is_new) {
       contents = LayeredFiles(image_->layers).find_directory(target);
     }
     if (!contents.empty()) {
@@ -191,6 +201,12 @@ class VolumePreparation {
       prepared_.created.push_back(path);
     } else if (errno != EEXIST) {
       return system_error("create " + path, errno);
+    }
+    if (is_new) {  // After a power failure, the masters must not expect a volume that is not there.
+      const OwnedFile parent(
+          ::open(options_.directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+      if (!parent || ::fsync(parent.get()) != 0)
+        return system_error("sync " + options_.directory, errno);
     }
     ::utimensat(AT_FDCWD, path.c_str(), nullptr, 0);  // `cluster volumes` shows it as the last use.
     return path;
@@ -263,7 +279,11 @@ Result<PreparedVolumes> prepare_volumes(const TaskSpec& task, const std::string&
   if (task.settings.volumes.empty()) return PreparedVolumes{};
   auto root = ConfinedDirectory::open(sandbox);
   if (!root) return std::move(root).error();
-  return VolumePreparation(task, sandbox, options, *std::move(root), image, cancel).run();
+  auto prepared = VolumePreparation(task, sandbox, options, *std::move(root), image, cancel).run();
+  const bool has_persistent =
+      std::ranges::count(task.settings.volumes, VolumeKind::persistent, &VolumeMount::kind) > 0;
+  if (options.inventory && has_persistent) options.inventory->refresh();
+  return prepared;
 }
 
 std::string place_of_unfinished(const std::string& directory) {

@@ -19,6 +19,7 @@
 namespace cluster::agentlib {
 
 class ExternalVolumes;
+class VolumeInventory;
 
 struct VolumeOptions {
   std::string directory;                  // Holds the persistent volumes; absolute.
@@ -26,6 +27,7 @@ struct VolumeOptions {
   bool has_mounts = true;  // False: tasks without an image get links instead of mounts.
   std::shared_ptr<VolumeHolds> holds = std::make_shared<VolumeHolds>();  // Never null.
   std::shared_ptr<ExternalVolumes> external{};                           // Null: there are none.
+  std::shared_ptr<VolumeInventory> inventory{};  // Null: nobody is told about volumes.
 };
 
 struct PreparedVolumes {

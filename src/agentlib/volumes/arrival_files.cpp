@@ -12,6 +12,7 @@
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/preparation/volume_health.hpp"
+#include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/volume_names.hpp"
 
 namespace cluster::agentlib {
@@ -60,6 +61,7 @@ Result<void> take_incoming(const std::string& directory, const std::string& volu
   const std::string path = directory + "/" + volume;
   const std::string copy = name_of_incoming(path);
   if (::access(copy.c_str(), F_OK) == 0) {
+    if (auto reset = reset_identity(directory, volume); !reset) return reset;
     if (std::rename(path.c_str(), name_of_replaced(path).c_str()) != 0 && errno != ENOENT) {
       return system_error("give " + path + " another name", errno);
     }

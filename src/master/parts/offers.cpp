@@ -15,9 +15,11 @@
 #include "master/parts/secrets.hpp"
 #include "master/parts/tasks.hpp"
 #include "master/parts/validation.hpp"
+#include "master/parts/volume_claims.hpp"
 #include "master/saturating.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/holdings.hpp"
+#include "registry/state/quota_rules.hpp"
 #include "registry/state/task_volumes.hpp"
 #include "wire/spec_codec.hpp"
 
@@ -268,6 +270,9 @@ void Offers::perform(Timestamp at, std::uint64_t accept, const wire::OfferOperat
   row.framework = asked.is_told ? accepted.framework : FrameworkId();
   row.since = at.wall;
   std::string problem = problem_of(accepted, row);
+  if (problem.empty() && row.kind == OperationRecord::Kind::create_volume) {
+    problem = problem_of_volume_operation(parts_.agents.volumes(), row);
+  }
   if (problem.empty()) problem = accepted.left.perform(row);
   if (!problem.empty()) {
     if (asked.is_told) {
@@ -382,6 +387,16 @@ void Offers::launch_claimed(Timestamp at, const FrameworkId& framework, const Ag
     return begin(at, framework, agent, spec, std::move(bytes), account, {}, effects);
   }
   parts_.allocator.recover(framework, agent, spec.resources, Time::min(), account);
+  // No other agent, and no later attempt, would give a batch the volume of a service.
+  const JobRecord* job = spec.job ? parts_.state.find(spec.job->job) : nullptr;
+  if (job != nullptr && !job->stages.empty()) {
+    if (std::string why = registry::foreign_volume(parts_.state, spec); !why.empty()) {
+      effects.propose(FailJob{.job = job->spec.id,
+                              .stage = job->spec.stages[spec.job->stage].name,
+                              .reason = std::move(why),
+                              .at = at.wall});
+    }
+  }
   on_change(at);
 }
 
@@ -411,6 +426,12 @@ bool Offers::admit(Timestamp at, const FrameworkId& framework, const AgentId& ag
   if (problem.empty()) problem = problem_of_secrets(parts_, agent, spec.settings);
   if (problem.empty()) problem = registry::foreign_volume(parts_.state, spec);
   if (problem.empty()) problem = reserved_volume(parts_.state.find(agent), spec, part);
+  // Jobs are checked when they are submitted. An executor and its tasks share their resources.
+  if (problem.empty() && !spec.job && !spec.settings.is_executor &&
+      spec.settings.executor.empty()) {
+    problem =
+        registry::problem_of_quota(parts_.state, frameworks.role_of(framework), spec.resources);
+  }
   // An executor that this call launched is known already.
   const TaskId executor(spec.settings.executor);
   if (problem.empty() && executor && parts_.tasks.agent_of({framework, executor}) != agent) {
@@ -447,7 +468,7 @@ void Offers::begin(Timestamp at, const FrameworkId& framework, const AgentId& ag
                     .job = spec.job,
                     .spec = std::move(encoded)};
   details.steps.clear();
-  details.unreachable_max = std::max(spec.settings.unreachable_max, Duration::zero());
+  details.unreachable_max = unreachable_max_of(parts_.state, spec);
   record.details = std::move(details);
   parts_.tasks.launch(at, std::move(record), account, effects);
 }

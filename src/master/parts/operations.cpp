@@ -4,6 +4,7 @@
 
 #include "master/parts/agents.hpp"
 #include "master/parts/frameworks.hpp"
+#include "master/parts/volume_claims.hpp"
 
 namespace cluster::master {
 
@@ -40,6 +41,11 @@ void Operations::ask(const Operation& row, Effects& effects) const {
   if (row.state != Operation::State::pending || row.kind != Operation::Kind::destroy_volume) return;
   const SessionId session = parts_.agents.session_of(row.agent);
   if (!session || !parts_.agents.removes_volumes(row.agent)) return;
+  if (std::string why = problem_of_volume_operation(parts_.agents.volumes(), row); !why.empty()) {
+    parts_.logger.warning("a volume is not removed", "agent", row.agent, "why", why);
+    return effects.propose(
+        EndOperation{.operation = row.id, .message = std::move(why), .at = row.since});
+  }
   effects.send(session, wire::AgentMessage(wire::RemoveAgentVolume{row.volume.id.value()}));
 }
 

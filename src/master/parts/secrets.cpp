@@ -6,6 +6,7 @@
 #include "master/parts/activity.hpp"
 #include "master/parts/agents.hpp"
 #include "master/parts/sessions.hpp"
+#include "master/parts/volume_claims.hpp"
 #include "registry/state/task_secrets.hpp"
 #include "wire/spec_codec.hpp"
 
@@ -58,7 +59,9 @@ void send_task(Timestamp at, const Parts& parts, const TaskRecord& task, bool is
   if (!session) return;  // The task is sent when the agent registers.
   const TaskSettings settings = settings_with_secrets(task.spec);
   if (is_known && settings.secrets.empty()) return;
-  wire::RunTask run{.framework = task.key.framework, .task = task.key.task, .spec = task.spec};
+  wire::RunTask run{.framework = task.key.framework,
+                    .task = task.key.task,
+                    .spec = spec_with_claims(parts.state, parts.agents.volumes(), task)};
   if (!settings.secrets.empty()) {
     auto secrets = open_secrets(parts, task.agent, settings);
     if (!secrets) {

@@ -4,10 +4,29 @@
 #include "registry/state/access_objects.hpp"
 
 namespace cluster::operators {
+namespace {
+
+std::vector<VolumeHome> unassigned_volumes(const master::LiveView& live) {
+  constexpr std::size_t listed_max = 1000;
+  std::vector<VolumeHome> found;
+  for (const auto& [agent, report] : live.volumes) {
+    for (const auto& [name, copy] : report->copies) {
+      if (!copy.exists || !copy.identity.role.empty() || copy.identity.superseded_by != 0) continue;
+      if (found.size() == listed_max) return found;
+      found.push_back({.volume = name, .agent = agent.value()});
+    }
+  }
+  return found;
+}
+
+}  // namespace
 
 wire::ServiceRows service_rows(const View& view, const wire::GetServices& request,
                                const registry::CallerRights& rights) {
   wire::ServiceRows response;
+  if (request.volumes && request.name.empty() && rights.allows(Right::agents, {})) {
+    response.unassigned = unassigned_volumes(view.live);
+  }
   for (const auto& [name, document] : view.state.documents) {
     if (const auto owner = request.volumes ? service_of_volumes(name) : std::nullopt) {
       if (!rights.allows(Right::view, registry::object_of(JobId(*owner)))) continue;

@@ -7,12 +7,39 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "cluster/task.hpp"
+#include "model/service.hpp"
 #include "model/service_volumes.hpp"
 #include "registry/state/cluster_state.hpp"
 
 namespace cluster::registry {
+
+// These two return an empty record if there is none that can be read.
+inline ServiceVolumes find_service_volumes(const ClusterState& state, const std::string& service) {
+  const DocumentRecord* document = state.documents().get(document_of_volumes(service));
+  if (document == nullptr) return {};
+  auto volumes = parse_service_volumes(document->value.view());
+  return volumes ? *std::move(volumes) : ServiceVolumes();
+}
+inline ServiceRecord find_service_record(const ClusterState& state, const std::string& service) {
+  const DocumentRecord* document = state.documents().get(document_of_service(service));
+  if (document == nullptr) return {};
+  auto record = parse_service_record(document->value.view());
+  return record ? *std::move(record) : ServiceRecord();
+}
+
+// Returns the roles of all versions. Whoever has changed the role had the permissions for both.
+inline std::vector<std::string> roles_of_service(const ClusterState& state,
+                                                 const ServiceRecord& service) {
+  std::vector<std::string> roles;
+  for (const ServiceVersion& version : service.versions) {
+    if (const JobRecord* job = state.find(JobId(version.job)))
+      roles.push_back(role_of(job->spec.stages.front()));
+  }
+  return roles;
+}
 
 struct OwnedVolume {
   ServiceVolumes volumes;  // All volumes of its service.
@@ -23,15 +50,12 @@ struct OwnedVolume {
 inline std::optional<OwnedVolume> find_owned_volume(const ClusterState& state,
                                                     std::string_view name) {
   const auto owner = owner_of_volume(name);
-  const DocumentRecord* document =
-      owner ? state.documents().get(document_of_volumes(*owner)) : nullptr;
-  if (document == nullptr) return std::nullopt;
-  auto known = parse_service_volumes(document->value.view());
-  if (!known) return std::nullopt;
-  const auto home = std::ranges::find(known->homes, name, &VolumeHome::volume);
-  if (home == known->homes.end()) return std::nullopt;
+  if (!owner) return std::nullopt;
+  ServiceVolumes known = find_service_volumes(state, *owner);
+  const auto home = std::ranges::find(known.homes, name, &VolumeHome::volume);
+  if (home == known.homes.end()) return std::nullopt;
   const std::uint32_t instance = home->instance;
-  return OwnedVolume{*std::move(known), instance};
+  return OwnedVolume{std::move(known), instance};
 }
 
 // Says which volume of the task belongs to an instance of another service; empty if none does. So

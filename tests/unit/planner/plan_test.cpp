@@ -82,7 +82,7 @@ TEST_CASE("a plan says which services are interrupted because of their volumes",
   world.steps({.deploy = {}, .drain = {"a", "b"}});
   CHECK_THAT(world.summary, !Contains(note));  // Nothing replaces it.
   world.steps({.deploy = {}, .drain = {world.state.tasks().begin()->second.agent.value()}});
-  CHECK_THAT(world.summary, Catch::EndsWith(note));
+  CHECK_THAT(world.summary, Contains(note + "; warning: db would start with an empty"));
 }
 
 TEST_CASE("plans and explanations say which instances stay with their volumes", "[planner]") {
@@ -151,6 +151,16 @@ TEST_CASE("the plan of a batch shows which stages wait", "[planner]") {
   CHECK(world.steps(to_deploy(job)) ==
         Lines{"start count.main.0.1 ->a", "start count.main.1.1 ->a", "wait count.sum.0.1"});
   CHECK(world.summary == "2 tasks start, 1 task waits");
+}
+
+TEST_CASE("many waiting tasks of other jobs do not hide those of a plan", "[planner]") {
+  PlannerWorld world;
+  world.add("a", "cpus:1");
+  world.submit(service_job("many", 1500, "cpus:2"));
+  JobSpec job = service_job("mine", 1, "cpus:2");
+  job.kind = JobKind::batch;
+  world.steps(to_deploy(job));
+  CHECK_THAT(world.summary, Contains("1 task waits"));
 }
 
 TEST_CASE("a plan that makes no sense is refused", "[planner]") {

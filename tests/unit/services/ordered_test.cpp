@@ -3,6 +3,10 @@
 #include <string>
 #include <utility>
 
+#include "jobs/task.hpp"
+#include "jobs/volume_reservations.hpp"
+#include "master/parts/volume_claims.hpp"
+#include "registry/state/format.hpp"
 #include "services/core.hpp"
 #include "services/move_requests.hpp"
 #include "tests/unit/services/world.hpp"
@@ -83,6 +87,71 @@ TEST_CASE("an instance of an ordered service starts when all before it are ready
   }
   CHECK(world.ready("db") == 3);
   CHECK(world.deployment("db") == DeploymentState::succeeded);
+}
+
+TEST_CASE("members that need a quorum start together if they have data, or with parallel_start") {
+  OrderedWorld world;
+  const bool has_data = GENERATE(true, false);
+  if (has_data) {
+    world.start(3);
+    REQUIRE(world.scale(0).empty());
+    world.run(40);
+    REQUIRE(world.running.empty());
+  }
+
+  REQUIRE(world.deploy(world.database("hang", 4), {.parallel_start = !has_data}).empty());
+  world.run(20);
+
+  CHECK(world.running.size() == (has_data ? 3 : 4));
+}
+
+TEST_CASE("by default, only ordered instances run on while their agent is unreachable") {
+  OrderedWorld world;
+  JobSpec spec = world.database("one", 1);
+  const bool is_ordered = spec.stages.front().settings.ordered = GENERATE(true, false);
+  REQUIRE(world.deploy(spec).empty());
+  TaskSpec task = jobs::task_of(world.state.find(JobId("db.1"))->spec, {JobId("db.1"), 0, 0, 1});
+
+  CHECK(master::unreachable_max_of(world.state, task) ==
+        (is_ordered ? pinned_unreachable_max : Duration()));
+  task.settings.unreachable_max = milliseconds(5);
+  CHECK(master::unreachable_max_of(world.state, task) == milliseconds(5));
+}
+
+TEST_CASE(
+    "an instance's resources stay reserved during a move and at scale 0, and its disk for good") {
+  OrderedWorld world;
+  world.apply(RaiseFormat{.format = registry::format_of_volume_identities});
+  JobSpec sized = world.database("one", 1);
+  sized.stages.front().settings.volumes.front().size_max = 600 << 20;
+  const Resources all = sized.stages.front().resources = *Resources::parse("cpus:1;disk:600");
+  REQUIRE(world.deploy(sized).empty());
+  const auto free_on = [&](const std::string& agent) {
+    world.run(20);
+    Allocator allocator;
+    allocator.add_framework(jobs_framework(), "*");
+    allocator.add_agent(AgentId(agent), all);
+    const jobs::Homes homes(world.state);
+    const auto never = [](const auto&...) { return false; };
+    jobs::VolumeReservations(world.state, homes).update(allocator, {never, never});
+    return allocator.available(AgentId(agent)).to_string();
+  };
+  CHECK(free_on("a0") == all.to_string());  // The task holds them.
+
+  world.on_volume = [](const VolumeRequest& request) {
+    return wire::VolumeProgress{.is_done = request.change.action != wire::VolumeAction::fetch_rest};
+  };
+  REQUIRE(world.ask_about(0, Action::move_volumes, "a3").empty());
+  CHECK(free_on("a0").empty());
+  CHECK(free_on("a3").empty());
+
+  REQUIRE(world.ask_about(0, Action::cancel_move).empty());
+  REQUIRE(world.scale(0).empty());
+  CHECK(free_on("a0").empty());
+  CHECK(free_on("a3") == all.to_string());
+
+  REQUIRE(world.change("db", Action::remove).empty());
+  CHECK(free_on("a0") == "cpus:1");
 }
 
 TEST_CASE("a new version takes over the numbers one by one") {

@@ -41,10 +41,10 @@ inline constexpr FieldTable deployment_fields{
       {without_effect, "revisionHistoryLimit", no_history}}}};
 inline constexpr FieldTable stateful_set_fields{
     "StatefulSet",
-    {{{converted, "replicas template updateStrategy minReadySeconds volumeClaimTemplates selector"},
+    {{{converted,
+       "replicas template updateStrategy minReadySeconds volumeClaimTemplates selector "
+       "podManagementPolicy"},
       {without_effect, "revisionHistoryLimit", no_history},
-      {without_effect, "podManagementPolicy",
-       "instances with volumes of their own start one by one, and others together"},
       {without_effect, "persistentVolumeClaimRetentionPolicy",
        "volumes stay until `cluster volumes --remove`"},
       {unsupported, "serviceName", "an instance has no name of its own"},

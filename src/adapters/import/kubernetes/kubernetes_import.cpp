@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "adapters/import/formats.hpp"
+#include "adapters/import/kubernetes/kubernetes_cron.hpp"
 #include "adapters/import/kubernetes/kubernetes_failures.hpp"
 #include "adapters/import/kubernetes/kubernetes_ingress.hpp"
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
@@ -158,6 +159,9 @@ class WorkloadReader {
       pod_.volumes[name.get<std::string>()].mount = std::move(volume);
       stage_.settings.ordered = true;
     });
+    // Instances without volumes of their own start together in any case.
+    const bool is_parallel = in.text("podManagementPolicy") == "Parallel";
+    workload_.job.settings.parallel_start = is_parallel && stage_.settings.ordered;
     if (!stage_.settings.ordered) {
       // One instance after the other ends before its successor starts.
       deployment().healthy_min = 100 * (stage_.instances - 1) / stage_.instances;
@@ -208,6 +212,7 @@ class WorkloadReader {
                               .overlap = policy == "Forbid"    ? RunOverlap::skip
                                          : policy == "Replace" ? RunOverlap::replace
                                                                : RunOverlap::allow};
+    translate_kubernetes_cron(workload_.job.schedule);
     read_lateness(in);
     if (in.truth("suspend", false)) suspend(stage_, in.place_of("suspend"), findings_);
     FieldReader<job_template_fields> job(in, "jobTemplate");

@@ -1,0 +1,47 @@
+// Stores the identity of each persistent volume (model/volume_identity.hpp) in a file beside it,
+// where no task can reach it. `directory` holds the agent's volumes.
+//
+// A copy without such a file has the role of the volume whose name it extends: "data.monday" has
+// that of "data".
+//
+// Threads: these functions block, may be called from any thread, and make their changes durable.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "cluster/result.hpp"
+#include "model/volume_identity.hpp"
+
+namespace cluster::agentlib {
+
+// Returns an identity without an id if there is no file.
+Result<VolumeIdentity> read_identity(const std::string& directory, const std::string& name);
+// Examines a volume on this machine's disk. Gives it an id if it has none.
+VolumeCopy inspect_volume(const std::string& directory, const std::string& name);
+
+// Checks the claim of a task that is about to start, and stores the result. The caller then creates
+// the volume if it does not exist.
+Result<void> claim_local_volume(const std::string& directory, const std::string& name,
+                                const VolumeClaim&);
+// The same for an external volume. `is_known`: this agent has used it before.
+Result<void> claim_external_volume(const std::string& directory, const std::string& name,
+                                   VolumeClaim, bool is_known);
+
+// Call it when a restore replaces the volume's files, before a task can write. A stale copy stays
+// stale.
+Result<void> raise_generation(const std::string& directory, const std::string& name);
+Result<void> supersede_volume(const std::string& directory, const std::string& name,
+                              std::uint64_t generation);
+// Call it before a copy from another agent takes the volume's place.
+Result<void> reset_identity(const std::string& directory, const std::string& name);
+// Call it after the volume was deleted. Its snapshots keep their role.
+Result<void> remove_identity(const std::string& directory, const std::string& name);
+
+Result<void> assign_role(const std::string& directory, const std::string& name,
+                         const std::string& role);
+// Gives the new copy `to` the role of the volume `from`.
+Result<void> inherit_role(const std::string& directory, const std::string& from,
+                          const std::string& to);
+
+}  // namespace cluster::agentlib

@@ -1,0 +1,23 @@
+// Tells agents which volumes a task expects (model/volume_identity.hpp), and protects volumes from
+// the operations of frameworks.
+#pragma once
+
+#include <string>
+
+#include "master/volume_reports.hpp"
+#include "registry/state/cluster_state.hpp"
+
+namespace cluster::master {
+
+// Returns the task's spec with its claims. They replace any that a framework has written itself.
+Bytes spec_with_claims(const ClusterState&, const VolumeReports&, const TaskRecord&);
+
+// Returns how long the task runs on while its agent is unreachable. An instance of an ordered
+// service can run nowhere else, so by default it is not given up.
+Duration unreachable_max_of(const ClusterState&, const TaskSpec&);
+
+// Says why the agent's volume is not the one that this operation creates or destroys; empty if it
+// is. Masters that were restored from a backup repeat operations that have long been carried out.
+std::string problem_of_volume_operation(const VolumeReports&, const OperationRecord&);
+
+}  // namespace cluster::master

@@ -1,0 +1,60 @@
+#include "master/volume_reports.hpp"
+
+#include <utility>
+
+#include "base/check.hpp"
+
+namespace cluster::master {
+
+void VolumeReports::set(const AgentId& agent, std::string_view json) {
+  std::set<std::string> names;
+  if (const VolumeReport* before = of(agent)) {
+    for (const auto& [name, copy] : before->copies) names.insert(name);
+  }
+  remove(agent);
+  if (json.empty()) return;
+  auto report = parse_volume_report(json);
+  if (!report) return;
+  for (const auto& [name, copy] : report->copies) {
+    holders_[name].insert(agent);
+    names.insert(name);
+  }
+  reports_[agent] = std::make_shared<const VolumeReport>(*std::move(report));
+  if (observer_) observer_(agent, names);
+}
+
+void VolumeReports::remove(const AgentId& agent) {
+  const auto report = reports_.extract(agent);
+  if (!report) return;
+  for (const auto& [name, copy] : report.mapped()->copies) {
+    std::set<AgentId>& holders = holders_[name];
+    holders.erase(agent);
+    if (holders.empty()) holders_.erase(name);
+  }
+}
+
+const VolumeReport* VolumeReports::of(const AgentId& agent) const {
+  const auto found = reports_.find(agent);
+  return found == reports_.end() ? nullptr : found->second.get();
+}
+
+const VolumeCopy* VolumeReports::find(const AgentId& agent, const std::string& volume) const {
+  const VolumeReport* report = of(agent);
+  if (report == nullptr) return nullptr;
+  const auto found = report->copies.find(volume);
+  return found == report->copies.end() ? nullptr : &found->second;
+}
+
+std::map<AgentId, const VolumeCopy*> VolumeReports::copies_of(const std::string& volume) const {
+  std::map<AgentId, const VolumeCopy*> copies;
+  const auto holders = holders_.find(volume);
+  if (holders == holders_.end()) return copies;
+  for (const AgentId& agent : holders->second) {
+    const VolumeCopy* copy = find(agent, volume);
+    CLUSTER_CHECK(copy != nullptr, "a holder has reported the volume", agent, volume);
+    copies.emplace(agent, copy);
+  }
+  return copies;
+}
+
+}  // namespace cluster::master

@@ -1,0 +1,40 @@
+// The volumes that connected agents have reported to this leader.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "cluster/types.hpp"
+#include "model/volume_identity.hpp"
+
+namespace cluster::master {
+
+class VolumeReports {
+ public:
+  using ByAgent = std::map<AgentId, std::shared_ptr<const VolumeReport>>;
+  // Receives the names of the volumes that the agent has or had.
+  using Observer = std::function<void(const AgentId&, const std::set<std::string>& volumes)>;
+
+  void set_observer(Observer observer) { observer_ = std::move(observer); }
+
+  // Replaces the agent's report. An empty or unreadable one counts as none.
+  void set(const AgentId&, std::string_view json);
+  void remove(const AgentId&);
+
+  // Returns null if the agent is not connected, or is too old to report its volumes.
+  const VolumeReport* of(const AgentId&) const;
+  const VolumeCopy* find(const AgentId&, const std::string& volume) const;
+  std::map<AgentId, const VolumeCopy*> copies_of(const std::string& volume) const;
+  const ByAgent& all() const { return reports_; }
+
+ private:
+  ByAgent reports_;
+  std::map<std::string, std::set<AgentId>> holders_;  // By volume.
+  Observer observer_;
+};
+
+}  // namespace cluster::master

@@ -1,0 +1,38 @@
+// link: cluster::model
+// Identities, reports and claims of volumes: whatever is read can be written and judged.
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/check.hpp"
+#include "model/volume_identity.hpp"
+
+using namespace cluster;
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  if (const auto identity = parse_volume_identity(text)) {
+    CLUSTER_CHECK(parse_volume_identity(to_json(*identity)).value() == *identity,
+                  "it is read again");
+  }
+  const auto report = parse_volume_report(text);
+  const auto claims = parse_volume_claims(text);
+  if (!report || !claims) return 0;
+  for (const auto& [name, copy] : report->copies) {
+    for (const auto& [claimed, claim] : claims->volumes) {
+      const auto admitted = admit_claim(name, claim, copy);
+      CLUSTER_CHECK(!admitted || admitted->identity.generation >= copy.identity.generation,
+                    "generations only grow");
+    }
+  }
+  return 0;
+}
+
+std::vector<std::string> fuzz_corpus() {
+  return {
+      to_json(VolumeIdentity{.id = "5f0c", .generation = 2, .superseded_by = 3, .role = "a"}),
+      R"({"copies":{"v":{"exists":true,"identity":{"id":"x","generation":1,"superseded_by":2}}},)"
+      R"("volumes":{"v":{"id":"x","generation":2,"origin":"empty"},)"
+      R"("w":{"generation":3,"origin":"chosen","csi":{"topology":[{"zone":"a"}]}}}})"};
+}

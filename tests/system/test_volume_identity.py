@@ -1,0 +1,227 @@
+"""An instance starts on its newest data, or waits and says why. Volumes belong to roles, and the
+resources of a stopped instance stay reserved."""
+import glob
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import unittest
+
+from harness import PROGRAM, ClusterTest, program, until
+
+DEPLOYMENT = """
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: imported}
+spec:
+  selector: {matchLabels: {app: db}}
+  template:
+    metadata: {labels: {app: db}}
+    spec:
+      containers: [{name: db, image: "postgres:16", volumeMounts: [{name: d, mountPath: /data}]}]
+      volumes: [{name: d, persistentVolumeClaim: {claimName: pgdata}}]
+"""
+
+
+class VolumeTest(ClusterTest):
+    def run_ok(self, *arguments):
+        return self.cluster(*arguments, timeout=90, check=True).stdout
+
+    def write(self, name, text):
+        path = pathlib.Path(self.cluster.base, name)
+        path.write_text(text)
+        return str(path)
+
+    def deploy(self, name, more="ordered = true\ncpus = 0.1", volume="data:/data", options=("--wait",)):
+        """Each start adds a line to the file `starts` in the volume."""
+        self.run_ok("deploy", *options, self.write(name + ".toml", f"""
+            name = "{name}"
+            kind = "service"
+            shell = "echo >> data/starts; exec sleep 100000"
+            volumes = ["{volume}"]
+            mem = 16
+            deployment = {{ healthy_for = "100ms" }}
+            {more}"""))
+
+    def remove(self, name):
+        self.run_ok("kill", name)
+        until(lambda: name not in [row["name"] for row in self.cluster.json("services")], 30, "it is removed")
+
+    def used(self, volume):
+        return until(lambda: [row for row in self.cluster.json("volumes")
+                              if (row["name"], row["state"]) == (volume, "in use")], 30, "a task uses it")[0]
+
+    def path(self, host, volume):
+        return pathlib.Path(self.cluster.directory, host, "volumes", volume)
+
+    def await_starts(self, service, count):
+        until(lambda: self.cluster("exec", service, "--", "cat", "data/starts").stdout == "\n" * count, 30,
+              f"{service} runs on a volume that has seen {count} starts")
+
+    def await_text(self, text, *command):
+        until(lambda: text in self.cluster(*command).stdout, 30, f"{command} says {text!r}")
+
+    def stop(self, service):
+        self.run_ok("scale", "--wait", service, "0")
+        until(lambda: not any(row["tasks"] for row in self.cluster.json("volumes") if row["service"] == service),
+              30, "its task has ended")
+
+
+class OneAgentTest(VolumeTest):
+    up = ("--masters", "1", "--agents", "1", "--agent-cpus", "1")
+
+    def mount(self, role, volume, shell="cat data/f"):
+        return self.cluster("run", "--role", role, "--volume", volume + ":/data", "--", "sh", "-c", shell)
+
+    def test_a_volume_and_its_snapshots_belong_to_a_role(self):
+        self.assertEqual(self.mount("a", "pay", "echo salaries > data/f").returncode, 0)
+        self.run_ok("volumes", "snapshot", "pay", "monday")
+        self.assertIn("belongs to role a", self.mount("b", "pay").stderr)
+        self.run_ok("volumes", "--remove", "pay")
+        self.assertEqual(self.mount("b", "pay", "true").returncode, 0)
+        self.assertIn("belongs to role a", self.mount("b", "pay.monday").stderr)
+        self.run_ok("volumes", "assign", "pay.monday", "--all-roles")
+        self.assertEqual(self.mount("b", "pay.monday").stdout, "salaries\n")
+
+    def test_a_volume_without_a_role_stays_usable_until_it_is_assigned(self):
+        self.path("agent-1", "old").mkdir()
+        self.path("agent-1", "old/f").write_text("kept\n")
+        self.assertEqual([self.mount(role, "old").stdout for role in "ab"], ["kept\n"] * 2)
+        [advice] = re.findall(r"cluster (volumes assign old .*) ROLE", self.cluster("doctor").stdout)
+        self.run_ok(*advice.split(), "a")
+        self.assertIn("belongs to role a", self.mount("b", "old").stderr)
+        self.assertNotIn("volumes assign old", self.cluster("doctor").stdout)
+
+    def test_a_service_takes_its_volume_to_a_new_role_but_not_from_another_team(self):
+        self.deploy("team", 'ordered = true\ncpus = 0.1\nrole = "a"')
+        refused = self.mount("a", "team.0.data")
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn("belongs to instance 0 of service team", refused.stderr)
+        self.deploy("team", 'ordered = true\ncpus = 0.1\nrole = "c"')
+        self.await_starts("team", 2)
+        self.remove("team")
+
+        self.deploy("team", 'ordered = true\ncpus = 0.1\nrole = "b"', options=())
+        self.addCleanup(self.remove, "team")
+        self.await_text("belongs to role c", "why", "team")
+        self.assertIn("belongs to role c", self.cluster("volumes", "use", "team.0.data", "--empty").stderr)
+
+    def test_a_link_works_and_an_unmounted_disk_is_not_taken_for_the_volume(self):
+        self.deploy("link")
+        self.addCleanup(self.remove, "link")
+        self.stop("link")
+        path, disk = self.path("agent-1", "link.0.data"), pathlib.Path(self.cluster.base, "disk")
+        path.rename(disk)
+        path.symlink_to(disk)
+        self.run_ok("scale", "link", "1")
+        self.await_starts("link", 2)
+        self.assertGreater(self.used("link.0.data")["bytes"], 0)
+
+        self.stop("link")
+        disk.rename(f"{disk}.away")
+        self.run_ok("scale", "link", "1")
+        self.await_text(f"is a link to {disk}", "why", "link")
+        disk.mkdir()
+        self.await_text("is not the directory that had its files", "doctor")
+        self.assertEqual((self.cluster("doctor").returncode, os.listdir(disk)), (1, []))
+        self.run_ok("volumes", "use", "link.0.data", "--empty")
+        self.await_starts("link", 1)
+
+    def test_waiting_batch_tasks_do_not_take_the_place_of_an_instance(self):
+        self.deploy("db", "ordered = true\ncpus = 0.5")
+        self.addCleanup(self.remove, "db")
+        job = self.cluster.submit('name = "work"\ninstances = 3\nshell = "exec sleep 3600"\ncpus = 0.5\nmem = 16')
+        self.addCleanup(self.run_ok, "kill", job)
+        self.run_ok("restart", "--wait", "db")
+        self.stop("db")
+        self.await_text("is reserved for the volumes of service db", "why", job)
+        self.run_ok("scale", "db", "1")
+        self.await_starts("db", 3)
+
+    def test_why_names_a_volume_that_has_outgrown_its_size(self):
+        self.deploy("full", volume="data:/data:1MiB")
+        self.addCleanup(self.remove, "full")
+        self.path("agent-1", "full.0.data/big").write_bytes(os.urandom(3 << 20))
+        self.await_text("cluster volumes grow full.0.data", "why", "full")
+
+
+class DrainTest(VolumeTest):
+    up = ("--masters", "1", "--agents", "2")
+
+    @unittest.skipUnless(os.environ.get("CLUSTER_HAS_ADAPTERS") == "1", "the build has no importers")
+    def test_an_imported_database_waits_for_its_data(self):
+        text = program("import", self.write("db.yaml", DEPLOYMENT)).stdout
+        text = re.sub(r"(?m)^image = .*", 'shell = "echo >> data/starts; exec sleep 100000"', text)
+        self.run_ok("deploy", self.write("imported.toml", text))
+        self.addCleanup(self.remove, "imported")
+        self.await_starts("imported", 1)
+        host = self.used("pgdata")["hostname"]
+        self.assertIn("cannot run elsewhere", self.run_ok("plan", "--drain", host))
+        self.run_ok("agents", "drain", "--wait", "60s", host)
+        self.await_text("which has its volume pgdata", "why", "imported")
+        self.run_ok("agents", "reactivate", host)
+        self.await_starts("imported", 2)
+
+    def test_a_service_that_leaves_its_data_behind_says_so_and_can_return(self):
+        self.deploy("cache", "cpus = 0.1")
+        self.addCleanup(self.remove, "cache")
+        first = self.used("data")
+        self.assertIn("cache would start with an empty", self.run_ok("plan", "--drain", first["agent"]))
+        self.run_ok("agents", "drain", "--wait", "60s", first["agent"])
+        self.await_text("its data was left on agent " + first["agent"], "doctor")
+        self.run_ok("agents", "reactivate", first["agent"])
+        self.await_starts("cache", 1)
+        self.run_ok("volumes", "use", "data", "--on", first["hostname"])
+        self.await_starts("cache", 2)
+        self.assertEqual(self.used("data")["agent"], first["agent"])
+
+
+@unittest.skipUnless(shutil.which("rsync"), "rsync is not installed")
+class StaleCopyTest(VolumeTest):
+    up = ("--masters", "1", "--agents", "2")
+
+    def restore_masters(self, backup):
+        directory = self.cluster.directory
+        [master] = json.loads(pathlib.Path(directory, "cluster.json").read_text())["masters"]
+        os.kill(master["pid"], signal.SIGKILL)
+        restored = self.cluster.base + "/restored"
+        program("restore", backup, "--dir", restored, "--listen", master["endpoint"], check=True)
+        with open(directory + "/log/restored.log", "wb") as log:
+            process = subprocess.Popen([PROGRAM, "master", "--dir", restored, "--certs", directory + "/certs/member-1"],
+                                       stdout=log, stderr=log)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+
+    def test_the_copy_that_a_move_leaves_behind_is_used_only_on_request(self):
+        self.deploy("db")
+        first = self.used("db.0.data")
+        backup = self.cluster.base + "/masters.backup"
+        self.run_ok("backup", backup)
+        self.run_ok("volumes", "move", "db.0.data")
+        self.await_starts("db", 2)
+        second = self.used("db.0.data")
+        self.assertEqual((first["generation"], second["generation"]), (1, 2))
+        until(lambda: any(row["stale"] for row in self.cluster.json("volumes")), 30, "the old copy is marked")
+
+        self.restore_masters(backup)
+        for command in (["doctor"], ["why", "db"]):
+            self.await_text("newest copy was found on agent " + second["agent"], *command)
+        self.await_starts("db", 3)
+        self.assertEqual(self.path(first["hostname"], "db.0.data/starts").read_text(), "\n")
+
+        self.run_ok("volumes", "use", "db.0.data", "--on", first["hostname"])
+        self.await_starts("db", 2)
+
+        self.run_ok("agents", "gone", first["agent"])
+        self.await_starts("db", 1)
+        for command in (["doctor"], ["why", "db"]):
+            self.await_text("replaced by an empty volume", *command)
+        [kept] = glob.glob(str(self.path(second["hostname"], "db.0.data.replaced-*/starts")))
+        self.assertEqual(pathlib.Path(kept).read_text(), "\n" * 3)
+
+
+if __name__ == "__main__":
+    unittest.main()

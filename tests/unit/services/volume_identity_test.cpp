@@ -1,0 +1,176 @@
+// The masters' record of a volume, the copies that agents report, and which one an instance gets.
+#include <string>
+
+#include "master/parts/volume_claims.hpp"
+#include "services/volume_reconciliation.hpp"
+#include "tests/unit/services/world.hpp"
+
+namespace cluster::services {
+namespace {
+
+using Catch::Contains;
+
+// The masters know generation 2 of the volume "x" on agent a0.
+struct CopiesWorld : ServiceWorld {
+  CopiesWorld() {
+    spec.service = "db";
+    spec.stages.front().settings.ordered = true;
+    spec.stages.front().settings.volumes = {{.kind = VolumeKind::persistent, .source = "data"}};
+  }
+  void has(const std::string& agent, const VolumeIdentity& identity) {
+    reports.set(
+        AgentId(agent),
+        to_json(VolumeReport{.copies = {{"db.0.data", {.identity = identity, .exists = true}}}}));
+  }
+  VolumeFacts facts() const {
+    return {.state = state,
+            .reports = reports,
+            .job = spec,
+            .roles = {"*"},
+            .instances = 1,
+            .is_old_agent = [](const AgentId& agent) { return agent.value() == "a3"; }};
+  }
+  VolumeHome reconcile() {
+    volumes = reconcile_volumes(volumes, facts());
+    CHECK(reconcile_volumes(volumes, facts()) == volumes);
+    return volumes.homes.at(0);
+  }
+
+  JobSpec spec = job("db", "one", 1);
+  master::VolumeReports reports;
+  ServiceVolumes volumes{
+      .homes = {{.volume = "db.0.data", .agent = "a0", .id = "x", .generation = 2}}};
+};
+
+}  // namespace
+
+TEST_CASE("an instance waits if its agent has a stale, another or no volume", "[identity]") {
+  CopiesWorld world;
+  world.has("a0", {.id = "x", .generation = 1});
+  CHECK_THAT(world.reconcile().problem, Contains("stale") && Contains("cluster volumes use"));
+  world.has("a0", {.id = "y", .generation = 2});
+  CHECK_THAT(world.reconcile().problem, Contains("another volume"));
+  world.has("a0", {.id = "x", .generation = 2, .role = "b"});
+  CHECK_THAT(world.reconcile().problem, Contains("belongs to role b"));
+  world.reports.set(AgentId("a0"), "{}");
+  CHECK_THAT(world.reconcile().problem, Contains("missing"));
+
+  world.has("a0", {.id = "x", .generation = 3});
+  CHECK(world.reconcile() ==
+        VolumeHome{.volume = "db.0.data", .agent = "a0", .id = "x", .generation = 3});
+}
+
+TEST_CASE("outdated masters wait for the newest generation, and then follow it", "[identity]") {
+  CopiesWorld world;
+  world.has("a0", {.id = "x", .generation = 2, .superseded_by = 4});
+  world.has("a1", {.id = "x", .generation = 3});
+  CHECK_THAT(world.reconcile().problem, Contains("start the agent that has generation 4"));
+
+  world.apply(DeclareGone{.agent = AgentId("a0"), .at = world.wall});
+  world.reports.remove(AgentId("a0"));
+  CHECK(world.reconcile().agent == "a0");
+
+  world.has("a2", {.id = "x", .generation = 4});
+  const VolumeHome home = world.reconcile();
+  CHECK(home.agent == "a2");
+  CHECK(home.generation == 4);
+  CHECK(home.must_stop);
+  CHECK(home.problem.empty());
+}
+
+TEST_CASE("only an operator decides between copies with different histories", "[identity]") {
+  CopiesWorld world;
+  world.has("a0", {.id = "x", .generation = 2});
+  world.has("a1", {.id = "y", .generation = GENERATE(2u, 5u)});
+  CHECK_THAT(world.reconcile().problem, Contains("agent a1 has a different copy"));
+  CHECK(find_stale_copies(world.volumes, world.facts()).empty());
+
+  SECTION("the other agent's absence decides nothing") {
+    world.reports.remove(AgentId("a1"));
+    CHECK(is_disputed(world.reconcile()));
+  }
+  SECTION("a choice makes the other copy stale") {
+    begin_generation(world.volumes.homes.front(), VolumeOrigin::chosen);
+    CHECK(world.reconcile().problem.empty());
+    CHECK(find_stale_copies(world.volumes, world.facts()).size() == 1);
+  }
+  SECTION("removing the other copy ends the conflict") {
+    world.reports.set(AgentId("a1"), "{}");
+    CHECK(world.reconcile().problem.empty());
+  }
+}
+
+TEST_CASE("a volume is found at an agent with a new id once the old one is gone", "[identity]") {
+  CopiesWorld world;
+  const bool is_current = GENERATE(true, false);
+  world.has("a1", {.id = "x", .generation = is_current ? 2u : 1u});
+  CHECK(world.reconcile().agent == "a0");
+
+  world.apply(DeclareGone{.agent = AgentId("a0"), .at = world.wall});
+
+  CHECK(world.reconcile().agent == (is_current ? "a1" : ""));
+  CHECK_THAT(world.reconcile().note, Contains(is_current ? "found on agent a1" : "empty volume"));
+}
+
+TEST_CASE("masters that do not know a volume take it over, unless it is another role's",
+          "[identity]") {
+  CopiesWorld world;
+  world.volumes = {};
+  world.has("a1", {.id = "x", .generation = 3, .role = "*"});
+  world.has("a2", {.id = "y", .generation = 7, .role = "b"});
+
+  CHECK(world.reconcile().agent == "a1");
+  CHECK(world.reconcile().generation == 3);
+}
+
+TEST_CASE("a volume of a release is adopted, and its leftovers become stale", "[identity]") {
+  CopiesWorld world;
+  world.volumes.homes = {{.volume = "db.0.data", .agent = "a0"}};
+  world.has("a0", {.id = "x"});
+  world.has("a1", {.id = "y"});
+
+  CHECK(world.reconcile() ==
+        VolumeHome{.volume = "db.0.data", .agent = "a0", .id = "x", .generation = 1});
+  CHECK(find_stale_copies(world.volumes, world.facts()).at(0).agent == AgentId("a1"));
+}
+
+TEST_CASE("an upgraded agent keeps what its instance has written since it began empty",
+          "[identity]") {
+  CopiesWorld world;
+  world.volumes.homes.front().agent = "a3";
+  begin_generation(world.volumes.homes.front(), VolumeOrigin::empty);
+
+  const VolumeClaim claim = claim_of(world.reconcile(), {}, "*", {"*"});
+
+  CHECK_FALSE(
+      admit_claim("db.0.data", claim, {.identity = {.id = "y"}, .exists = true}).value().is_new);
+}
+
+TEST_CASE("a repeated claim for an empty volume sets a copy aside only once", "[identity]") {
+  const VolumeClaim claim{.generation = 3, .origin = VolumeOrigin::empty};
+  const auto first =
+      admit_claim("v", claim, {.identity = {.id = "x", .generation = 1}, .exists = true});
+  CHECK(first.value().is_new);
+  CHECK_FALSE(
+      admit_claim("v", claim, {.identity = first->identity, .exists = true}).value().is_new);
+}
+
+TEST_CASE("a framework's request destroys no younger volume, nor another role's", "[identity]") {
+  CopiesWorld world;
+  OperationRecord destroy;
+  destroy.kind = OperationRecord::Kind::destroy_volume;
+  destroy.agent = AgentId("a0");
+  destroy.volume.id = VolumeId("db.0.data");
+  destroy.volume.holders = {Holder{.role = "a"}};
+  destroy.since = world.wall;
+  const auto problem = [&] { return master::problem_of_volume_operation(world.reports, destroy); };
+
+  world.has("a0", {.role = "a", .created_at = world.wall});
+  CHECK(problem().empty());
+  world.has("a0", {.role = "a", .created_at = world.wall + std::chrono::minutes(1)});
+  CHECK_THAT(problem(), Contains("created after this request"));
+  world.has("a0", {.role = "b"});
+  CHECK_THAT(problem(), Contains("role b"));
+}
+
+}  // namespace cluster::services
