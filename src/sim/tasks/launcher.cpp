@@ -130,6 +130,10 @@ void SimLauncher::on_prepared(const TaskKey& key, std::uint64_t preparation, con
   if (!plan.fails.empty()) {
     return end(key, {.exit = {}, .reason = plan.fails, .message = "the launch failed"});
   }
+  if (std::string why = machine_.refusal_of_start ? machine_.refusal_of_start(key) : "";
+      !why.empty()) {
+    return end(key, {.exit = {}, .reason = "launch_failed", .message = std::move(why)});
+  }
   task.phase = Phase::running;
   machine_.start(key, plan, restarts);
   tell([key](LaunchObserver& to) { to.on_task_started(key); });

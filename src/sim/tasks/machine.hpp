@@ -67,6 +67,9 @@ class TaskMachine {
   std::function<void(const TaskKey&)> on_end;
   // A checker sets this to be told when a task's process starts, and when it ends for any reason.
   std::function<void(const TaskKey&, bool is_running)> on_process;
+  // Prepares a task's volumes right before its process starts. Returns why it must not start.
+  std::function<std::string(const TaskKey&)> refusal_of_start;
+  std::function<std::string()> volume_report;  // Empty: its agent reports no volumes.
   // These problems prevent or impede running tasks on this machine.
   std::vector<agentlib::AgentProblem> problems;
 

@@ -15,11 +15,47 @@ VolumeChecker::VolumeChecker(TaskCluster& cluster, VolumeDisks& disks, Coverage&
     agent.machine->on_process = [this, &agent](const TaskKey& key, bool is_running) {
       on_process(agent, key, is_running);
     };
+    agent.machine->refusal_of_start = [this, &agent](const TaskKey& key) {
+      return claim_volumes(agent, key);
+    };
   }
 }
 
 void VolumeChecker::on_spec(const TaskKey& key, const TaskSpec& spec) {
   tasks_[key].volumes = spec.settings.volumes;
+  tasks_[key].instance = spec.job->index;
+  tasks_[key].claims = parse_volume_claims(spec.labels.at(volume_claims_label)).value();
+}
+
+std::string VolumeChecker::claim_volumes(SimAgent& agent, const TaskKey& key) {
+  const Task& task = tasks_[key];
+  for (const VolumeMount& volume : task.volumes) {
+    if (!volume.csi.driver.empty()) continue;
+    std::string refusal = disks_.claim(agent, volume.source, task.claims.volumes.at(volume.source));
+    if (!refusal.empty()) return refusal;
+  }
+  return {};
+}
+
+std::string VolumeChecker::find_outdated_task() {
+  std::map<std::string, std::uint64_t> newest;
+  for (const SimAgent& agent : cluster_.agents()) {
+    for (const auto& [name, copy] : disks_.report_of(agent).copies) {
+      if (copy.identity.superseded_by == 0)
+        newest[name] = std::max(newest[name], copy.identity.generation);
+    }
+  }
+  for (const SimAgent& agent : cluster_.agents()) {
+    const VolumeReport report = disks_.report_of(agent);
+    for (const auto& [key, run] : agent.machine->runs()) {
+      for (const auto& [name, copy] : report.copies) {
+        if (!run.is_running || !uses(key, name) || copy.identity.generation >= newest[name])
+          continue;
+        return "task " + key.task.value() + " runs on an old generation of " + name;
+      }
+    }
+  }
+  return {};
 }
 
 bool VolumeChecker::uses(const TaskKey& key, const std::string& volume) const {
@@ -29,6 +65,7 @@ bool VolumeChecker::uses(const TaskKey& key, const std::string& volume) const {
 }
 
 void VolumeChecker::on_entry(const std::vector<ClusterEvent>& events, const ClusterState& state) {
+  if (is_restored_) return;  // The entries no longer continue those that were seen.
   for (const ClusterEvent& event : events) {
     if (event.document == document_of_volumes(service_)) on_volumes(state);
     if (event.kind != ClusterEvent::Kind::task_launched) continue;
@@ -47,7 +84,7 @@ void VolumeChecker::on_volumes(const ClusterState& state) {
   }
   for (const VolumeHome& before : known_.homes) {
     const VolumeHome* after = find_home(now, before.instance, before.volume);
-    if (after != nullptr && after->agent == before.agent) continue;
+    if (before.agent.empty() || (after != nullptr && after->agent == before.agent)) continue;
     const VolumeMove* move = find_move(known_, before.instance);
     if (move != nullptr && move->step == MoveStep::arriving && after != nullptr &&
         after->agent == move->to) {
@@ -56,7 +93,7 @@ void VolumeChecker::on_volumes(const ClusterState& state) {
     }
     const AgentRecord* agent = state.find(AgentId(before.agent));
     const bool is_gone = agent != nullptr && agent->state == AgentRecord::State::gone;
-    if (!is_gone && (after != nullptr || !may_lose_volumes_)) {
+    if (!is_gone && ((after != nullptr && !after->agent.empty()) || !may_lose_volumes_)) {
       cluster_.checker().violated("volume " + before.volume + " was given up on " + before.agent);
     }
     coverage_.count(is_gone ? "an instance began anew after its agent was gone"
@@ -71,6 +108,7 @@ void VolumeChecker::on_process(const SimAgent& agent, const TaskKey& key, bool i
   for (const VolumeMount& volume : task.volumes) {
     if (is_running) check_start(agent, key, task, volume);
     if (!volume.csi.driver.empty()) continue;
+    continued_.insert(disks_.volume(agent, volume.source));
     disks_.volume(agent, volume.source) = written_[{volume.source, task.life}] = ++last_stamp_;
   }
   task.runs_on = is_running ? &agent : nullptr;
@@ -82,18 +120,36 @@ void VolumeChecker::check_start(const SimAgent& agent, const TaskKey& key, const
   for (const auto& [other_key, other] : tasks_) {
     if (other.runs_on == nullptr || !uses(other_key, volume.source)) continue;
     // Whoever declares an agent gone says that its machine writes no more.
-    if (other.runs_on != &agent && other.life != task.life) continue;
+    if (other.runs_on != &agent && (other.life != task.life || is_restored_)) continue;
     cluster_.checker().violated("volume " + volume.source + " has two writers: " +
                                 other_key.task.value() + " and " + key.task.value());
   }
-  const auto last = written_.find({volume.source, task.life});
-  if (is_external || last == written_.end()) return;
-  coverage_.count("an instance returned to its data");
+  if (is_external) return;
   const VolumeStamp found = disks_.volume(agent, volume.source);
-  if (found == last->second) return;
+  if (is_right_contents(found, task, volume.source)) return;
   cluster_.checker().violated("task " + key.task.value() + " on " + agent.name + " finds write " +
                               std::to_string(found) + " in " + volume.source +
-                              " instead of write " + std::to_string(last->second));
+                              ", which is not the last");
+}
+
+bool VolumeChecker::is_right_contents(VolumeStamp found, const Task& task,
+                                      const std::string& volume) {
+  if (is_restored_) {
+    coverage_.count("an instance started after the masters were restored");
+    const bool is_stale = found != 0 && disks_.was_superseded(found) && continued_.contains(found);
+    return !is_stale || chosen_.contains(task.instance);
+  }
+  if (const auto last = written_.find({volume, task.life}); last != written_.end()) {
+    coverage_.count("an instance returned to its data");
+    return found == last->second;
+  }
+  if (found == 0) return true;
+  // The volume that was given up may be back before an empty one has replaced it.
+  for (std::uint32_t life = task.life; life-- > 0;) {
+    if (const auto last = written_.find({volume, life}); last != written_.end())
+      return found == last->second;
+  }
+  return false;
 }
 
 }  // namespace cluster::sim

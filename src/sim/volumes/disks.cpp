@@ -1,5 +1,6 @@
 #include "sim/volumes/disks.hpp"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -92,6 +93,10 @@ class VolumeDisks::Receiver final : public agentlib::ArrivalDisk {
           if (all_.is_used_(agent_, volume))
             return Error{Errc::permission, "a task uses the volume"};
           own_.volumes[volume] = own_.copies.extract(volume).mapped();
+          VolumeIdentity& identity = own_.identities[volume];
+          identity = {.id = std::to_string(++all_.last_id_),
+                      .superseded_by = identity.superseded_by};
+          all_.send_report(agent_);
           return {};
         },
         std::move(done));
@@ -113,12 +118,56 @@ VolumeDisks::VolumeDisks(World& world, Network& network, TaskCluster& cluster, C
       network_(network),
       cluster_(cluster),
       coverage_(coverage),
-      is_used_(std::move(is_used)) {}
+      is_used_(std::move(is_used)) {
+  for (SimAgent& agent : cluster.agents()) {
+    agent.machine->volume_report = [this, &agent] { return to_json(report_of(agent)); };
+  }
+}
 
 VolumeDisks::~VolumeDisks() = default;
 
 VolumeStamp& VolumeDisks::volume(const SimAgent& agent, const std::string& name) {
   return directories_[agent.disk.identity.agent].volumes[name];
+}
+
+std::string VolumeDisks::claim(SimAgent& agent, const std::string& name, const VolumeClaim& claim) {
+  Directory& own = directories_[agent.disk.identity.agent];
+  VolumeIdentity& identity = own.identities[name];
+  const bool exists = own.volumes.contains(name);
+  auto admitted = admit_claim(name, claim, {.identity = identity, .exists = exists});
+  if (!admitted) {
+    coverage_.count("an agent refused a stale or missing volume");
+    return admitted.error().context;
+  }
+  if (admitted->is_new && exists) coverage_.count("a stale copy was set aside");
+  if (admitted->is_new) own.volumes[name] = 0;
+  if (admitted->identity.id.empty()) admitted->identity.id = std::to_string(++last_id_);
+  if (std::exchange(identity, admitted->identity) != admitted->identity) send_report(agent);
+  return {};
+}
+
+VolumeReport VolumeDisks::report_of(const SimAgent& agent) {
+  Directory& own = directories_[agent.disk.identity.agent];
+  VolumeReport report;
+  for (const auto& [name, stamp] : own.volumes) {
+    report.copies[name] = {.identity = own.identities[name], .exists = true};
+  }
+  for (const auto& [name, note] : own.notes)
+    report.last_move = std::max(report.last_move, note.move);
+  return report;
+}
+
+void VolumeDisks::send_report(SimAgent& agent) {
+  agent.host->post([this, &agent] { agent.driver->set_volumes(to_json(report_of(agent))); });
+}
+
+void VolumeDisks::mark_stale(SimAgent& agent, const wire::ChangeVolume& change) {
+  Directory& own = directories_[agent.disk.identity.agent];
+  if (!own.volumes.contains(change.name) || agent.disk.is_full) return;
+  VolumeIdentity& identity = own.identities[change.name];
+  supersede(identity, change.move);
+  if (identity.superseded_by != 0) superseded_.insert(own.volumes.at(change.name));
+  send_report(agent);
 }
 
 SimAgent* VolumeDisks::find_reachable(const Endpoint& at, ProcessId from) {
@@ -163,6 +212,7 @@ void VolumeDisks::ask(const SimMaster& master, const services::VolumeRequest& re
       if (agent == nullptr)
         return respond({}, Error{Errc::unreachable, "the agent cannot be reached"});
       agent->host->post([this, agent, change = request.change, respond]() mutable {
+        if (change.action == wire::VolumeAction::supersede) return mark_stale(*agent, change);
         change.wait = std::chrono::milliseconds(200);
         receiver_of(*agent).arrivals.serve(change, [this, respond](Answer answer) {
           if (!answer && answer.error().code == Errc::cancelled)

@@ -7,9 +7,11 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "agentlib/volumes/arrivals.hpp"
+#include "model/volume_identity.hpp"
 #include "sim/coverage.hpp"
 #include "sim/tasks/cluster.hpp"
 
@@ -28,6 +30,11 @@ class VolumeDisks {
 
   // The volume in the agent's present directory, which is created if it is missing.
   VolumeStamp& volume(const SimAgent&, const std::string& name);
+  // Does what an agent does before a task gets the volume. Returns why the task must not start.
+  std::string claim(SimAgent&, const std::string& name, const VolumeClaim&);
+  VolumeReport report_of(const SimAgent&);
+  // True if an agent was told that its copy with these contents is stale.
+  bool was_superseded(VolumeStamp stamp) const { return superseded_.contains(stamp); }
   void ask(const SimMaster&, const services::VolumeRequest&,
            services::ServiceSurroundings::OnProgress);
   void end_faults() { has_faults_ = false; }
@@ -37,12 +44,15 @@ class VolumeDisks {
     std::map<std::string, VolumeStamp> volumes;
     std::map<std::string, VolumeStamp> copies;
     std::map<std::string, agentlib::ArrivalNote> notes;
+    std::map<std::string, VolumeIdentity> identities;
   };
   class Receiver;  // One for each process of an agent.
 
   SimAgent* find_reachable(const Endpoint&, ProcessId from);
   Receiver& receiver_of(SimAgent&);
   Duration delay();
+  void send_report(SimAgent&);
+  void mark_stale(SimAgent&, const wire::ChangeVolume&);
 
   World& world_;
   Network& network_;
@@ -50,6 +60,8 @@ class VolumeDisks {
   Coverage& coverage_;
   const IsUsed is_used_;
   bool has_faults_ = true;
+  std::uint64_t last_id_ = 0;
+  std::set<VolumeStamp> superseded_;
   std::map<AgentId, Directory> directories_;
   std::map<const SimAgent*, std::unique_ptr<Receiver>> receivers_;
 };

@@ -85,6 +85,12 @@ void VolumeUsers::on_entry(Position at, const std::vector<ClusterEvent>& events,
   checker_.on_entry(events, state);
 }
 
+void VolumeUsers::on_restore() {
+  is_restored_ = true;
+  stored_ = {};
+  checker_.on_restore();
+}
+
 void VolumeUsers::stop() {
   is_stopped_ = true;
   disks_.end_faults();
@@ -108,6 +114,7 @@ void VolumeUsers::act_on(const ClusterState& state, WallTime now) {
   }
   if (!known) return deploy(state, now);
   if (is_stopped_) {
+    if (is_restored_ && choose_copy(state, now)) return;
     if (known->record.deployment->state == DeploymentState::failed) deploy(state, now);
     return make_room(state, known->record.instances, now);
   }
@@ -123,6 +130,28 @@ void VolumeUsers::act_on(const ClusterState& state, WallTime now) {
   if (choice < 9)
     moved.agent = cluster_.agents()[any(cluster_.agents().size())].disk.identity.agent.value();
   if (choice < 13) change(state, {.action = Action::move_volumes, .volume = moved}, now);
+}
+
+// Gives an instance that waits for an operator the newest copy that is left. Returns false if none
+// waits.
+bool VolumeUsers::choose_copy(const ClusterState& state, WallTime now) {
+  const ServiceVolumes volumes = jobs::Homes(state).of(database_name).volumes;
+  for (const VolumeHome& home : volumes.homes) {
+    if (home.problem.empty()) continue;
+    VolumeHome choice{.instance = home.instance, .volume = home.volume};
+    std::uint64_t newest = 0;
+    for (const SimAgent& agent : cluster_.agents()) {
+      const std::uint64_t generation =
+          disks_.report_of(agent).copies[home.volume].identity.generation;
+      if (generation <= newest) continue;
+      newest = generation;
+      choice.agent = agent.disk.identity.agent.value();
+    }
+    checker_.on_choice(home.instance);
+    change(state, {.action = wire::ServiceAction::use_volume, .volume = choice}, now);
+    return true;
+  }
+  return false;
 }
 
 // An instance may have begun on an agent whose own instance was not running, and only one fits
@@ -205,7 +234,7 @@ std::string VolumeUsers::check() {
   for (const SimAgent& agent : cluster_.agents()) {
     for (const auto& [key, run] : agent.machine->runs()) running += run.is_running ? 1 : 0;
   }
-  if (running == known->record.instances) return "";
+  if (running == known->record.instances) return checker_.find_outdated_task();
   return std::to_string(running) + " of " + std::to_string(known->record.instances) +
          " instances run: " + to_json(volumes);
 }

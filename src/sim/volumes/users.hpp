@@ -18,6 +18,7 @@ class VolumeUsers final : public ServiceWorkload {
 
   static std::vector<AgentFeature> features();  // Agents need these.
   VolumeDisks& disks() { return disks_; }
+  void on_restore();  // The masters were restored from a backup.
 
   TaskPlan plan(const TaskKey&, const Bytes& spec) override;
   void on_entry(Position, const std::vector<ClusterEvent>&, const ClusterState&) override;
@@ -30,6 +31,7 @@ class VolumeUsers final : public ServiceWorkload {
   bool is_used(const SimAgent&, const std::string& volume) const;
   void act();
   void act_on(const ClusterState&, WallTime now);
+  bool choose_copy(const ClusterState&, WallTime now);
   void make_room(const ClusterState&, std::uint32_t instances, WallTime now);
   void deploy(const ClusterState&, WallTime now);
   void change(const ClusterState&, wire::ChangeServiceRequest, WallTime now);
@@ -43,6 +45,7 @@ class VolumeUsers final : public ServiceWorkload {
   VolumeChecker checker_;
   services::KnownService stored_;
   Position newest_;
+  bool is_restored_ = false;
   bool is_stopped_ = false;
   bool is_removing_ = false;
   std::size_t proposals_ = 0;
