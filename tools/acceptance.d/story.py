@@ -53,6 +53,8 @@ class System:
     commands: list[list[str]] = dataclasses.field(default_factory=list)
     # How the client has found the writes at the end.
     found: str = "read back"
+    # Further steps of this system, after the common ones.
+    epilogue: collections.abc.Callable[[Story], None] | None = None
 
 
 def visible(cache: installation.Cache, path: pathlib.Path) -> str:
@@ -177,7 +179,10 @@ class Story:
         if not is_vital:
             self.writes.expect_more(f"the death of {agent}")
         self.operator.run("up")
-        self.expect_successor(old, agent)
+        if with_tasks:
+            self.expect_successor(old, agent)
+        elif self.instance(index)["task"] != old["task"]:
+            raise local_mesos.Failure(f"{old['task']} was replaced, although it had outlived its agent")
         return f"the death and return of {agent} {'with' if with_tasks else 'without'} its instance {index}"
 
     def drain(self) -> str:
@@ -227,11 +232,13 @@ class Story:
         with self.writing():
             self.step(self.restart)
             self.step(lambda: self.lose_agent(0, with_tasks=True))
-            # The instance outlives its agent, and must end before its successor starts.
+            # The instance outlives its agent, and keeps running.
             self.step(lambda: self.lose_agent(1, with_tasks=False))
             self.step(self.drain)
             self.step(self.lose_leader)
         self.check()
+        if self.system.epilogue:
+            self.system.epilogue(self)
 
 
 def run(system: System, build: pathlib.Path, cache: installation.Cache) -> None:
