@@ -137,6 +137,22 @@ Result<JobParameters> JobParameters::read(const std::string& declared,
   return parameters;
 }
 
+std::string JobParameters::warning_for_shell(const std::string& line) const {
+  std::string dense = line;
+  std::erase(dense, ' ');
+  for (const auto& [name, value] : values_) {
+    const std::string variable = variable_of_parameter(name);
+    const bool is_inserted = dense.find("{{" + name + "}}") != dense.npos ||
+                             line.find("$(" + variable + ")") != line.npos;
+    if (!is_inserted || value.find_first_of("$`;|&<>\n") == value.npos) continue;
+    return fmt::format(
+        "warning: the shell runs the value of the parameter {} as code; write \"${}\" to pass it "
+        "as data",
+        name, variable);
+  }
+  return {};
+}
+
 Result<void> JobParameters::replace_in(std::string& text) {
   const auto after_spaces = [&](std::size_t at) {
     return std::min(text.find_first_not_of(' ', at), text.size());

@@ -27,6 +27,8 @@ class JobParameters {
 
   // Puts the values into a text. Fails if it names a parameter that the file does not declare.
   Result<void> replace_in(std::string& text);
+  // Returns a warning if a value in this line for a shell would run as code, or "".
+  std::string warning_for_shell(const std::string& line) const;
   bool is_used(const std::string& name) const { return used_.contains(name); }
 
   // The variables by which tasks find the values: CLUSTER_PARAM_DATE.

@@ -14,6 +14,9 @@ bool is_set_by_agent(std::string_view name) {
   return name.starts_with("CLUSTER_") || name.starts_with("PORT") || name.starts_with("NOMAD_");
 }
 
+// A parameter has its value as it was given.
+bool is_parameter(std::string_view variable) { return variable.starts_with("CLUSTER_PARAM_"); }
+
 using Known = std::map<std::string, std::string, std::less<>>;
 
 void fill_in(std::string& text, const Known& known) {
@@ -46,10 +49,12 @@ void fill_in_references(LaunchOrder& order) {
     const std::string name = variable.substr(0, equals);
     const std::string value = variable.substr(std::min(equals + 1, variable.size()));
     // A value that refers to others is no value yet.
-    if (is_set_by_agent(name) && !has_reference(value)) known[name] = value;
+    if (is_parameter(name) || (is_set_by_agent(name) && !has_reference(value))) known[name] = value;
   }
   for (std::string& argument : order.arguments) fill_in(argument, known);
-  for (std::string& variable : order.environment) fill_in(variable, known);
+  for (std::string& variable : order.environment) {
+    if (!is_parameter(variable)) fill_in(variable, known);
+  }
 }
 
 }  // namespace cluster::agentlib

@@ -1,14 +1,18 @@
 #include "agentlib/templates/template_updater.hpp"
 
 #include <fcntl.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <cstdint>
 #include <cstring>
 #include <filesystem>
 #include <optional>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include "agentlib/files/owned_file.hpp"
@@ -21,24 +25,61 @@
 namespace cluster::agentlib {
 namespace {
 
-// Changes the file in place, because one that is mounted cannot be replaced. Returns 0 or an errno.
-int overwrite(const std::string& path, const std::string& text) {
-  const OwnedFile file(::open(path.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW));
-  if (!file) return errno;
-  const int failed = write_all(file.get(), text);
-  if (failed != 0) return failed;
-  return ::ftruncate(file.get(), static_cast<off_t>(text.size())) == 0 ? 0 : errno;
+// How long an update waits for readers: of all files together, and at least of each one.
+constexpr std::chrono::seconds reader_wait_max{1};
+constexpr std::chrono::milliseconds reader_wait_min{10};
+
+// Takes a write lease, which the kernel grants while nobody else has the file open, and during
+// which `open` waits. Gives up at `until`, because a program may keep its file open.
+void exclude_readers(int file, std::chrono::steady_clock::time_point until) {
+  // A reader that waits causes a signal, and the default SIGIO would end this process.
+  if (::fcntl(file, F_SETSIG, SIGURG) != 0) return;
+  while (::fcntl(file, F_SETLEASE, F_WRLCK) != 0) {
+    if (errno != EAGAIN || std::chrono::steady_clock::now() >= until) return;
+    std::this_thread::sleep_for(std::chrono::microseconds(200));
+  }
+  ::fcntl(file, F_SETOWN, 0);
 }
 
-// Most signals kill a program that has not prepared for them, as one that has just started.
-bool waits_for(pid_t program, int signal) {
-  constexpr std::string_view begin = "SigCgt:\t";
-  const std::string status =
-      read_file("/proc/" + std::to_string(program) + "/status").value_or(std::string());
-  const std::size_t at = status.find(begin);
+// Changes the file in place, because one that is mounted cannot be replaced. Returns 0 or an errno.
+int overwrite(const std::string& path, const std::string& text,
+              std::chrono::steady_clock::time_point wait_until) {
+  const OwnedFile file(::open(path.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW));
+  if (!file) return errno;
+  const auto size = static_cast<off_t>(text.size());
+  // On a full disk the old contents must stay whole.
+  if (::fallocate(file.get(), FALLOC_FL_KEEP_SIZE, 0, size) != 0 && errno == ENOSPC) return ENOSPC;
+  exclude_readers(file.get(), wait_until);
+  int failed = write_all(file.get(), text);
+  if (failed == 0 && ::ftruncate(file.get(), size) != 0) failed = errno;
+  ::fcntl(file.get(), F_SETLEASE, F_UNLCK);  // A forked child may still share the descriptor.
+  return failed;
+}
+
+bool is_in_signal_mask(const std::string& process, std::string_view mask, int signal) {
+  const std::string status = read_file(process + "/status").value_or(std::string());
+  const std::size_t at = status.find(mask);
   if (at == status.npos) return false;
-  const std::uint64_t caught = std::strtoull(status.c_str() + at + begin.size(), nullptr, 16);
-  return (caught >> (signal - 1) & 1) != 0;
+  const std::uint64_t signals = std::strtoull(status.c_str() + at + mask.size(), nullptr, 16);
+  return (signals >> (signal - 1) & 1) != 0;
+}
+
+// Most signals kill a program that has not prepared for them, as one that has just started. It is
+// prepared if it has a handler, or blocks the signal to take it with `sigwait` or `signalfd`.
+bool waits_for(pid_t program, int signal) {
+  const std::string process = "/proc/" + std::to_string(program);
+  if (is_in_signal_mask(process, "SigCgt:", signal)) return true;
+  // During `sigwait` the kernel does not show the awaited signals as blocked.
+  if (read_file(process + "/wchan").value_or("").find("sigtimedwait") != std::string::npos ||
+      read_file(process + "/syscall")
+          .value_or("")
+          .starts_with(std::to_string(SYS_rt_sigtimedwait) + " ")) {
+    return true;
+  }
+  if (!is_in_signal_mask(process, "SigBlk:", signal)) return false;
+  // Shells block all signals for a moment while they start a command.
+  std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  return is_in_signal_mask(process, "SigBlk:", signal);
 }
 
 bool send_to(const ProcessMark& process, int signal) {
@@ -60,6 +101,7 @@ bool TemplateUpdater::apply(const wire::InstanceRows& instances) {
   // An agent that starts again may have missed changes, and begins with the whole list.
   const bool has_changed = !services_.update(instances).empty();
   if (std::exchange(has_unwritten_, false) || has_changed || !instances.is_change) {
+    readers_until_ = Clock::now() + reader_wait_max;
     std::error_code error;
     const std::filesystem::directory_iterator end;
     for (std::filesystem::directory_iterator framework(tasks_directory(directory_), error);
@@ -96,7 +138,8 @@ void TemplateUpdater::update(const std::string& run) {
       continue;
     }
     if (!before || *before == *text) continue;
-    if (const int failed = overwrite(path, *text)) {
+    if (const int failed =
+            overwrite(path, *text, std::max(readers_until_, Clock::now() + reader_wait_min))) {
       has_unwritten_ = true;
       logger_.warning("a file of a task cannot be written", "path", path, "why",
                       std::strerror(failed));

@@ -48,6 +48,7 @@ class TemplateUpdater {
   const std::string directory_;
   const Logger logger_;
   ServiceFiles services_;
+  Clock::time_point readers_until_{};      // The present update waits this long for readers.
   bool has_unwritten_ = false;             // The disk has refused a task's file.
   std::set<Signal> signals_;               // The programs do not wait for them yet.
   std::map<std::string, Ending> endings_;  // By the run directories.

@@ -118,6 +118,15 @@ class TemplateReader {
       return {};
     }
     const bool is_section = sign == '#' || sign == '^';
+    if (name == "." && !is_section) {  // It is the value of the innermost section.
+      const auto around = std::find_if(sections_.rbegin(), sections_.rend(), [&](std::size_t part) {
+        return parts_[part].kind == Kind::section;
+      });
+      if (around == sections_.rend()) {
+        return template_error(line_, "{{.}} needs a section, as in {{#env.A}}{{.}}{{/env.A}}");
+      }
+      name = parts_[*around].text;
+    }
     if (is_section && sections_.size() == nesting_max) {
       return template_error(
           line_, "there are more than " + std::to_string(nesting_max) + " sections in each other");

@@ -2,8 +2,11 @@
 #include "agentlib/templates/template_files.hpp"
 
 #include <signal.h>
+#include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+
+#include <thread>
 
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
@@ -175,4 +178,54 @@ TEST_CASE("a later agent ends a task that ignores its restart", "[agentlib][temp
     ::waitpid(pid, nullptr, 0);
   }
   CHECK(has_ended);
+}
+
+TEST_CASE("a program that uses sigwait gets its signal", "[agentlib][templates]") {
+  TemplateWorld world({.path = "/etc/a",
+                       .text = "{{#services.db}}{{address}}{{/services.db}}",
+                       .on_change = "signal HUP"});
+  world.updater.apply({});
+  REQUIRE(world.make() == "");
+  const bool polls = GENERATE(false, true);
+  const pid_t pid = ::fork();
+  if (pid == 0) {
+    ::alarm(60);
+    sigset_t set;
+    ::sigemptyset(&set);
+    ::sigaddset(&set, SIGHUP);
+    ::sigprocmask(SIG_BLOCK, &set, nullptr);
+    signalfd_siginfo info{};
+    const bool has_signal = polls ? ::read(::signalfd(-1, &set, 0), &info, sizeof info) > 0
+                                  : ::sigwaitinfo(&set, nullptr) == SIGHUP;
+    ::_exit(has_signal ? 0 : 1);
+  }
+  REQUIRE(pid > 0);
+  REQUIRE(write_file(world.run, started_file, encode(mark_of(pid)), {}) == 0);
+  world.updater.apply(change_to({database("a", "10.0.0.1", true)}));
+  CHECK(eventually([&] { return world.updater.apply({.is_change = true}); }));
+  int status = -1;
+  ::waitpid(pid, &status, 0);
+  CHECK(status == 0);
+}
+
+TEST_CASE("a reader sees only whole contents while a file changes", "[agentlib][templates]") {
+  const std::string line(2000, 'x');
+  TemplateWorld world(
+      {.path = "/etc/a", .text = "{{#services.db}}" + line + "{{/services.db}}end"});
+  world.updater.apply({});
+  REQUIRE(world.make() == "");
+  int torn = 0;
+  {
+    const std::jthread reader([&](const std::stop_token& stop) {
+      while (!stop.stop_requested()) {
+        const std::string text = world.file();
+        if (text != "end" && text != line + "end") ++torn;
+        std::this_thread::yield();
+      }
+    });
+    for (int i = 0; i < 100; ++i) {
+      world.updater.apply(change_to({database("a", "10.0.0.1", i % 2 == 0)}));
+    }
+  }
+  CHECK(torn == 0);
 }

@@ -88,3 +88,11 @@ TEST_CASE("a task's template names only what tasks have", "[template]") {
   CHECK_FALSE(signal_of_change("HUP"));
   CHECK_FALSE(signal_of_change("signal KILL"));
 }
+
+TEST_CASE("a dot is the value of the section around it", "[base][templates]") {
+  CHECK(filled("{{#env.HOME}}{{.}}{{^env.EMPTY}}:{{.}}{{/env.EMPTY}}{{/env.HOME}}") ==
+        "/root:/root");
+  CHECK(refusal_of_template("{{#env.A}}{{.}}{{/env.A}}").empty());
+  CHECK_THAT(refusal_of_template("{{.}}"), Contains("needs a section"));
+  CHECK_THAT(refusal_of_template("{{#members}}{{.}}{{/members}}"), Contains("is a list"));
+}
