@@ -37,6 +37,9 @@ class ChronosTest(ClusterTest):
         connection.close()
         return response.status, text
 
+    def test_the_leader_is_named(self) -> None:
+        self.assertEqual(json.loads(self.curl("/leader")[1]), {"leader": address_of(self.cluster)})
+
     def test_the_commands_of_the_manual_work(self) -> None:
         with open(MANUAL, encoding="utf-8") as file:
             [block] = re.findall(r"```sh\n(.*?)```", file.read(), re.DOTALL)

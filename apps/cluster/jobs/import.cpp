@@ -61,8 +61,12 @@ Result<void> add_input(const std::string& path, ImportRequest& request) {
     const fs::path& one = entries->path();
     const bool is_hidden = one.filename().string().starts_with('.');
     if (is_hidden && entries->is_directory()) entries.disable_recursion_pending();
+    // Cron ignores backups of editors and package managers.
+    const bool is_crontab = folder_of(one.string()).ends_with("/cron.d") &&
+                            one.filename().string().find_first_of(".~") == std::string::npos;
     const bool is_wanted =
-        !is_hidden && std::ranges::find(endings, one.extension().string()) != endings.end();
+        is_crontab ||
+        (!is_hidden && std::ranges::find(endings, one.extension().string()) != endings.end());
     if (is_wanted && entries->is_regular_file()) found.insert(one.lexically_normal().string());
   }
   if (error) return Error{Errc::invalid_argument, path + ": cannot be read: " + error.message()};
@@ -81,11 +85,15 @@ Result<void> add_input(const std::string& path, ImportRequest& request) {
 }
 
 Result<ImportRequest> request_of(const ImportOptions& options) {
-  static const std::map<std::string, Format> formats{
-      {"", Format::unknown},        {"marathon", Format::marathon},
-      {"nomad", Format::nomad},     {"kubernetes", Format::kubernetes},
-      {"compose", Format::compose}, {"crontab", Format::crontab},
-      {"slurm", Format::slurm},     {"chronos", Format::chronos}};
+  static const std::map<std::string, Format> formats{{"", Format::unknown},
+                                                     {"marathon", Format::marathon},
+                                                     {"nomad", Format::nomad},
+                                                     {"kubernetes", Format::kubernetes},
+                                                     {"compose", Format::compose},
+                                                     {"crontab", Format::crontab},
+                                                     {"slurm", Format::slurm},
+                                                     {"chronos", Format::chronos},
+                                                     {"system-crontab", Format::system_crontab}};
   ImportRequest request{.format = formats.at(options.format)};
   for (const std::string& path : options.files) {
     if (auto added = add_input(path, request); !added) return std::move(added).error();
@@ -285,7 +293,8 @@ void add_import(CliCommand program) {
               "Files or folders of JSON, YAML, HCL or scripts; -: standard input")
       .required();
   command.option("--format", options->format, "Only needed if the files do not show it")
-      .one_of({"marathon", "nomad", "kubernetes", "compose", "crontab", "slurm", "chronos"});
+      .one_of({"marathon", "nomad", "kubernetes", "compose", "crontab", "system-crontab", "slurm",
+               "chronos"});
   command
       .option("--var", options->variables,
               "Value of a variable in files of Nomad or Docker Compose: NAME=VALUE")

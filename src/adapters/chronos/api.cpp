@@ -31,6 +31,10 @@ HttpResponse page_of(const HttpRequest& request, const RequestPath& path,
     }
     return refusal(404, "Job '" + path.job + "' not found");
   }
+  if (path.kind == "job/stat" || path.kind.starts_with("stats/")) {
+    return refusal(501,
+                   "There are no statistics of run times; `cluster jobs --json` lists the runs");
+  }
   if (path.kind != "jobs" && path.kind != "jobs/search") {
     return refusal(404, "There is no " + request.path);
   }
@@ -40,11 +44,31 @@ HttpResponse page_of(const HttpRequest& request, const RequestPath& path,
   return answer(pages);
 }
 
+// Chronos' jobs cannot name a role. One keeps the role that it has; a new one gets the only role in
+// which the caller may run it. Empty: the default role.
+std::string role_for_schedule(const ClusterState& state, const Caller& caller,
+                              const std::string& schedule) {
+  AccessObject object = registry::object_of_schedule(state, schedule);
+  if (state.documents().contains(document_of_schedule(schedule))) return object.role;
+  const registry::AccessControl access(state);
+  if (access.allows(caller, Right::run, object)) return object.role;
+  std::string only;
+  for (const auto& [id, grant] : state.grants()) {
+    object.role = grant.role;
+    if (!registry::AccessControl::concerns(grant, caller) || grant.role.ends_with('*') ||
+        !access.allows(caller, Right::run, object))
+      continue;
+    if (!only.empty() && only != grant.role) return {};
+    only = grant.role;
+  }
+  return only;
+}
+
 }  // namespace
 
 ChronosApi::ChronosApi(const gateway::MasterParts& parts, const gateway::AdmissionRules& admission,
-                       std::function<gateway::LeaderNews()> leader)
-    : parts_(parts), admission_(admission), leader_(std::move(leader)) {}
+                       Endpoint http, std::function<gateway::LeaderNews()> leader)
+    : parts_(parts), admission_(admission), http_(std::move(http)), leader_(std::move(leader)) {}
 
 bool ChronosApi::is_ready(const HttpRequest& request) const {
   return marathon::has_ready_leader(parts_, leader_(), request);
@@ -64,13 +88,21 @@ void ChronosApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
   const std::string schedule =
       is_change ? schedule_of_request(call->request, call->path) : std::string();
   const registry::AccessControl access(state);
-  const AccessObject object =
+  AccessObject object =
       schedule.empty() ? AccessObject() : registry::object_of_schedule(state, schedule);
+  if (!schedule.empty()) object.role = role_for_schedule(state, call->caller, schedule);
   std::string why = access.refusal(call->caller, right, object);
   const bool is_allowed =
       schedule.empty() ? access.rights_of(call->caller).allows_some(right) : why.empty();
   if (!is_allowed) {
     return call->reply->respond(refusal(Error{Errc::permission, std::move(why)}, call->caller));
+  }
+  if (call->path.kind == "leader" && !is_change) {
+    const gateway::LeaderNews news = leader_();
+    if (news.is_self || news.leader) {
+      return call->reply->respond(
+          answer({{"leader", to_string(news.is_self ? http_ : *news.leader)}}));
+    }
   }
   if (!parts_.master.is_leading()) {
     auto elsewhere = gateway::redirect(leader_(), call->request.target);
@@ -102,6 +134,13 @@ void ChronosApi::change(const std::shared_ptr<Call>& call) {
       plan_request(parts_.registry.state(), call->request, call->path, parts_.host.wall_now());
   if (auto* response = std::get_if<HttpResponse>(&plan)) {
     return call->reply->respond(std::move(*response));
+  }
+  for (wire::AdminBody& request : std::get<Changes>(plan).requests) {
+    auto* deploy = request.get_if<wire::DeployRequest>();
+    if (deploy == nullptr) continue;
+    const std::string role =
+        role_for_schedule(parts_.registry.state(), call->caller, deploy->job.name);
+    for (StageSpec& stage : deploy->job.stages) stage.settings.role = role == "*" ? "" : role;
   }
   apply(call, std::make_shared<Changes>(std::get<Changes>(std::move(plan))), 0);
 }

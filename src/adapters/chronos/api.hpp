@@ -22,7 +22,7 @@ namespace cluster::chronos {
 
 class ChronosApi final : public marathon::LeaderApi {
  public:
-  ChronosApi(const gateway::MasterParts&, const gateway::AdmissionRules&,
+  ChronosApi(const gateway::MasterParts&, const gateway::AdmissionRules&, Endpoint http,
              std::function<gateway::LeaderNews()> leader);
   ChronosApi(const ChronosApi&) = delete;
   ChronosApi& operator=(const ChronosApi&) = delete;
@@ -45,6 +45,7 @@ class ChronosApi final : public marathon::LeaderApi {
 
   gateway::MasterParts parts_;
   const gateway::AdmissionRules admission_;
+  const Endpoint http_;  // Where clients reach this master.
   const std::function<gateway::LeaderNews()> leader_;
   runtime::Lifeline lifeline_;
 };

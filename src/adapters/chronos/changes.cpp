@@ -5,6 +5,8 @@
 
 #include "adapters/chronos/job_conversion.hpp"
 #include "adapters/chronos/reading.hpp"
+#include "adapters/marathon/routes.hpp"
+#include "http/parameters.hpp"
 #include "schedules/changes.hpp"
 
 namespace cluster::chronos {
@@ -70,6 +72,7 @@ Plan plan_definition(const ClusterState& state, const std::string& body, bool fo
   }
   wire::DeployRequest deploy{
       .job = std::move(converted.job), .settings = {}, .schedule = std::move(converted.schedule)};
+  if (!converted.is_disabled) deploy.start_grace = converted.start_grace;
   deploy.settings.notes[job_note] = marathon::printed(*definition);
   Changes changes{.notes = std::move(converted.findings)};
   const std::string name = deploy.job.name;
@@ -101,13 +104,27 @@ std::string schedule_of_request(const HttpRequest& request, const RequestPath& p
 
 Plan plan_request(const ClusterState& state, const HttpRequest& request, const RequestPath& path,
                   WallTime now) {
+  const std::string problem = http::problem_of_parameters(request, {.strings = {"arguments"}});
+  if (!problem.empty()) return refusal(400, problem);
   if (is_definition(request, path)) {
     return plan_definition(state, request.body, path.kind == "dependency", now);
+  }
+  if (path.kind == "job/success") {
+    return refusal(501,
+                   "A run cannot be marked as successful; use `cluster retry`, or start the jobs "
+                   "that follow it");
   }
   const bool is_trigger = path.kind == "job" && request.method == "PUT";
   const bool is_removal = path.kind == "job" && request.method == "DELETE";
   const bool is_kill = path.kind == "task/kill" && request.method == "DELETE";
   if (!is_trigger && !is_removal && !is_kill) {
+    static const std::map<std::string, std::string> methods{{"job", "GET, PUT, DELETE"},
+                                                            {"task/kill", "DELETE"},
+                                                            {"iso8601", "POST, PUT"},
+                                                            {"dependency", "POST, PUT"},
+                                                            {"jobs", "GET"}};
+    if (methods.contains(path.kind))
+      return marathon::method_refusal(request, methods.at(path.kind));
     return refusal(404, "There is no " + request.method + " " + request.path);
   }
   const std::string schedule = schedule_name(path.job);

@@ -12,7 +12,8 @@ std::unique_ptr<gateway::HttpApi> make_http_api() {
       is_chronos_path,
       [](const gateway::MasterParts& parts, const gateway::ApiContext& context,
          std::function<gateway::LeaderNews()> leader) -> std::unique_ptr<marathon::LeaderApi> {
-        return std::make_unique<ChronosApi>(parts, context.admission, std::move(leader));
+        return std::make_unique<ChronosApi>(parts, context.admission, context.http,
+                                            std::move(leader));
       });
 }
 

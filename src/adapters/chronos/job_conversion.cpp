@@ -4,10 +4,13 @@
 #include <chrono>
 #include <utility>
 
+#include "adapters/chronos/java_zones.hpp"
 #include "adapters/chronos/job_fields.hpp"
 #include "adapters/marathon/conversion/conversion_parts.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/text/iso_time.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/text_values.hpp"
 #include "schedules/times.hpp"
 
 namespace cluster::chronos {
@@ -18,12 +21,27 @@ using JobFields = FieldReader<job_fields>;
 
 constexpr std::string_view schedule_form = "as in R/2026-01-01T02:00:00Z/PT24H";
 
-// Removes the offset from UTC: the time is one of the job's time zone.
-std::string without_offset(std::string time) {
-  const std::size_t clock = time.find('T');
-  if (clock == time.npos) return time;
-  time.resize(std::min(time.find_first_of("Z+-", clock), time.size()));
-  return time;
+// The job's time zone replaces the offset that the time has.
+std::string in_zone(const std::string& text, const JavaZone& zone) {
+  const auto time = parse_iso_time(text);
+  if (!time) return text;
+  std::string local = schedules::iso_time(WallTime(time->local.time_since_epoch()));
+  local.pop_back();
+  return local + zone.offset;
+}
+
+// A first time that has passed by less than `epsilon` still gets its run.
+void allow_late_start(JobFields& in, WallTime now, Duration epsilon, ConvertedJob& to) {
+  const auto times = schedules::Times::parse(to.schedule);
+  const auto first = times ? times->next(WallTime()) : std::nullopt;
+  if (!first) return;
+  if (now - *first <= epsilon) {
+    constexpr Duration request_time_max = std::chrono::minutes(1);
+    to.start_grace = std::max<Duration>(now - *first, Duration()) + request_time_max;
+  } else if (!times->next(now)) {
+    in.note("schedule",
+            "has ended, and is later than `epsilon` allows; the job runs only on request");
+  }
 }
 
 void check_schedule(JobFields& in, std::string_view field, const ScheduleSettings& schedule) {
@@ -37,7 +55,11 @@ void check_schedule(JobFields& in, std::string_view field, const ScheduleSetting
 }
 
 void read_schedule(JobFields& in, std::optional<WallTime> now, ConvertedJob& to) {
-  to.schedule.time_zone = in.text("scheduleTimeZone");
+  const JavaZone zone = read_java_zone(in.text("scheduleTimeZone"));
+  to.schedule.time_zone = zone.name;
+  const auto given = parse_duration(in.text("epsilon", "PT60S"));
+  if (!given) in.note("epsilon", "is no duration such as PT30M, so it is one minute");
+  const Duration epsilon = given ? *given : std::chrono::minutes(1);
   to.schedule.overlap = in.truth("concurrent", false) ? RunOverlap::allow : RunOverlap::skip;
   to.parents = in.texts("parents");
   const std::string text = in.text("schedule");
@@ -53,7 +75,12 @@ void read_schedule(JobFields& in, std::optional<WallTime> now, ConvertedJob& to)
   const std::size_t first = times.find('/');
   const std::size_t second = first == times.npos ? first : times.find('/', first + 1);
   if (second == times.npos) {
+    to.schedule.times = times;  // An import must not turn it into a job that runs at once.
     return in.refuse("schedule", "has three parts, " + std::string(schedule_form));
+  }
+  if (times.starts_with("R0/")) {  // No repetition is left, so the job runs only on request.
+    to.schedule.times = "R1/1970-01-01T00:00:00Z" + times.substr(second);
+    return check_schedule(in, "schedule", to.schedule);
   }
   std::string begin = times.substr(first + 1, second - first - 1);
   if (begin.empty()) {
@@ -63,11 +90,12 @@ void read_schedule(JobFields& in, std::optional<WallTime> now, ConvertedJob& to)
     }
     // The first run must be after the schedule's creation.
     begin = schedules::iso_time(*now + std::chrono::seconds(2));
-  } else if (!to.schedule.time_zone.empty()) {
-    begin = without_offset(std::move(begin));
+  } else if (!zone.name.empty() || !zone.offset.empty()) {
+    begin = in_zone(begin, zone);
   }
   to.schedule.times = times.substr(0, first + 1) + begin + times.substr(second);
   check_schedule(in, "schedule", to.schedule);
+  if (now) allow_late_start(in, *now, epsilon, to);
 }
 
 void read_command(JobFields& in, StageSpec& stage) {
@@ -198,6 +226,13 @@ ConvertedJob convert_job(const Json& job, std::optional<WallTime> now) {
   read_resources(in, stage);
   read_variables(in, result.job.name, stage, result.findings);
   if (std::string user = in.text("runAsUser"); !user.empty()) stage.settings.user = std::move(user);
+  if (const double seconds = in.number("maxCompletionTime", 0); seconds > 0) {
+    constexpr double seconds_max = 365.0 * 24 * 3600;
+    stage.settings.time_max = std::chrono::ceil<std::chrono::seconds>(
+        std::chrono::duration<double>(std::min(seconds, seconds_max)));
+    in.note("maxCompletionTime",
+            "is taken as seconds: an attempt is killed after " + to_text(stage.settings.time_max));
+  }
   constexpr std::uint32_t usual_retries = 2;
   const std::uint32_t retries = in.whole("retries", usual_retries, 1'000'000'000);
   stage.attempts_max = std::min(retries, rules::attempts_limit - 1) + 1;

@@ -21,6 +21,7 @@ using marathon::Json;
 struct ConvertedJob {
   JobSpec job{};  // Has no id yet, and the name that Chronos knows.
   ScheduleSettings schedule{};
+  Duration start_grace{};  // See `wire::DeployRequest`.
   bool is_disabled = false;
   std::vector<std::string> parents{};  // The jobs after which it runs, if it has no times.
   Findings findings{};

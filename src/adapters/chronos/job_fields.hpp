@@ -14,11 +14,10 @@ inline constexpr marathon::FieldTable job_fields{
     {{{converted,
        "name command arguments shell schedule scheduleTimeZone parents retries cpus mem disk "
        "disabled concurrent uris fetch environmentVariables constraints container runAsUser "
-       "owner"},
+       "owner epsilon maxCompletionTime"},
       {without_effect, "successCount errorCount lastSuccess lastError errorsSinceLastSuccess",
        by_chronos},
       {without_effect, "description ownerName", "only people read them"},
-      {without_effect, "epsilon", "a run that was missed begins as soon as a master leads"},
       {without_effect, "highPriority", "jobs take turns"},
       {without_effect, "dataJob dataProcessingJobType", "`cluster logs` shows what a run does"},
       {unsupported, "async", "a run ends when its command does"},

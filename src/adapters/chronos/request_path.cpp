@@ -14,11 +14,13 @@ constexpr std::array<std::string_view, 4> kinds_of_jobs = {"job/success", "job/s
 }  // namespace
 
 bool is_chronos_path(std::string_view path) {
-  return std::ranges::any_of(api_paths,
-                             [&](std::string_view one) { return path.starts_with(one); });
+  return path == "/leader" || std::ranges::any_of(api_paths, [&](std::string_view one) {
+           return path.starts_with(one);
+         });
 }
 
 RequestPath read_path(std::string_view path) {
+  if (path == "/leader") return {.kind = "leader"};
   for (const std::string_view one : api_paths) {
     if (!path.starts_with(one)) continue;
     path.remove_prefix(one.size());

@@ -83,6 +83,13 @@ void tell_attribute(const std::string& attribute, const std::string& place, Find
                                  ": cluster agent --attribute " + attribute + "=..."});
 }
 
+void tell_no_memory(const std::string& place, Findings& findings) {
+  findings.push_back({place,
+                      "names no amount of memory, so mem is 0: the task has no limit, and a role "
+                      "with a memory limit rejects it; set mem to what it needs",
+                      false});
+}
+
 void suspend(StageSpec& stage, const std::string& place, Findings& findings) {
   stage.settings.placement.insert(stage.settings.placement.begin(),
                                   {.attribute = "suspended", .value = "no"});

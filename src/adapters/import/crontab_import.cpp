@@ -29,8 +29,21 @@ struct CronLine {
   std::string text{};
 };
 
-// Returns nothing if this is no line of a crontab.
-std::optional<CronLine> read_cron_line(std::string_view line) {
+// `words` are separated by spaces.
+bool is_among(std::string_view word, std::string_view words) {
+  while (!words.empty()) {
+    if (take_word(words) == word) return true;
+  }
+  return false;
+}
+
+bool is_time_field(std::string_view word) {
+  if (word.empty() || word.starts_with('/') || word.starts_with('-')) return false;
+  return word.find_first_not_of("0123456789*?,-/") == word.npos ||
+         parse_cron("0 0 * * " + std::string(word)).has_value();
+}
+
+Result<CronLine> read_cron_line(std::string_view line) {
   const std::size_t equals = line.find('=');
   const std::string_view before = line.substr(0, equals);
   const auto is_of_name = [](char c) {
@@ -53,7 +66,16 @@ std::optional<CronLine> read_cron_line(std::string_view line) {
   for (int i = 1; i < 5 && !times.starts_with('@'); ++i) {
     times.append(" ").append(take_word(rest));
   }
-  if (rest.empty() || (times != "@reboot" && !parse_cron(times))) return std::nullopt;
+  if (rest.empty()) {
+    return Error{Errc::invalid_argument,
+                 "this is no line of a crontab, such as 0 2 * * * /srv/backup.sh"};
+  }
+  if (std::string_view command = rest;
+      !times.starts_with('@') && is_time_field(take_word(command))) {
+    return Error{Errc::invalid_argument,
+                 "this line has more than five time fields; remove the seconds or the year"};
+  }
+  if (const auto parsed = parse_cron(times); !parsed && times != "@reboot") return parsed.error();
   return CronLine{.times = std::move(times), .text = std::string(rest)};
 }
 
@@ -62,8 +84,13 @@ std::optional<CronLine> read_cron_line(std::string_view line) {
 template <class Use>
 bool each_cron_line(std::string_view text, Use use) {
   for (int number = 1; !text.empty(); ++number) {
-    std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
+    std::string copy(text.substr(0, text.find('\n')));
+    text.remove_prefix(std::min(copy.size() + 1, text.size()));
+    // Lines that were copied from web pages have no-break spaces.
+    for (auto at = copy.find("\u00a0"); at != copy.npos; at = copy.find("\u00a0", at))
+      copy.replace(at, 2, 1, ' ');
+    std::string_view line =
+        std::string_view(copy).substr(0, copy.find_last_not_of(cron_spaces) + 1);
     line.remove_prefix(std::min(line.find_first_not_of(cron_spaces), line.size()));
     if (line.empty() || line.starts_with('#')) continue;
     if (!use(line, number)) return false;
@@ -71,15 +98,67 @@ bool each_cron_line(std::string_view text, Use use) {
   return true;
 }
 
-// Returns the name of the program that the command runs: "/srv/backup.sh --all" is a "backup".
-std::string name_of_command(std::string_view command) {
-  if (command.starts_with("cd ")) {
-    const std::size_t next = command.find("&&");
-    if (next != command.npos) command.remove_prefix(next + 2);
-  }
-  std::string_view word = take_word(command);
+constexpr std::string_view usual_cron_users =
+    "root www-data www wwwrun nobody apache daemon postgres ubuntu ec2-user munin nagios zabbix "
+    "jenkins tomcat logcheck amavis clamav";
+// These run what one of their arguments names.
+constexpr std::string_view cron_wrappers =
+    "sh bash dash zsh ksh python php perl ruby node nodejs java Rscript env exec nice ionice nohup "
+    "sudo timeout flock chronic cronic time run-parts bundle";
+// These only prepare the command that follows them.
+constexpr std::string_view cron_preludes = "cd test [ command sleep source . export umask set";
+
+// Returns "python" for "/usr/bin/python3.11".
+std::string_view plain_program(std::string_view word) {
   word.remove_prefix(word.find_last_of('/') + 1);
-  return job_name(word.substr(0, word.find('.')));
+  return word.substr(0, word.find_last_not_of("0123456789.") + 1);
+}
+
+bool is_usual_command(std::string_view word) {
+  return is_among(plain_program(word), cron_wrappers) || is_among(word, cron_preludes) ||
+         is_among(word,
+                  "find rm cp mv cat touch tar rsync curl wget echo make docker logrotate if");
+}
+
+bool is_user_name(std::string_view word) {
+  return !word.empty() && std::ranges::all_of(word, [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.';
+  });
+}
+
+// Returns the script or program that does the work: "/srv/a.py" for "nice python3 -u /srv/a.py".
+std::string_view program_of(std::string_view command) {
+  std::string_view found;
+  bool skips_lock = false;
+  while (!command.empty()) {
+    std::string_view word = take_word(command);
+    word.remove_prefix(std::min(word.find_first_not_of("({\"'&|;"), word.size()));
+    if (word.find_first_of("<>") != word.npos && !found.empty()) break;
+    if (is_among(word, cron_preludes)) {
+      found = word;
+      command.remove_prefix(
+          std::min({command.find("&&"), command.find("||"), command.find(';'), command.size()}));
+      continue;
+    }
+    if (word == "-u" && plain_program(found) == "sudo") take_word(command);
+    const bool is_option = word.starts_with('-') || word.find('=') != word.npos ||
+                           (!found.empty() && word.find_first_of("0123456789") == 0);
+    if (word.empty() || is_option || std::exchange(skips_lock, false)) continue;
+    found = word;
+    if (!is_among(plain_program(word), cron_wrappers)) break;
+    skips_lock = plain_program(word) == "flock";
+  }
+  return found;
+}
+
+// "python3 /srv/backup.py --all" is a "backup".
+std::string name_of_command(std::string_view command) {
+  std::string_view word = program_of(command);
+  word.remove_prefix(word.find_last_of('/') + 1);
+  return job_name(word.starts_with("cron.") &&
+                          is_among(word.substr(5), "hourly daily weekly monthly")
+                      ? word
+                      : word.substr(0, word.find('.')));
 }
 
 class CrontabImport {
@@ -87,11 +166,7 @@ class CrontabImport {
   CrontabImport(Source& source, std::vector<ImportedJob>& jobs) : source_(source), jobs_(jobs) {}
 
   void read(const Json& lines) {
-    // Only the crontab of the system says who runs a command.
-    has_users_ = std::ranges::all_of(lines, [](const Json& line) {
-      const auto text = line["text"].get<std::string>();
-      return line["times"] == "" || text.starts_with("root ") || text.starts_with("root\t");
-    });
+    has_users_ = has_user_column(lines);
     for (std::size_t i = 0; i < lines.size(); ++i) {
       const std::string place = pointer("/crontab", i);
       const auto text = lines[i]["text"].get<std::string>();
@@ -120,9 +195,59 @@ class CrontabImport {
     }
   }
 
+  // Only the crontabs of the system say who runs a command.
+  bool has_user_column(const Json& lines) const {
+    if (source_.format == Format::system_crontab) return true;
+    if (source_.directory.ends_with("/crontabs")) return false;
+    const bool is_in_system =
+        source_.file != "standard input" &&
+        (source_.directory.ends_with("/cron.d") ||
+         (source_.directory.ends_with("/etc") && source_.file.ends_with("crontab")));
+    return std::ranges::any_of(lines, [&](const Json& line) {
+      std::string_view text = line["text"].get_ref<const std::string&>();
+      const std::string_view first = take_word(text);
+      if (line["times"] == "" || text.empty() || text.starts_with('-')) return false;
+      return is_among(first, usual_cron_users) ||
+             (is_in_system && is_user_name(first) && !is_usual_command(first));
+    });
+  }
+
+  void check_command(std::string_view command, const std::string& place) {
+    const auto has = [&](std::string_view part) { return command.find(part) != command.npos; };
+    std::string_view rest = command;
+    const std::string_view first = take_word(rest);
+    const std::string_view second = take_word(rest);
+    if (!has_users_ && is_user_name(first) && !is_usual_command(first) &&
+        (second.starts_with('/') || second.starts_with('[') || is_usual_command(second))) {
+      tell(place,
+           "begins with " + std::string(first) +
+               ", which was taken as a program; if it is a user, add --format system-crontab");
+    }
+    const bool uses_home = has("~/") || has(" ~ ") || has(" ~;") || command.ends_with(" ~") ||
+                           has("$HOME") || has("${HOME}");
+    if (uses_home && !variables_.contains("HOME")) {
+      tell(place,
+           "uses ~ or $HOME, which is the task's empty sandbox here; write the whole path, or set "
+           "HOME in `env`");
+    }
+    const std::string_view program = first == "cd" ? second : program_of(command);
+    const bool is_path = first == "cd" || program.find_first_of("/.") != program.npos;
+    if (is_path && program.find_first_of("/~$\"'") != 0) {
+      tell(place,
+           "has a path relative to the home directory, but a task starts in its sandbox; set "
+           "`directory`");
+    }
+    if (has("\u201c") || has("\u201d") || has("\u2018") || has("\u2019") || has(" \u2013")) {
+      tell(place, "has typographic quotes or dashes, which a shell takes as letters");
+    }
+  }
+
   void add(const std::string& times, std::string_view text, const std::string& place) {
     if (times == "@reboot") return tell(place, "runs when a machine starts, and was left out");
-    if (has_users_) take_word(text);
+    const std::string user(has_users_ ? take_word(text) : "");
+    if (has_users_ && (!is_user_name(user) || text.empty())) {
+      return tell(place, "needs a user and a command in a system crontab, and was left out");
+    }
     std::string command;
     for (std::size_t i = 0; i < text.size(); ++i) {
       if (text[i] == '%') {
@@ -142,7 +267,9 @@ class CrontabImport {
     }
     stage.command.environment = variables_;
     stage.resources.set("cpus", Scalar::thousandths(100));
-    if (has_users_) stage.settings.user = "root";
+    stage.settings.user = user;
+    tell_no_memory(place, source_.findings);
+    check_command(command, place);
     job.job.stages.push_back(std::move(stage));
     if (zone_.empty() && !std::exchange(has_told_zone_, true)) {
       tell(place, "is in the time zone of its machine; here it is UTC without a `time_zone`");
@@ -164,25 +291,26 @@ class CrontabImport {
 
 bool is_crontab(std::string_view text) {
   bool has_times = false;
-  const bool has_only_lines = each_cron_line(text, [&](std::string_view line, int) {
+  const bool is_no_yaml = each_cron_line(text, [&](std::string_view line, int) {
     const auto read = read_cron_line(line);
-    has_times = has_times || (read && !read->times.empty());
-    return read.has_value();
+    const std::string_view first = take_word(line);
+    has_times = has_times || (read ? !read->times.empty()
+                                   : is_time_field(first) && is_time_field(take_word(line)));
+    return !first.ends_with(':') || read.has_value();  // A manifest may contain a crontab.
   });
-  return has_only_lines && has_times;
+  return is_no_yaml && has_times;
 }
 
-Result<Document> read_crontab(std::string_view text) {
+Document read_crontab(std::string_view text, std::vector<std::string>& errors) {
   DocumentBuilder builder;
   builder.open_object(1);
   builder.key("crontab");
   builder.open_list(1);
-  int wrong = 0;
   each_cron_line(text, [&](std::string_view line, int number) {
     const auto read = read_cron_line(line);
     if (!read) {
-      wrong = number;
-      return false;
+      errors.push_back(std::to_string(number) + ":1: " + read.error().context);
+      return true;
     }
     builder.open_object(number);
     for (const auto& [key, value] :
@@ -193,11 +321,6 @@ Result<Document> read_crontab(std::string_view text) {
     builder.close();
     return true;
   });
-  if (wrong != 0) {
-    return Error{Errc::invalid_argument,
-                 std::to_string(wrong) +
-                     ":1: this is no line of a crontab, such as 0 2 * * * /srv/backup.sh"};
-  }
   builder.close();
   builder.close();
   return builder.take();

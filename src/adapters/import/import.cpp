@@ -91,7 +91,8 @@ class Importer {
       if (format == Format::marathon) import_marathon(source, result_.jobs);
       if (format == Format::nomad) import_nomad(source, result_.jobs);
       if (format == Format::compose) import_compose(source, request_, result_.jobs);
-      if (format == Format::crontab) import_crontab(source, result_.jobs);
+      if (format == Format::crontab || format == Format::system_crontab)
+        import_crontab(source, result_.jobs);
       if (format == Format::slurm) import_slurm(source, result_.jobs);
       if (format == Format::chronos) import_chronos(source, result_.jobs);
     }
@@ -178,10 +179,13 @@ class Importer {
         request_.format == Format::nomad || (request_.format == Format::unknown && is_hcl(text));
     if (is_nomad) return read_hcl(file, text);
     const bool is_cron = request_.format == Format::crontab ||
+                         request_.format == Format::system_crontab ||
                          (request_.format == Format::unknown && is_crontab(text));
     if (is_cron) {
-      auto document = read_crontab(text);
-      return document ? add(file, *std::move(document)) : fail(file.name, document.error().context);
+      std::vector<std::string> errors;
+      add(file, read_crontab(text, errors));
+      for (std::string& error : errors) fail(file.name, std::move(error));
+      return;
     }
     auto documents = read_yaml(text);
     if (!documents) return fail(file.name, documents.error().context);

@@ -20,7 +20,17 @@
 
 namespace cluster::importing {
 
-enum class Format { unknown, marathon, nomad, kubernetes, compose, crontab, slurm, chronos };
+enum class Format {
+  unknown,
+  marathon,
+  nomad,
+  kubernetes,
+  compose,
+  crontab,
+  slurm,
+  chronos,
+  system_crontab,  // It has a column of users, as in /etc/cron.d.
+};
 
 struct InputFile {
   std::string name;

@@ -147,7 +147,12 @@ std::string make_valid(ImportedJob& imported, std::vector<std::string>& told) {
   }
   if (!imported.schedule.times.empty()) {
     if (const auto times = schedules::Times::parse(imported.schedule); !times) {
-      told.push_back(times.error().context + "; the schedule was left out");
+      told.push_back(times.error().context +
+                     "; the schedule was left out, and a placement rule for \"suspended\" keeps "
+                     "the job from running at once");
+      for (StageSpec& stage : imported.job.stages) {
+        stage.settings.placement.push_back({.attribute = "suspended", .value = "no"});
+      }
       imported.schedule = {};
     }
   }

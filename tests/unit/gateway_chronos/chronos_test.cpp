@@ -10,6 +10,7 @@
 #include "registry/state/format.hpp"
 #include "schedules/changes.hpp"
 #include "schedules/followers.hpp"
+#include "schedules/times.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::chronos {
@@ -277,7 +278,7 @@ TEST_CASE("a wrong request says what is right", "[gateway][chronos]") {
         400);
   CHECK_THAT(world.message, Contains("name is missing") && Contains("async is not supported") &&
                                 Contains("constraints/0 is no constraint"));
-  CHECK(world.request("POST", "/v1/scheduler/jobs") == 404);
+  CHECK(world.request("POST", "/v1/scheduler/jobs") == 405);
   CHECK(world.jobs().empty());
 }
 
@@ -326,6 +327,29 @@ TEST_CASE("both prefixes of paths lead to the same requests", "[gateway][chronos
   CHECK(read_path("/v1/scheduler/job/a/b").job == "a/b");
   CHECK(read_path("/scheduler/job/success/a").kind == "job/success");
   CHECK(read_path("/scheduler/jobs/search/").kind == "jobs/search");
+}
+
+TEST_CASE("a job of Chronos is first due as it is there", "[gateway][chronos]") {
+  const auto first_time = [](const std::string& schedule, const std::string& more) {
+    ChronosWorld world;  // The request arrives at 00:01.
+    REQUIRE(world.create(R"({"name": "a", "command": "x", "schedule": ")" + schedule + "\", " +
+                         more + "}") == 204);
+    const ScheduleRecord record = world.schedule("a");
+    const auto next = schedules::Times::parse(record.settings)->next(record.last);
+    return next ? schedules::iso_time(*next) : "never";
+  };
+  CHECK(first_time("R1/2026-01-01T00:01:00Z/PT24H", R"("maxCompletionTime": 0)") ==
+        "2026-01-01T00:01:00Z");
+  CHECK(first_time("R1/2025-12-31T23:40:00Z/PT24H", R"("epsilon": "PT30M")") ==
+        "2025-12-31T23:40:00Z");
+  CHECK(first_time("R1/2025-12-31T23:40:00Z/PT24H", R"("epsilon": "PT5M")") == "never");
+  CHECK(first_time("R0/2026-07-01T00:00:00Z/PT24H", R"("maxCompletionTime": 60)") == "never");
+  CHECK(first_time("R/2026-07-01T10:00:00Z/P1D", R"("scheduleTimeZone": "PST")") ==
+        "2026-07-01T17:00:00Z");
+  CHECK(first_time("R/2026-07-01T10:00:00Z/P1D", R"("scheduleTimeZone": "GMT+8")") ==
+        "2026-07-01T02:00:00Z");
+  CHECK(first_time("R/2026-07-01T10:00:00Z/P1D", R"("scheduleTimeZone": "GMT-3:30")") ==
+        "2026-07-01T13:30:00Z");
 }
 
 }  // namespace cluster::chronos

@@ -46,7 +46,7 @@ TEST_CASE("a script of Slurm becomes a batch", "[import]") {
   CHECK(environment.at("SLURM_ARRAY_TASK_STEP") == "2");
   CHECK(environment.at("SLURM_NNODES") == "1");  // Only because the script uses it.
   CHECK_FALSE(environment.contains("SLURM_JOBID"));
-  CHECK(script.losses() == Lines{"2: sbatch.job-name"});
+  CHECK(script.losses() == Lines{"2: sbatch.job-name", "8: script[3]"});
   CHECK(script.says("runs without srun"));
 }
 
@@ -60,7 +60,7 @@ TEST_CASE("what only Slurm has is named with its line", "[import]") {
       "scontrol show job $SLURM_JOB_NODELIST\n");
   const StageSpec& stage = script.only();
   CHECK(stage.command.shell == "srun ./mpi\nscontrol show job $SLURM_JOB_NODELIST\n");
-  CHECK(stage.resources.to_string() == "cpus:8;gpus:2");
+  CHECK(stage.resources.to_string() == "cpus:8;gpus:4");
   CHECK(script.file("job").job.settings.after_jobs == Lines{"12"});
   CHECK(stage.settings.placement ==
         std::vector<PlacementRule>{
@@ -151,6 +151,15 @@ TEST_CASE("jobs of Chronos that run after others follow their schedules", "[impo
     "R/2026-01-01T02:00:00Z/P1D", "scheduleTimeZone": "Europe/Berlin"})json");
   CHECK(one.file("a").schedule ==
         ScheduleSettings{.times = "R/2026-01-01T02:00:00/P1D", .time_zone = "Europe/Berlin"});
+}
+
+TEST_CASE("a script of Slurm gets the resources of all its nodes", "[import]") {
+  const Converted script =
+      convert("#!/bin/bash\n#SBATCH --nodes=2 --ntasks-per-node=2\nmodule load gcc\n");
+  CHECK(script.only().resources.to_string() == "cpus:4");
+  CHECK(script.only().command.environment.at("SLURM_NTASKS") == "4");
+  CHECK(script.says("calls module"));
+  CHECK(script.says("mem is 0"));
 }
 
 }  // namespace cluster::importing

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <charconv>
 #include <cmath>
 #include <utility>
 
@@ -82,8 +83,10 @@ class SlurmImport {
                 "asks for several machines; a task runs on one of them, with the cpus of "
                 "all `ntasks`");
     }
+    std::from_chars(nodes.data(), nodes.data() + nodes.size(), nodes_);  // The least of "2-4".
+    nodes_ = std::clamp(nodes_, 1u, 10'000u);
     const std::uint32_t each_node = in.whole("ntasks-per-node", 1, processors_max);
-    tasks_ = std::max(in.whole("ntasks", std::max(each_node, 1u), processors_max), 1u);
+    tasks_ = std::max(in.whole("ntasks", nodes_ * std::max(each_node, 1u), processors_max), 1u);
     const std::uint32_t cpus = std::max(in.whole("cpus-per-task", 1, processors_max), 1u);
     const double all_cpus = static_cast<double>(tasks_) * cpus;
     stage_.resources.set("cpus", Scalar::from_double(all_cpus));
@@ -94,7 +97,7 @@ class SlurmImport {
     others_["NPROCS"] = std::to_string(tasks_);
     others_["NNODES"] = others_["JOB_NUM_NODES"] = "1";
 
-    double mem = space(in, "mem");
+    double mem = nodes_ * space(in, "mem");
     if (mem == 0 && in.has("mem")) {
       in.refuse("mem", "asks for all memory of a machine; write how much the job needs");
     }
@@ -102,8 +105,10 @@ class SlurmImport {
     if (mem > 0) {
       stage_.resources.set("mem", Scalar::from_double(mem));
       others_["MEM_PER_NODE"] = std::to_string(std::llround(std::min(mem, 1e15)));
+    } else if (!in.has("mem")) {
+      tell_no_memory(in.place(), findings_);
     }
-    if (const double disk = space(in, "tmp"); disk > 0) {
+    if (const double disk = nodes_ * space(in, "tmp"); disk > 0) {
       stage_.resources.set("disk", Scalar::from_double(disk));
     }
     read_gpus_of(in);
@@ -125,7 +130,8 @@ class SlurmImport {
       const std::string_view one = text.substr(0, text.find(','));
       text.remove_prefix(std::min(one.size() + 1, text.size()));
       if (one == "gpu" || one.starts_with("gpu:")) {
-        gpus += slurm::read_gpus(one.substr(std::min<std::size_t>(4, one.size())));
+        gpus += static_cast<double>(nodes_) *
+                slurm::read_gpus(one.substr(std::min<std::size_t>(4, one.size())));
       } else {
         in.refuse("gres",
                   "asks for " + std::string(one) + "; name it in `resources` as agents offer it");
@@ -137,7 +143,7 @@ class SlurmImport {
       }
     };
     add("gpus", 1);
-    add("gpus-per-node", 1);
+    add("gpus-per-node", nodes_);
     add("gpus-per-task", tasks_);
     if (gpus > 0) stage_.resources.set("gpus", Scalar::from_double(gpus));
   }
@@ -283,7 +289,16 @@ class SlurmImport {
       std::size_t end = at;
       while (end < line.size() && is_of_name(line[end])) ++end;
       const std::string word = line.substr(at, end - at);
+      const std::size_t before = at == first ? line.npos : line.find_last_not_of(" \t", at - 1);
+      const bool is_command = (before == line.npos || line[before] == ';' || line[before] == '&') &&
+                              line.find_first_of(" \t", end) == end;
       at = end;
+      if (is_command && (word == "module" || word == "ml") &&
+          !std::exchange(has_told_modules_, true)) {
+        findings_.push_back({place, "calls " + word +
+                                        ", which only login shells have; begin the script with "
+                                        "#!/bin/bash -l, or use an image"});
+      }
       if (std::ranges::find(slurm_commands, word) != slurm_commands.end()) {
         findings_.push_back({place, "calls " + word + ", which only Slurm has"});
       } else if (word.starts_with("SLURM_") && !stage_.command.environment.contains(word)) {
@@ -330,6 +345,8 @@ class SlurmImport {
   ImportedJob& job_;
   StageSpec& stage_;
   std::vector<std::string> script_;
+  std::uint32_t nodes_ = 1;  // One task gets the resources of all.
+  bool has_told_modules_ = false;
   std::uint32_t tasks_ = 1;
   Texts others_;  // Variables that only scripts get that use them, without "SLURM_".
 };
