@@ -85,6 +85,7 @@ class CronFieldReader {
   explicit CronFieldReader(const CronField& field) : field_(field) {}
 
   std::string problem;
+  bool has_long_step = false;
 
   // Reads "*", "5", "1-5", "*/15", "8-18/2" or a list of these. `read_special` gets each part
   // first, and returns true if it has understood it.
@@ -135,9 +136,16 @@ class CronFieldReader {
     const std::size_t slash = part.find('/');
     if (slash != std::string_view::npos) {
       const std::string_view text = part.substr(slash + 1);
-      if (!read_cron_number(text, step) || step == 0 || step > 59) {
+      if (!read_cron_number(text, step) || step == 0) {
         return fail("has the step " + quoted(text) + "; write 1 to 59, as in */15");
       }
+      // cron(8) takes */90 as */60, which its author hardly means.
+      if (step > 60) {
+        return fail(
+            "has the step " + quoted(text) +
+            ", which exceeds its range; write 1 to 60, or a schedule such as \"every 90m\"");
+      }
+      has_long_step = has_long_step || step == 60;
       part = part.substr(0, slash);
     }
     unsigned first = field_.least;
@@ -291,6 +299,11 @@ Result<CronTimes> parse_cron(std::string_view text) {
         return read_special_weekday(reader, part, times);
       })) {
     return wrong(weekday.problem);
+  }
+  times.has_minute_interval =
+      times.minutes.count() > 1 && parts[0].find_first_of("*/-") != text.npos;
+  for (const CronFieldReader* one : {&minute, &hour, &day, &month, &weekday}) {
+    times.has_long_step = times.has_long_step || one->has_long_step;
   }
   if (times.weekdays[7]) times.weekdays.set(0);
   const auto is_restricted = [](std::string_view field) {

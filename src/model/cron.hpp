@@ -28,6 +28,8 @@ struct CronTimes {
   // The day of the month and the weekday are both restricted. Then one of them is enough, as for
   // cron(8).
   bool is_either_day = false;
+  bool has_minute_interval = false;  // The minutes are a range or have a step: "*", "*/5", "0-30".
+  bool has_long_step = false;        // A step is over 59, which masters reject before format 10.
 
   friend bool operator==(const CronTimes&, const CronTimes&) = default;
 };

@@ -3,8 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/base64.hpp"
+#include "model/failure_hook.hpp"
+#include "model/importance.hpp"
+#include "registry/state/quota_rules.hpp"
 #include "schedules/deadline.hpp"
 #include "schedules/followers.hpp"
 #include "schedules/times.hpp"
@@ -21,6 +25,7 @@ Error wrong_schedule(std::string what) { return {Errc::invalid_argument, std::mo
 
 Result<JobSpec> job_of_run(JobSpec job, const std::string& schedule, const std::string& time_zone,
                            WallTime time) {
+  job = with_inherited_hook(std::move(job));
   job.id = JobId(run_id(schedule, time));
   for (StageSpec& stage : job.stages) {
     stage.command.environment["CLUSTER_SCHEDULED_AT"] = iso_time(time);
@@ -29,6 +34,24 @@ Result<JobSpec> job_of_run(JobSpec job, const std::string& schedule, const std::
   if (!deadline) return std::move(deadline).error();
   job.settings.deadline = *std::move(deadline);
   return job;
+}
+
+// A role may have got a lower maximum since the schedule was submitted. Its runs go on within it.
+void limit_importance(const ClusterState& state, JobSpec& run) {
+  for (const auto& [name, role] : state.roles()) {
+    const ImportanceLimit& most = role.importance;
+    for (StageSpec& stage : run.stages) {
+      if (!rules::is_role_within(role_of(stage), name)) continue;
+      TaskSettings& settings = stage.settings;
+      if (most.task_class != TaskClass::standard &&
+          importance_of_waiting(stage).task_class > most.task_class) {
+        settings.task_class = most.task_class;
+      }
+      if (most.has_priority) settings.priority = std::min(settings.priority, most.priority);
+    }
+  }
+  CLUSTER_CHECK(problem_of_importance(run, state.roles()).empty(), "a run obeys its role's maximum",
+                run.id);
 }
 
 std::string problem_of_schedule(const wire::DeployRequest& request) {
@@ -81,7 +104,7 @@ Result<ChangedSchedule> create(const ScheduleRecord* known, const wire::DeployRe
       before.times == request.schedule.times && before.time_zone == request.schedule.time_zone;
   // A time that is due at this moment keeps its run.
   if (known == nullptr || !has_same_times) {
-    record.last = at;
+    record.last = std::chrono::floor<WallTime::duration>(at - request.start_grace);
     record.waiting.clear();
   }
   record.settings = request.schedule;
@@ -105,6 +128,7 @@ Result<ChangedSchedule> change(const ClusterState& state, ScheduleRecord record,
     case wire::ScheduleAction::resume:
       if (record.is_paused) {
         record.last = at;
+        if (record.message.starts_with("paused")) record.message.clear();
         skip_successes(state, record);
       }
       record.is_paused = false;
@@ -138,6 +162,13 @@ Result<std::vector<JobSpec>> begin_run(const ClusterState& state, ScheduleRecord
   if (!job) return std::move(job).error();
   auto run = job_of_run(*std::move(job), record.name, record.settings.time_zone, time);
   if (!run) return std::move(run).error();
+  if (std::string problem = registry::problem_of_quota(state, *run); !problem.empty()) {
+    return Error{Errc::permission, std::move(problem)};
+  }
+  if (const std::string problem = problem_of_importance(*run, state.roles()); !problem.empty()) {
+    limit_importance(state, *run);
+    record.message = "the run at " + iso_time(time) + " was demoted: " + problem;
+  }
   const std::string& id = run->id.value();
   record.runs = runs_going_on(state, record);
   if (std::ranges::find(record.runs, id) == record.runs.end()) record.runs.push_back(id);
@@ -152,6 +183,17 @@ std::vector<std::string> runs_going_on(const ClusterState& state, const Schedule
     const JobRecord* job = state.find(JobId(id));
     return job == nullptr || is_terminal(job->state);
   });
+  // The record forgets runs that have ended, but they can be retried.
+  const std::string prefix = record.name + ".";
+  auto run = state.jobs().lower_bound(JobId(prefix));
+  for (; run != state.jobs().end() && run->first.value().starts_with(prefix); ++run) {
+    const std::string& id = run->first.value();
+    if (run->second.retried_at == WallTime() || is_terminal(run->second.state)) continue;
+    if (!time_of_run(record.name, id) || std::ranges::count(going_on, id) > 0) continue;
+    // Another team may have had a schedule of this name.
+    const auto job = job_of(record);
+    if (job && role_of(*job) == role_of(run->second.spec)) going_on.insert(going_on.begin(), id);
+  }
   return going_on;
 }
 

@@ -34,7 +34,8 @@ Result<ChangedSchedule> change(const ClusterState&, ScheduleRecord, wire::Schedu
 Result<JobSpec> job_of(const ScheduleRecord&);
 
 // Notes that the run of this nominal time begins, and forgets runs that have ended. Returns its
-// job; none if the state has it already, so that no time has two runs.
+// job; none if the state has it already, so that no time has two runs. Fails with `permission`
+// if the limits of its role forbid the job.
 Result<std::vector<JobSpec>> begin_run(const ClusterState&, ScheduleRecord&, WallTime time);
 
 // Returns the ids of the runs that have not ended.

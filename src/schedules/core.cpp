@@ -18,6 +18,16 @@ std::string schedule_of_run(const JobId& job) {
   return id.substr(0, std::min(id.rfind('.'), id.size()));
 }
 
+// Anybody may create a schedule with the name of a removed one, which must not start its followers.
+void pause_if_orphaned(const ClusterState& state, ScheduleRecord& record) {
+  for (const FollowedSchedule& other : record.followed) {
+    if (state.documents().contains(document_of_schedule(other.name))) continue;
+    record.is_paused = true;
+    record.waiting.clear();
+    record.message = "paused, because schedule " + other.name + " was removed";
+  }
+}
+
 }  // namespace
 
 ScheduleCore::ScheduleCore(const ClusterState& state, Time now, Logger logger,
@@ -49,10 +59,7 @@ void ScheduleCore::note_clock(master::Timestamp at) {
   }
 }
 
-void ScheduleCore::wake_followers(const JobId& run) {
-  const JobRecord* job = followers_.empty() ? nullptr : state_.find(run);
-  if (job == nullptr || job->state != JobState::succeeded) return;
-  const std::string schedule = schedule_of_run(run);
+void ScheduleCore::wake_followers(const std::string& schedule) {
   auto pair = followers_.lower_bound({schedule, ""});
   for (; pair != followers_.end() && pair->first == schedule; ++pair) {
     const auto follower = schedules_.find(pair->second);
@@ -73,11 +80,13 @@ void ScheduleCore::on(const std::vector<ClusterEvent>& events) {
       // `on_result` may have dealt with this change already.
       const bool is_known = document != nullptr && document->revision == live.revision;
       if (!is_known) wake(*name, live, at_once);
+      if (document == nullptr) wake_followers(*name);
     } else if (event.kind == Kind::job_changed && !schedules_.empty()) {
-      wake_followers(event.job);
+      const JobRecord* job = state_.find(event.job);
+      if (job != nullptr && job->state == JobState::succeeded)
+        wake_followers(schedule_of_run(event.job));
       const auto found = schedules_.find(schedule_of_run(event.job));
       if (found == schedules_.end() || !found->second.is_blocked) continue;
-      const JobRecord* job = state_.find(event.job);
       if (job == nullptr || is_terminal(job->state)) wake(found->first, found->second, at_once);
     }
   }
@@ -152,18 +161,23 @@ void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp a
   for (const FollowedSchedule& other : record.followed) followers_.emplace(other.name, name);
   const std::vector<std::string> going_on = runs_going_on(state_, record);
   take_times(record, *times, at.wall, !going_on.empty());
+  pause_if_orphaned(state_, record);
   std::vector<JobSpec> jobs;
   const RunOverlap overlap = record.settings.overlap;
   const std::size_t most = overlap == RunOverlap::allow ? runs_max : 1;
   if (!record.waiting.empty() && going_on.size() < most) {
     auto begun = begin_run(state_, record, record.waiting.front());
-    if (!begun) {
+    if (!begun && begun.error().code != Errc::permission) {
       logger_.error("a run can't begin", "schedule", name, "why", begun.error().context);
       return;
     }
+    if (begun) {
+      jobs = *std::move(begun);
+      ++started_;
+    } else {
+      leave_out(record, record.waiting.front(), begun.error().context);
+    }
     record.waiting.erase(record.waiting.begin());
-    jobs = *std::move(begun);
-    ++started_;
   }
   if (record != *stored) {
     const bool is_done = record.waiting.empty();

@@ -71,7 +71,7 @@ class ScheduleCore {
   using LeftOut = std::map<WallTime, std::string>;  // Times that get no run, and why.
 
   void note_clock(master::Timestamp);
-  void wake_followers(const JobId& run);
+  void wake_followers(const std::string& schedule);
   void wake(const std::string& name, Live&, WallTime due);
   void look(const std::string& name, Live&, master::Timestamp, ScheduleEffects&);
   // Finds the times that have passed, and decides which of them get a run.

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <optional>
 
+#include "base/text/iso_time.hpp"
 #include "base/text/lower_case.hpp"
 #include "base/text/text_values.hpp"
 #include "schedules/time_zone.hpp"
@@ -92,16 +93,16 @@ Result<std::string> resolve_deadline(const std::string& deadline, const std::str
     if (!next) return Error{Errc::invalid_argument, "deadline: there is no such time any more"};
     return iso_time(*next);
   }
-  const auto time = parse_utc_time(deadline);
+  const auto time = parse_iso_time(deadline);
   if (!time) {
     return Error{Errc::invalid_argument,
                  "deadline: \"" + deadline.substr(0, 60) +
                      "\" is no time; write one such as \"06:00\" or \"2026-01-31T06:00:00Z\""};
   }
-  if (deadline.ends_with('Z')) return iso_time(*time);
+  if (time->offset) return iso_time(time->utc());
   const auto zone = TimeZone::find(time_zone);
   if (!zone) return Error{zone.error().code, "time_zone: " + zone.error().context};
-  const auto civil = std::chrono::floor<std::chrono::seconds>(time->time_since_epoch());
+  const auto civil = std::chrono::floor<std::chrono::seconds>(time->local.time_since_epoch());
   return iso_time(zone->moment(CivilTime(civil)));
 }
 

@@ -4,9 +4,12 @@
 #include <chrono>
 #include <cstdint>
 #include <iterator>
+#include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
+#include "base/check.hpp"
 #include "schedules/times.hpp"
 
 namespace cluster::schedules {
@@ -92,6 +95,54 @@ bool comes_after(const ClusterState& state, const std::string& schedule,
   return false;
 }
 
+// Decides whether successes of the followed schedules belong to the same round.
+class RoundMatcher {
+ public:
+  explicit RoundMatcher(const ClusterState& state) : state_(state) {}
+
+  // Returns the nominal time of the round that these successes complete, one for each schedule.
+  std::optional<WallTime> match(const std::vector<FollowedSchedule>& followed,
+                                const std::vector<WallTime>& times) {
+    if (std::ranges::min(times) == WallTime()) return std::nullopt;
+    for (std::size_t early = 0; early < times.size(); ++early) {
+      for (std::size_t late = 0; late < times.size(); ++late) {
+        if (times[early] < times[late] &&
+            owes_run(followed[early], followed[late].name, times[late])) {
+          return std::nullopt;
+        }
+      }
+    }
+    return std::ranges::max(times);
+  }
+
+ private:
+  bool has_run(const std::string& schedule, WallTime time) const {
+    return state_.find(JobId(run_id(schedule, time))) != nullptr;
+  }
+
+  // True if `one` takes part in the round in which `other` ran at this time. A run that a user has
+  // started by hand belongs to no round of their common source.
+  bool owes_run(const FollowedSchedule& one, const std::string& other, WallTime time) {
+    const std::string& source = source_of(one.name, 0);
+    return has_run(one.name, time) || (has_run(source, time) && source == source_of(other, 0));
+  }
+
+  // Returns the schedule from which this one inherits all of its nominal times, or itself.
+  const std::string& source_of(const std::string& schedule, int depth) {
+    constexpr int depth_max = 100;
+    const auto [known, is_new] = sources_.try_emplace(schedule, schedule);
+    if (!is_new || depth == depth_max) return known->second;
+    std::set<std::string> all;
+    for (const std::string& name : followed_by(state_, schedule))
+      all.insert(source_of(name, depth + 1));
+    if (all.size() == 1) known->second = *all.begin();
+    return known->second;
+  }
+
+  const ClusterState& state_;
+  std::map<std::string, std::string> sources_;
+};
+
 }  // namespace
 
 Result<void> follow(const ClusterState& state, ScheduleRecord& record) {
@@ -132,14 +183,27 @@ void skip_successes(const ClusterState& state, ScheduleRecord& record) {
 std::vector<WallTime> take_successes(const ClusterState& state, ScheduleRecord& record) {
   std::vector<WallTime> due;
   std::vector<FollowedSchedule> followed = record.followed;
+  RoundMatcher rounds(state);
   for (const Success& success : new_successes(state, record)) {
     FollowedSchedule& other = followed[success.other];
     see(other, success.time);
     other.ready = std::max(other.ready, success.time);
-    if (!std::ranges::all_of(followed, is_ready)) continue;
-    const WallTime latest = std::ranges::max(followed, {}, &FollowedSchedule::ready).ready;
-    due.push_back(free_time(state, record, due, latest));
-    for (FollowedSchedule& one : followed) one.ready = {};
+    std::vector<WallTime> times;
+    for (const FollowedSchedule& one : followed) times.push_back(one.ready);
+    auto round = rounds.match(followed, times);
+    if (!round) {  // This success may complete an earlier round, if it was slow or retried.
+      for (std::size_t i = 0; i < times.size(); ++i) {
+        if (std::ranges::binary_search(followed[i].seen, success.time)) times[i] = success.time;
+      }
+      round = rounds.match(followed, times);
+      if (!round || free_time(state, record, due, *round) != *round) continue;
+    }
+    CLUSTER_CHECK(*round >= success.time, "no run is older than the success that causes it",
+                  record.name);
+    due.push_back(free_time(state, record, due, *round));
+    for (std::size_t i = 0; i < times.size(); ++i) {
+      if (followed[i].ready <= times[i]) followed[i].ready = {};
+    }
   }
   // Further runs of one that is ready already change nothing until the others are. They are found
   // again then, and need no entry in the log.

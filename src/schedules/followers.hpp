@@ -2,6 +2,7 @@
 //
 // A run is due each time when all of them have had a successful run since the last time. Its
 // nominal time is that of the latest of these runs, or the next second without a run of its own.
+// A success does not count while its schedule owes a run for the later time of another one.
 // `ScheduleRecord::followed` says which successful runs are dealt with, so each of them counts
 // once, whoever leads and however often it is retried. New ones are found among the jobs of the
 // state. Pure.

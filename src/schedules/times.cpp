@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/task/spec_rules.hpp"
+#include "base/text/iso_time.hpp"
 #include "base/text/text_values.hpp"
 
 namespace cluster::schedules {
@@ -22,124 +23,6 @@ constexpr std::string_view others_word = "after";
 constexpr std::size_t others_max = 50;
 
 Error wrong_times(std::string what) { return {Errc::invalid_argument, std::move(what)}; }
-
-// Reads ISO 8601 from the beginning of a text.
-class IsoText {
- public:
-  explicit IsoText(std::string_view text) : rest_(text) {}
-
-  bool is_at_end() const { return rest_.empty(); }
-  char peek() const { return rest_.empty() ? '\0' : rest_.front(); }
-  bool take(char wanted) {
-    if (peek() != wanted) return false;
-    rest_.remove_prefix(1);
-    return true;
-  }
-  // Reads a number of exactly `digits` digits, or of up to nine if that is 0.
-  std::optional<int> number(std::size_t digits = 0) {
-    std::size_t size = 0;
-    while (size < rest_.size() && size < 9 && rest_[size] >= '0' && rest_[size] <= '9') ++size;
-    if (digits != 0) size = size < digits ? 0 : digits;
-    if (size == 0) return std::nullopt;
-    int value = 0;
-    std::from_chars(rest_.data(), rest_.data() + size, value);
-    rest_.remove_prefix(size);
-    return value;
-  }
-  // Reads a number of two digits that is at most `most`.
-  std::optional<int> part(int most) {
-    const auto value = number(2);
-    return value && *value <= most ? value : std::nullopt;
-  }
-
- private:
-  std::string_view rest_;
-};
-
-struct IsoTime {
-  CivilTime civil;
-  std::optional<chrono::minutes> offset;  // From UTC. None: the time is one of the time zone.
-};
-
-// Reads "2026-01-01T02:00:00Z", "2026-01-01T02:00+01:00" or "2026-01-01".
-std::optional<IsoTime> read_iso_time(std::string_view text) {
-  IsoText in(text);
-  const auto year = in.number(4);
-  if (!year || !in.take('-')) return std::nullopt;
-  const auto month = in.part(12);
-  if (!month || !in.take('-')) return std::nullopt;
-  const auto day = in.part(31);
-  if (!day) return std::nullopt;
-  const auto date = chrono::year(*year) / *month / *day;
-  if (!date.ok()) return std::nullopt;
-  IsoTime time{.civil = CivilTime(chrono::local_days(date)), .offset = {}};
-  if (in.is_at_end()) return time;
-  if (!in.take('T')) return std::nullopt;
-  const auto hour = in.part(23);
-  if (!hour || !in.take(':')) return std::nullopt;
-  const auto minute = in.part(59);
-  if (!minute) return std::nullopt;
-  time.civil += chrono::hours(*hour) + chrono::minutes(*minute);
-  if (in.take(':')) {
-    const auto second = in.part(59);
-    if (!second) return std::nullopt;
-    time.civil += chrono::seconds(*second);
-    if (in.take('.') && !in.number()) return std::nullopt;
-  }
-  const char sign = in.peek();
-  if (in.take('Z')) {
-    time.offset = chrono::minutes(0);
-  } else if (in.take('+') || in.take('-')) {
-    const auto hours = in.part(23);
-    in.take(':');
-    const auto minutes = in.part(59);
-    if (!hours || !minutes) return std::nullopt;
-    const chrono::minutes size = chrono::hours(*hours) + chrono::minutes(*minutes);
-    time.offset = sign == '-' ? -size : size;
-  }
-  return in.is_at_end() ? std::optional(time) : std::nullopt;
-}
-
-struct IsoPeriod {
-  std::int64_t months = 0;
-  chrono::days days{};
-  chrono::seconds seconds{};
-};
-
-// Reads "P1D", "P1M", "PT2H30M" and the like.
-std::optional<IsoPeriod> read_iso_period(std::string_view text) {
-  IsoText in(text);
-  if (!in.take('P')) return std::nullopt;
-  IsoPeriod period;
-  std::string_view units = "YMWD";  // These may still follow.
-  bool is_time = false;
-  while (!in.is_at_end()) {
-    if (!is_time && in.take('T')) {
-      is_time = true;
-      units = "HMS";
-      if (in.is_at_end()) return std::nullopt;
-      continue;
-    }
-    const auto number = in.number();
-    if (!number || *number > 100'000) return std::nullopt;
-    const std::size_t unit = units.find(in.peek());
-    if (in.is_at_end() || unit == std::string_view::npos) return std::nullopt;
-    const char which = units[unit];
-    in.take(which);
-    units.remove_prefix(unit + 1);
-    if (which == 'Y') period.months += 12 * *number;
-    if (which == 'M' && !is_time) period.months += *number;
-    if (which == 'W') period.days += chrono::days(7 * *number);
-    if (which == 'D') period.days += chrono::days(*number);
-    if (which == 'H') period.seconds += chrono::hours(*number);
-    if (which == 'M' && is_time) period.seconds += chrono::minutes(*number);
-    if (which == 'S') period.seconds += chrono::seconds(*number);
-  }
-  const bool is_empty =
-      period.months == 0 && period.days == chrono::days(0) && period.seconds == chrono::seconds(0);
-  if (is_empty || period.months > 12'000) return std::nullopt;
-  return period;
-}
 
 // Returns the text after "every " or "@every "; none if it begins with neither.
 std::optional<std::string_view> interval_text(std::string_view text) {
@@ -188,7 +71,8 @@ Result<Times> Times::parse(const ScheduleSettings& settings) {
           "time_zone: \"every\" counts in UTC; remove the time zone, or write a cron "
           "expression such as \"0 2 * * *\"");
     }
-    return Times(Interval{seconds}, *std::move(zone));
+    return Times(Interval{.length = seconds, .is_plain = !parse_iso_period(*length)},
+                 *std::move(zone));
   }
   if (text == others_word || text.starts_with("after ")) {
     auto others = parse_others(text.substr(others_word.size()));
@@ -196,7 +80,7 @@ Result<Times> Times::parse(const ScheduleSettings& settings) {
     return Times(*std::move(others), *std::move(zone));
   }
   if (text.starts_with('R')) {
-    auto repeats = parse_repeats(text, *zone);
+    auto repeats = parse_repeats(text, settings.time_zone.empty() ? nullptr : &*zone);
     if (!repeats) return wrong(repeats.error().context);
     return Times(*repeats, *std::move(zone));
   }
@@ -205,7 +89,7 @@ Result<Times> Times::parse(const ScheduleSettings& settings) {
   return Times(*std::move(cron), *std::move(zone));
 }
 
-Result<Times::Repeats> Times::parse_repeats(std::string_view text, const TimeZone& zone) {
+Result<Times::Repeats> Times::parse_repeats(std::string_view text, const TimeZone* zone) {
   const std::size_t first = std::min(text.find('/'), text.size());
   const std::size_t second =
       std::min(text.find('/', std::min(first + 1, text.size())), text.size());
@@ -223,22 +107,29 @@ Result<Times::Repeats> Times::parse_repeats(std::string_view text, const TimeZon
     }
   }
   const std::string_view begin = text.substr(first + 1, second - first - 1);
-  const auto time = read_iso_time(begin);
+  const auto time = parse_iso_time(begin);
   if (!time) {
     return wrong_times("\"" + std::string(begin) + "\" is no time to begin at, " +
                        std::string(repeats_form));
   }
   const std::string_view length = text.substr(second + 1);
-  const auto period = read_iso_period(length);
-  if (!period) {
+  const auto period = parse_iso_period(length);
+  if (!period || (period->months == 0 && period->days + period->rest == Duration())) {
     return wrong_times("\"" + std::string(length) +
                        "\" is no period; write P1D for a day, P1M for a month, PT2H for two hours");
   }
-  repeats.first = time->offset ? zone.civil(Seconds(time->civil.time_since_epoch()) - *time->offset)
-                               : time->civil;
+  repeats.first = chrono::floor<chrono::seconds>(time->local);
+  if (time->offset && zone == nullptr) {
+    repeats.offset = *time->offset;
+  } else if (time->offset) {
+    repeats.first = zone->civil(chrono::floor<chrono::seconds>(time->utc()));
+  }
   repeats.months = period->months;
   repeats.days = period->days;
-  repeats.seconds = period->seconds;
+  repeats.seconds = chrono::floor<chrono::seconds>(period->rest);
+  if (repeats.seconds != period->rest)
+    return wrong_times("a period has whole seconds, not " + std::string(length));
+  repeats.is_plain = time->is_plain && period->is_plain;
   return repeats;
 }
 
@@ -266,6 +157,13 @@ std::vector<std::string> Times::followed() const {
   return others == nullptr ? std::vector<std::string>() : others->names;
 }
 
+bool Times::is_plain() const {
+  if (const auto* cron = std::get_if<CronTimes>(&rule_)) return !cron->has_long_step;
+  if (const auto* interval = std::get_if<Interval>(&rule_)) return interval->is_plain;
+  const auto* repeats = std::get_if<Repeats>(&rule_);
+  return repeats == nullptr || repeats->is_plain;
+}
+
 std::optional<WallTime> Times::next(WallTime after) const {
   const auto floor = chrono::floor<chrono::seconds>(after);
   if (floor >= times_end) return std::nullopt;
@@ -275,18 +173,24 @@ std::optional<WallTime> Times::next(WallTime after) const {
 }
 
 std::optional<Seconds> Times::next_of(const CronTimes& times, Seconds after) const {
-  CivilTime civil = zone_.civil(after);
-  if (!times.hours.all()) {
-    // A time that exists twice counts once, and one that does not exist counts as the next moment.
-    while (true) {
-      const auto next = next_time(times, civil);
-      if (!next) return std::nullopt;
-      const Seconds moment = zone_.moment(*next);
-      if (moment > after) return moment;
-      civil = *next;
-    }
+  if (times.hours.all()) return next_shown(times, after);
+  const auto fixed = next_fixed(times, after);
+  const auto shown = fixed && times.has_minute_interval ? next_shown(times, after) : std::nullopt;
+  return shown ? std::min(fixed, shown) : fixed;
+}
+
+// A time that exists twice counts once, and one that does not exist counts as the next moment.
+std::optional<Seconds> Times::next_fixed(const CronTimes& times, Seconds after) const {
+  for (auto next = next_time(times, zone_.civil(after)); next; next = next_time(times, *next)) {
+    const Seconds moment = zone_.moment(*next);
+    if (moment > after) return moment;
   }
-  // A run of every hour goes on while the clocks show the same hour again.
+  return std::nullopt;
+}
+
+// A time counts whenever the clocks show it.
+std::optional<Seconds> Times::next_shown(const CronTimes& times, Seconds after) const {
+  CivilTime civil = zone_.civil(after);
   Seconds from = after;
   std::optional<Seconds> change = zone_.next_change(after);
   while (true) {
@@ -313,7 +217,7 @@ Seconds Times::time_of(const Repeats& repeats, std::int64_t index) const {
   if (!date.ok()) date = date.year() / date.month() / chrono::last;
   const CivilTime civil =
       chrono::local_days(date) + repeats.days * index + (repeats.first - first_day);
-  return zone_.moment(civil) + repeats.seconds * index;
+  return zone_.moment(civil) - repeats.offset + repeats.seconds * index;
 }
 
 std::optional<Seconds> Times::next_of(const Repeats& repeats, Seconds after) const {
@@ -381,24 +285,9 @@ std::string run_id(std::string_view schedule, WallTime at) {
 }
 
 std::optional<WallTime> time_of_run(std::string_view schedule, std::string_view id) {
-  if (!id.starts_with(schedule)) return std::nullopt;
-  IsoText in(id.substr(schedule.size()));
-  if (!in.take('.')) return std::nullopt;
-  const auto year = in.number(4);
-  const auto month = in.part(12);
-  const auto day = in.part(31);
-  const bool has_time = in.take('T');
-  const auto hour = in.part(23);
-  const auto minute = in.part(59);
-  const auto second = in.part(59);
-  if (!year || !month || !day || !has_time || !hour || !minute || !second || !in.take('Z') ||
-      !in.is_at_end()) {
-    return std::nullopt;
-  }
-  const auto date = chrono::year(*year) / *month / *day;
-  if (!date.ok()) return std::nullopt;
-  return WallTime(chrono::sys_days(date)) + chrono::hours(*hour) + chrono::minutes(*minute) +
-         chrono::seconds(*second);
+  if (!id.starts_with(schedule) || id.size() == schedule.size()) return std::nullopt;
+  const auto time = parse_utc_time(id.substr(schedule.size() + 1));
+  return time && run_id(schedule, *time) == id ? time : std::nullopt;
 }
 
 }  // namespace cluster::schedules

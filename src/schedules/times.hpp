@@ -35,16 +35,22 @@ class Times {
   // others follow none.
   std::vector<std::string> followed() const;
 
+  // False if masters cannot read these times before `registry::format_of_iso_schedules`.
+  bool is_plain() const;
+
  private:
   struct Interval {
     std::chrono::seconds length;
+    bool is_plain = true;
   };
   struct Repeats {
     CivilTime first;
     std::int64_t months = 0;  // Between two times; the following two are added to them.
     std::chrono::days days{};
     std::chrono::seconds seconds{};
-    std::int64_t count = 0;  // 0: without end.
+    std::int64_t count = 0;         // 0: without end.
+    std::chrono::minutes offset{};  // That of `first` if the schedule has no time zone.
+    bool is_plain = true;
   };
   struct Others {
     std::vector<std::string> names;
@@ -52,13 +58,15 @@ class Times {
   using Rule = std::variant<CronTimes, Interval, Repeats, Others>;
 
   Times(Rule rule, TimeZone zone) : rule_(std::move(rule)), zone_(std::move(zone)) {}
-  static Result<Repeats> parse_repeats(std::string_view text, const TimeZone&);
+  static Result<Repeats> parse_repeats(std::string_view text, const TimeZone*);
   static Result<Others> parse_others(std::string_view names);
 
   std::optional<Seconds> next_of(const CronTimes&, Seconds after) const;
   std::optional<Seconds> next_of(const Interval&, Seconds after) const;
   std::optional<Seconds> next_of(const Repeats&, Seconds after) const;
   std::optional<Seconds> next_of(const Others&, Seconds) const { return std::nullopt; }
+  std::optional<Seconds> next_fixed(const CronTimes&, Seconds after) const;
+  std::optional<Seconds> next_shown(const CronTimes&, Seconds after) const;
   Seconds time_of(const Repeats&, std::int64_t index) const;
   std::optional<WallTime> latest_one(WallTime after, WallTime until) const;
 

@@ -45,6 +45,8 @@ std::vector<std::string> fuzz_corpus() {
           std::string("\2@daily"),
           std::string("\0R5/2026-01-31T02:00:00+01:00/P1M2DT3H", 38),
           std::string("\3R/2026-01-01/P1D"),
+          std::string("\4R/2026W101T080000,5-01/P1.5WT0.5H"),
+          std::string("\1R/2026-061 24:00 UTC/PT604800S"),
           std::string("\0every 1h30m", 12),
           std::string("\1after extract, load")};
 }

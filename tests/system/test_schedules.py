@@ -42,6 +42,22 @@ class SchedulesTest(ClusterTest):
         self.assertIsNone(self.schedule(name)["next"])
         self.cluster("schedules", "remove", name, check=True)
 
+    def test_run_creates_a_schedule_and_says_what_it_replaces(self):
+        self.cluster("run", "--schedule", "@yearly", "--", "echo", "one", check=True)
+        self.addCleanup(self.cluster, "schedules", "remove", "echo")
+        self.assertIn("another --name", self.cluster("run", "--schedule", "@yearly", "--", "echo", "two").stderr)
+        text = 'name = "echo"\nschedule = "@yearly"\nshell = "true"\n'
+        self.assertRegex(self.cluster("submit", "-", input=text).stderr, "replaced .* ran: echo one")
+        self.assertIn("unchanged", self.cluster("submit", "-", input=text).stderr)
+
+    def test_a_parameter_stays_as_it_was_given(self):
+        text = 'name = "given"\nshell = "echo %s"\ndeadline = 2999-01-01T00:00:00+01:00\nparameters = { r = {} }\n'
+        given = ("-", "-p", "r=$(CLUSTER_JOB)")
+        self.assertIn("as code", self.cluster("submit", "--check", *given, input=text % "{{r}}").stderr)
+        done = self.cluster("submit", "--wait", *given, input=text % "$CLUSTER_PARAM_R", check=True)
+        self.assertNotIn("as code", done.stderr)
+        self.assertEqual(self.cluster("logs", "given", "--since", "20200101T00+01").stdout, "$(CLUSTER_JOB)\n")
+
     def test_the_examples_of_the_manual_are_accepted(self):
         with open(MANUAL, encoding="utf-8") as file:
             examples = re.findall(r"```toml\n([^`]*\nschedule = .*?)```", file.read(), re.DOTALL)

@@ -63,8 +63,9 @@ void add_audit(CliCommand program) {
   command.flag("--json-lines", options->json_lines, "One object on each line").excludes(json);
   command.number("--limit", options->limit, "At most this many entries, the latest ones")
       .shows_default();
-  command.duration("--since", options->since, "Only entries of this time; 0s: all",
-                   {.takes_zero = true});
+  command.duration("--since", options->since,
+                   "Only entries since this long ago, or since a time; 0s: all",
+                   {.takes_zero = true, .takes_time = true});
   command.number("--after", options->after,
                  "Only entries after this position, to continue an export");
   command.option("--who", options->who, "Only entries whose author has this text in the name");

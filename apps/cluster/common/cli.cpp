@@ -252,8 +252,16 @@ CliOption CliCommand::size(const std::string& name, std::uint64_t& value,
 
 CliOption CliCommand::duration(const std::string& name, Duration& value, const std::string& help,
                                const DurationLimits& limits) const {
-  const auto problem_of = [limits](const std::string& text) -> std::string {
-    const auto duration = parse_duration(text);
+  const auto parse = [limits](const std::string& text) -> Result<Duration> {
+    const auto time = limits.takes_time ? parse_utc_time(text) : std::nullopt;
+    if (!time) return parse_duration(text);
+    const Duration age = wall_now() - *time;
+    if (age > Duration{}) return std::min(age, limits.most);
+    return Error{Errc::invalid_argument,
+                 "'" + text + "' is in the future; times without an offset are UTC"};
+  };
+  const auto problem_of = [limits, parse](const std::string& text) -> std::string {
+    const auto duration = parse(text);
     if (!duration) return duration.error().context;
     const bool is_zero = *duration == Duration{} && limits.takes_zero;
     if (is_zero || (*duration >= limits.least && *duration <= limits.most)) return "";
@@ -261,7 +269,7 @@ CliOption CliCommand::duration(const std::string& name, Duration& value, const s
         "'{}' is too {}; it is {}from {} to {}", text, *duration < limits.least ? "short" : "long",
         limits.takes_zero ? "0s or " : "", to_text(limits.least), to_text(limits.most));
   };
-  const auto store = [&value](const std::string& text) { value = *parse_duration(text); };
+  const auto store = [&value, parse](const std::string& text) { value = *parse(text); };
   return CliOption(node_->add_option_function<std::string>(name, store, help)
                        ->check(problem_of)
                        ->type_name("DURATION")

@@ -51,6 +51,7 @@ struct DurationLimits {
   Duration least{};
   Duration most = std::chrono::hours(24 * 365 * 10);
   bool takes_zero = false;
+  bool takes_time = false;  // A time in the past stands for the duration since then.
 };
 
 class CliNode;

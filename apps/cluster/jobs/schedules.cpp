@@ -87,6 +87,17 @@ int cmd_test_schedule(const TestScheduleOptions& options) {
   return 0;
 }
 
+std::string replacement_text(const ScheduleRecord& old) {
+  std::string text =
+      fmt::format("replaced the schedule {}, which was \"{}\"", old.name, old.settings.times);
+  if (const auto job = schedules::job_of(old); job && job->stages.size() == 1) {
+    const Command& command = job->stages.front().command;
+    const std::string line = fmt::format("{}{}", command.shell, fmt::join(command.argv, " "));
+    if (!line.empty()) text += " and ran: " + for_terminal(line.substr(0, line.find('\n')));
+  }
+  return text;
+}
+
 void add_schedule_change(CliCommand schedules, const std::shared_ptr<SchedulesOptions>& options,
                          const char* name, const char* help, wire::ScheduleAction action) {
   const CliCommand command = schedules.add(
@@ -138,12 +149,19 @@ int submit_schedule(Client& client, const JobFile& file, bool waits) {
                                   "schedules run {}` starts a run now",
                                   name, name)});
   }
+  const auto before = client.ask<wire::ScheduleRows>(wire::GetSchedules{.name = name});
   auto done = ask_when_able<wire::Done>(
       client, wire::DeployRequest{.job = file.job, .settings = {}, .schedule = file.schedule});
   if (!done) return fail(done.error());
   std::printf("%s\n", name.c_str());
   std::fflush(stdout);
   const auto found = client.ask<wire::ScheduleRows>(wire::GetSchedules{.name = name});
+  if (before && !before->rows.empty() && found && !found->rows.empty()) {
+    const ScheduleRecord& old = before->rows.front().record;
+    const ScheduleRecord& now = found->rows.front().record;
+    const bool is_same = old.job == now.job && old.settings == now.settings;
+    complain(is_same ? name + " is unchanged" : replacement_text(old));
+  }
   const bool is_paused = found && !found->rows.empty() && found->rows.front().record.is_paused;
   complain(is_paused ? fmt::format("{} is still paused; `cluster schedules resume {}` starts its "
                                    "runs again",

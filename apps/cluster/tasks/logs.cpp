@@ -162,9 +162,10 @@ void add_logs(CliCommand program) {
                "Begin each line with the time when it was written, exact to 0.1s");
   command.number("-n,--tail", options->lines, "Print only the last lines", 0,
                  std::numeric_limits<std::uint32_t>::max());
-  command.duration("--since", options->since,
-                   "Print only what was written this long ago or later; 0s: everything",
-                   {.takes_zero = true});
+  command.duration(
+      "--since", options->since,
+      "Print only what was written since this long ago, or since a time; 0s: everything",
+      {.takes_zero = true, .takes_time = true});
   add_container(command, options->container);
   add_client(command, options->client);
   command.footer(

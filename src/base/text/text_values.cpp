@@ -7,6 +7,8 @@
 #include <cstdio>
 #include <ctime>
 
+#include "base/text/iso_time.hpp"
+
 namespace cluster {
 namespace {
 
@@ -92,6 +94,13 @@ Result<Duration> parse_duration(std::string_view text) {
   skip(rest, duration_spaces);
   if (rest.empty()) return wrong(" is not a duration");
   if (rest.substr(0, rest.find_last_not_of(duration_spaces) + 1) == "0") return Duration{};
+  if (rest.starts_with('P') || rest.starts_with('p')) {
+    const auto period = parse_iso_period(rest);
+    if (!period) return wrong(" is not a duration");
+    if (period->months != 0) return wrong(" has months or years, whose length varies");
+    microseconds = static_cast<double>((period->rest + period->days).count());
+    rest = {};
+  }
   while (!rest.empty()) {
     double number = 0;
     const auto [end, failure] = std::from_chars(rest.data(), rest.data() + rest.size(), number);
@@ -138,41 +147,8 @@ std::string utc_text(WallTime at) {
 }
 
 std::optional<WallTime> parse_utc_time(std::string_view text) {
-  namespace chrono = std::chrono;
-  if (text.ends_with('Z')) text.remove_suffix(1);
-  constexpr std::string_view form = "dddd-dd-ddTdd:dd:dd";
-  if (text.size() < 16 || text.size() == 17 || text.size() == 18) return std::nullopt;
-  for (std::size_t i = 0; i < std::min(text.size(), form.size()); ++i) {
-    const char c = text[i];
-    const bool is_right = form[i] == 'd'   ? c >= '0' && c <= '9'
-                          : form[i] == 'T' ? c == 'T' || c == ' '
-                                           : c == form[i];
-    if (!is_right) return std::nullopt;
-  }
-  const auto part = [&](std::size_t first, std::size_t size) {
-    int value = 0;
-    std::from_chars(text.data() + first, text.data() + first + size, value);
-    return value;
-  };
-  int milliseconds = 0;
-  if (text.size() > form.size()) {
-    const std::string_view digits = text.substr(form.size() + 1);
-    if (text[form.size()] != '.' || digits.empty()) return std::nullopt;
-    int unit = 100;
-    for (const char c : digits) {
-      if (c < '0' || c > '9') return std::nullopt;
-      milliseconds += (c - '0') * unit;
-      unit /= 10;
-    }
-  }
-  const chrono::year_month_day day(chrono::year(part(0, 4)),
-                                   chrono::month(static_cast<unsigned>(part(5, 2))),
-                                   chrono::day(static_cast<unsigned>(part(8, 2))));
-  const int seconds = text.size() > 16 ? part(17, 2) : 0;
-  if (!day.ok() || part(11, 2) > 23 || part(14, 2) > 59 || seconds > 60) return std::nullopt;
-  return WallTime(chrono::sys_days(day)) + chrono::hours(part(11, 2)) +
-         chrono::minutes(part(14, 2)) + chrono::seconds(seconds) +
-         chrono::milliseconds(milliseconds);
+  const auto time = parse_iso_time(text);
+  return time ? std::optional(time->utc()) : std::nullopt;
 }
 
 std::string nearest(std::string_view word, const std::vector<std::string>& known) {

@@ -17,7 +17,7 @@ std::string to_text(Duration);  // In the largest unit that gives a whole number
 
 // "2026-01-31T12:00:00.123Z", or "" for no time.
 std::string utc_text(WallTime);
-// Reads "2026-03-02T08:00:00Z"; the seconds may be missing, and a space may replace the T.
+// Reads "2026-03-02T08:00:00Z" and all other forms of iso_time.hpp. The default offset is 0.
 std::optional<WallTime> parse_utc_time(std::string_view text);
 
 // Returns the known word that was probably meant, or "" if none is similar.

@@ -8,6 +8,7 @@
 #include "registry/state/format.hpp"
 #include "schedules/changes.hpp"
 #include "schedules/followers.hpp"
+#include "schedules/times.hpp"
 #include "wire/schedule_messages.hpp"
 
 namespace cluster::operators {
@@ -24,19 +25,19 @@ ChangedDocument document_with(schedules::ChangedSchedule changed) {
   return {.value = Bytes(to_json(changed.record)), .jobs = std::move(changed.jobs)};
 }
 
-// Removes the document, unless other schedules would wait for ever.
+// Removes the document, unless the caller can change followers first. Those of other users do not
+// prevent it; the engine pauses them.
 Result<ChangedDocument> remove_schedule(const ClusterState& state, const std::string& name,
                                         const Caller& caller) {
   const std::vector<std::string> followers = schedules::followers_of(state, name);
-  if (followers.empty()) return ChangedDocument();
   const registry::AccessControl access(state);
   std::string seen;
   for (const std::string& other : followers) {
-    if (!access.allows(caller, Right::view, registry::object_of_schedule(state, other))) continue;
+    if (!access.allows(caller, Right::run, registry::object_of_schedule(state, other))) continue;
     seen += (seen.empty() ? "" : ", ") + other;
   }
-  return Error{Errc::invalid_argument, "other schedules run after " + name +
-                                           (seen.empty() ? "" : ": " + seen) +
+  if (seen.empty()) return ChangedDocument();
+  return Error{Errc::invalid_argument, "other schedules run after " + name + ": " + seen +
                                            "; remove or change those first"};
 }
 
@@ -73,6 +74,8 @@ void change_schedule(const Call& call, const wire::ChangeScheduleRequest& change
 
 void create_schedule(const Call& call, const wire::DeployRequest& deploy) {
   if (!call.has_format(format_for(deploy.job))) return;
+  const auto times = schedules::Times::parse(deploy.schedule);
+  if (times && !times->is_plain() && !call.has_format(registry::format_of_iso_schedules)) return;
   call.change_document(document_of_schedule(deploy.job.name), "schedule " + deploy.job.name,
                        [&state = call.state, deploy, by = call.request.who, at = call.at.wall](
                            const DocumentRecord* document) -> Result<ChangedDocument> {

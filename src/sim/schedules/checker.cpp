@@ -94,6 +94,10 @@ void ScheduleChecker::on_entry(Position at, const std::vector<ClusterEvent>& eve
   if (is_new) {
     known->second.calm_after = record->last;
     known->second.record = *std::move(record);
+    // Retried runs of a removed schedule with this name count as going on.
+    for (const auto& [id, job] : state.jobs()) {
+      if (job.retried_at != WallTime{}) on_job(id, state);
+    }
     return;
   }
   on_record(known->second, *record, begun, now);

@@ -79,4 +79,43 @@ TEST_CASE("a schedule that others follow cannot be removed", "[operator][schedul
   }
 }
 
+TEST_CASE("another team's follower does not keep an owner from removing a schedule",
+          "[operator][schedules]") {
+  ToolWorld world;
+  world.apply(RaiseFormat{.format = 9});
+  wire::DeployRequest own = nightly_job("@daily");
+  own.job.stages.front().settings.role = "a";
+  wire::DeployRequest other = nightly_job("after report");
+  other.job.name = "load";
+  other.job.stages.front().settings.role = "b";
+  for (const wire::DeployRequest& one : {own, other}) {
+    world.ask(one);
+    world.apply_requests();
+    REQUIRE_FALSE(world.outcome());
+  }
+  world.apply(SetGrant{{.principal = "root", .rights = {"admin"}}});
+  world.apply(SetGrant{{.principal = "ann", .role = "a", .rights = {"run"}}});
+
+  master::Effects effects;
+  world.requests->on(
+      world.at, *world.core,
+      {.body =
+           wire::ChangeScheduleRequest{.name = "report", .action = wire::ScheduleAction::remove},
+       .who = "ann",
+       .cancel = {},
+       .caller = {.name = "ann"}},
+      [](const wire::AdminBody&) {}, effects);
+  world.perform(effects);
+  world.apply_requests();
+  CHECK_FALSE(world.state.documents().contains(document_of_schedule("report")));
+}
+
+TEST_CASE("new forms of times wait until all masters read them", "[operator][schedules]") {
+  ToolWorld world;
+  world.apply(RaiseFormat{.format = 9});
+  world.ask(nightly_job("R/20270201T020000Z/PT0.5H"));
+  CHECK(world.proposed.empty());
+  CHECK(world.outcome());
+}
+
 }  // namespace cluster::operators::test

@@ -174,9 +174,10 @@ TEST_CASE("a run is due although another one has its nominal time", "[schedules]
     world.end("load", "0101T0200");
     world.pass(hours(24));
     world.end("extract", "0102T0200");
+    REQUIRE(world.runs("report").empty());  // Today's `load` still runs.
+    world.end("load", "0102T0200");
     REQUIRE(world.runs("report") == Texts{"0102T0200"});
     world.end("report", "0102T0200");
-    world.end("load", "0102T0200");
     REQUIRE(world.apply(RetryJob{
         .job = FollowersWorld::run_at("extract", "0101T0200"), .stage = "", .at = world.wall}));
     world.end("extract", "0101T0200");
@@ -298,6 +299,101 @@ TEST_CASE("each run has its own deadline", "[schedules]") {
   CHECK(run->spec.settings.deadline == "2026-01-01T05:00:00Z");
   CHECK_THAT(world.create("report", nightly, "2026-01-31T06:00:00Z"),
              Contains("write a time of day such as \"06:00\""));
+}
+
+TEST_CASE("runs that stem from one nominal time are matched", "[schedules]") {
+  FollowersWorld world;
+  REQUIRE(world.create("start", {.times = "0 * * * *"}).empty());
+  REQUIRE(world.create("fast", {.times = "after start"}).empty());
+  REQUIRE(world.create("middle", {.times = "after start"}).empty());
+  REQUIRE(world.create("slow", {.times = "after middle"}).empty());
+  REQUIRE(
+      world.create("report", {.times = "after slow, fast", .overlap = RunOverlap::allow}).empty());
+  world.pass(hours(1));
+  for (const char* name : {"start", "middle", "slow"}) world.end(name, "0101T0100");
+  world.end("fast", "0101T0100", TaskState::failed);
+
+  SECTION("in the next round, and after a retry") {
+    world.pass(hours(1));
+    for (const char* name : {"start", "fast", "middle", "slow"}) {
+      CHECK(world.runs("report").empty());
+      world.lead();
+      world.end(name, "0101T0200");
+    }
+    CHECK(world.runs("report") == Texts{"0101T0200"});
+    REQUIRE(world.apply(RetryJob{
+        .job = FollowersWorld::run_at("fast", "0101T0100"), .stage = "", .at = world.wall}));
+    world.end("fast", "0101T0100");
+    CHECK(world.runs("report") == Texts{"0101T0100", "0101T0200"});
+  }
+  SECTION("and a manual run replaces the failed one") {
+    world.pass(minutes(5));
+    world.change("fast", wire::ScheduleAction::run);
+    world.end("fast", "0101T0105");
+    CHECK(world.runs("report") == Texts{"0101T0105"});
+  }
+}
+
+TEST_CASE("a retried run counts as going on", "[schedules]") {
+  FollowersWorld world;
+  REQUIRE(world.create("load", {.times = "0 * * * *"}).empty());
+  for (const char* time : {"0101T0100", "0101T0200"}) {
+    world.pass(hours(1));
+    world.end("load", time, TaskState::failed);
+  }
+  REQUIRE(world.apply(
+      RetryJob{.job = FollowersWorld::run_at("load", "0101T0100"), .stage = "", .at = world.wall}));
+  world.pass(hours(1));
+  CHECK(world.runs("load", JobState::active) == Texts{"0101T0100"});
+  CHECK_THAT(world.find("load")->message, Contains("the run before it went on"));
+}
+
+TEST_CASE("new runs obey a maximum that their role has got since", "[schedules]") {
+  FollowersWorld world;
+  StageSpec stage{.name = "main"};
+  stage.command.argv = {"make"};
+  stage.resources.set("cpus", Scalar::whole(1));
+  stage.settings.role = "eng/search";
+  stage.settings.task_class = TaskClass::production;
+  stage.settings.priority = 9;
+  world.save(create(nullptr,
+                    {.job = {.name = "load", .stages = {stage}},
+                     .settings = {},
+                     .schedule = {.times = "@hourly"}},
+                    "alice", world.wall)
+                 .value());
+  REQUIRE(world.apply(SetQuota{
+      .role = "eng",
+      .guarantee = {},
+      .limit = {},
+      .importance = {.task_class = TaskClass::batch, .has_priority = true, .priority = 2}}));
+  world.pass(hours(1));
+
+  const JobRecord* run = world.state.find(FollowersWorld::run_at("load", "0101T0100"));
+  REQUIRE(run != nullptr);
+  CHECK(run->spec.stages.front().settings.task_class == TaskClass::batch);
+  CHECK(run->spec.stages.front().settings.priority == 2);
+  CHECK_THAT(world.find("load")->message, Contains("demoted: the highest class for role eng"));
+
+  world.end("load", "0101T0100");
+  REQUIRE(
+      world.apply(SetQuota{.role = "eng", .guarantee = {}, .limit = {{"mem", Scalar::whole(64)}}}));
+  world.pass(hours(1));
+  CHECK(world.runs("load").size() == 1);
+  CHECK_THAT(world.find("load")->message, Contains("no run at") && Contains("mem"));
+}
+
+TEST_CASE("the follower of a removed schedule is paused", "[schedules]") {
+  FollowersWorld world;
+  REQUIRE(world.create("extract", {.times = "@hourly"}).empty());
+  REQUIRE(world.create("load", {.times = "after extract"}).empty());
+  world.settle();
+  const std::string name = document_of_schedule("extract");
+  REQUIRE(world.apply(
+      RemoveDocument{.name = name, .replaces = world.state.documents().get(name)->revision}));
+  world.settle();
+  CHECK(world.find("load")->is_paused);
+  CHECK_THAT(world.find("load")->message, Contains("extract was removed"));
 }
 
 }  // namespace

@@ -144,5 +144,29 @@ TEST_CASE("the id of a run says its schedule and time", "[schedules]") {
   CHECK_FALSE(time_of_run("report", "report.20260131T020000Z.1"));
 }
 
+TEST_CASE("months are added in the offset that was written", "[schedules]") {
+  CHECK(next(times_of("R/2027-03-01T00:00:00+01:00/P1M"), utc(2027, 1, 1), 3) ==
+        Texts{"02-28T23:00:00Z", "03-31T23:00:00Z", "04-30T23:00:00Z"});
+  CHECK(next(times_of("R/2027-01-30T22:00-05/P1M"), utc(2027, 1, 1), 2) ==
+        Texts{"01-31T03:00:00Z", "03-01T03:00:00Z"});
+}
+
+TEST_CASE("an interval of minutes goes on during the repeated hour", "[schedules]") {
+  const Times times = times_of("* 1-6 * * *", "Europe/Berlin");
+  CHECK(times.latest(utc(2026, 10, 24, 12), utc(2026, 10, 25, 12), 1000).size() == 7 * 60);
+  CHECK(times.latest(utc(2026, 3, 28, 12), utc(2026, 3, 29, 12), 1000).size() == 5 * 60);
+}
+
+TEST_CASE("forms that earlier masters cannot read are known as such", "[schedules]") {
+  for (const char* text :
+       {"R/20270201T020000Z/PT1H", "R/2027-02-01T03:00+01/P1D", "R/2027-02-01/PT0.5H",
+        "R/2027-01-25T02:00Z/PT604800S", "*/60 * * * *", "every PT1H"}) {
+    INFO(text);
+    CHECK(times_of(text).next(utc(2027, 2, 1, 1, 45)) == utc(2027, 2, 1, 2));
+    CHECK_FALSE(times_of(text).is_plain());
+  }
+  CHECK(times_of("R/2027-03-01T00:00:00.000+01:00/P1MT2H").is_plain());
+}
+
 }  // namespace
 }  // namespace cluster::schedules
