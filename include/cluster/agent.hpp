@@ -91,6 +91,9 @@ struct AgentOptions {
   std::shared_ptr<TaskLauncher> launcher{};  // Null: tasks are processes of this machine.
   // The Unix sockets of CSI plug-ins, which provide external volumes (docs/storage.md).
   std::vector<std::string> csi_plugins{};
+  // If a registry rejects the credentials, tasks get the cached image of that name instead of
+  // failing.
+  bool cached_images_on_auth_error = false;
 };
 
 // Returns this machine's cpus and memory (minus what the system itself needs), or the limits of the

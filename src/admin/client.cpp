@@ -25,6 +25,7 @@ constexpr Duration retry_pause = std::chrono::milliseconds(100);
 constexpr Duration attempt_min = std::chrono::milliseconds(500);
 // In a large cluster it takes some time to simulate a deployment.
 constexpr Duration planning_max = std::chrono::seconds(30);
+constexpr Duration image_lookup_max = std::chrono::seconds(6);  // Before a deployment.
 constexpr Duration commit_max = std::chrono::seconds(4);  // For a command that a master forwards.
 // A peer that has been silent for this long is pinged, and has the same time again to respond.
 constexpr Duration silence_max = std::chrono::milliseconds(500);
@@ -36,6 +37,7 @@ Duration wait_of(const wire::AdminBody& request) {
   if (auto* get_job = request.get_if<wire::GetJob>()) return get_job->wait;
   const bool is_planning = request.is<wire::PlanRequest, wire::GetExplanation>();
   if (is_planning) return planning_max;
+  if (request.is<wire::DeployRequest>()) return image_lookup_max;
   if (auto* read = request.get_if<wire::ReadTaskLog>()) return read->wait;
   if (auto* watch = request.get_if<wire::WatchKeys>()) return watch->wait + commit_max;
   if (auto* changes = request.get_if<wire::GetChanges>()) return changes->wait;

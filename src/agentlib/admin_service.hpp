@@ -12,6 +12,7 @@
 
 #include "agentlib/access/task_commands.hpp"
 #include "agentlib/access_gate.hpp"
+#include "agentlib/launcher.hpp"
 #include "agentlib/monitor/task_monitor.hpp"
 #include "agentlib/volumes/volume_copies.hpp"
 #include "cluster/metrics.hpp"
@@ -29,8 +30,8 @@ class AdminService final : public runtime::SessionHandler {
   // `is_open` returns true if the task may still write, and `executor_of` names the executor that
   // runs the task; empty: the task has a process of its own. What is passed by reference
   // must outlive this.
-  AdminService(runtime::Host& host, AccessGate& gate, TaskCommands& commands, TaskMonitor& monitor,
-               VolumeCopies& copies, std::string agent_directory,
+  AdminService(runtime::Host& host, AccessGate& gate, Launcher& launcher, TaskCommands& commands,
+               TaskMonitor& monitor, VolumeCopies& copies, std::string agent_directory,
                std::function<bool(const TaskKey&)> is_open,
                std::function<TaskId(const TaskKey&)> executor_of,
                std::function<void(bool kill_tasks)> on_stop_requested,
@@ -92,6 +93,7 @@ class AdminService final : public runtime::SessionHandler {
 
   runtime::Host& host_;
   AccessGate& gate_;
+  Launcher& launcher_;
   TaskCommands& commands_;
   TaskMonitor& monitor_;
   VolumeCopies& copies_;

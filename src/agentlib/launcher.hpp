@@ -2,6 +2,7 @@
 // in production, without any in simulation.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -61,6 +62,12 @@ class Launcher {
   // Call it once the task's end is recorded where it is needed: frees what the launcher keeps for
   // it.
   virtual void forget(const TaskKey&) = 0;
+
+  // See `wire::ResolveImage`. Calls `done` on the node thread, perhaps inside this call.
+  using OnDigest = std::function<void(Result<std::string>)>;
+  virtual void resolve_image(const std::string& /*image*/, const TaskId& /*task*/, OnDigest done) {
+    done(Error{Errc::unsupported, "the agent's launcher knows no digests of images"});
+  }
 
   // Returns "cgroup v1 (cpu, memory)", or "none: " and the reason.
   virtual std::string isolation() const = 0;

@@ -29,6 +29,29 @@ bool is_recorded(const wire::AdminBody& body) {
                  wire::TransferLeadershipRequest, wire::BeginBackup>();
 }
 
+// Returns the jobs, services and tasks that the queries ask about.
+std::set<std::string> names_in(const std::vector<Query>& queries) {
+  std::set<std::string> names;
+  for (const Query& query : queries) {
+    if (const auto* get = query.body.get_if<wire::GetTasks>()) names.insert(get->job.value());
+    if (const auto* get = query.body.get_if<wire::GetTask>()) names.insert(get->task.task.value());
+    if (const auto* get = query.body.get_if<wire::GetExplanation>()) names.insert(get->name);
+  }
+  names.erase("");
+  return names;
+}
+
+// Returns the names of the keys that stored secrets need and the box, which may be null, lacks.
+std::vector<std::string> missing_keys_of(const ClusterState& state, SecretBox* box) {
+  std::set<std::string> tried;
+  std::vector<std::string> missing;
+  for (const auto& [name, secret] : state.secrets()) {
+    if (!tried.insert(secret.value.key).second) continue;
+    if (box == nullptr || !box->open(name, secret.value)) missing.push_back(secret.value.key);
+  }
+  return missing;
+}
+
 }  // namespace
 
 Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts parts,
@@ -42,6 +65,7 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
       peers_(host, options_.self, parts_.master.members(), options_.ping_interval),
       changes_(host, parts_.registry, parts_.master, options_.cluster, parts_.count_service),
       instances_(host, parts_.registry, parts_.master),
+      images_(host, parts_.registry.state(), parts_.master),
       listener_(
           host, listener,
           [this](Request request, Reply reply) { handle(std::move(request), std::move(reply)); },
@@ -57,6 +81,7 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
   parts_.registry.subscribe(
       lifeline_.guard([this](Position, const std::vector<ClusterEvent>& events) {
         if (!requests_) return;
+        images_.on_applied(events);
         requests_->on_applied(events);
         answer_queries();
       }));
@@ -65,6 +90,7 @@ Service::Service(runtime::Host& host, runtime::ListenerId listener, ServiceParts
 Service::~Service() = default;
 
 void Service::lead(bool leading) {
+  images_.lead(leading);
   if (requests_) {
     refused_ += requests_->refused();
     const std::unique_ptr<Requests> last = std::exchange(requests_, nullptr);
@@ -96,9 +122,18 @@ void Service::handle(Request request, Reply reply) {
       [this, request = std::move(request), reply = std::move(reply)](
           master::Timestamp at, master::Core* core, master::Effects& effects) mutable {
         if (!core || !requests_) return reply(wire::AdminRedirect{parts_.master.leader()});
+        const Caller sender = request.caller;
         const auto admitted =
             admit(request, parts_.master.identify(request.caller), parts_.registry.state());
         if (!admitted) return refuse(request, admitted.error(), reply);
+        if (images_.is_needed(request.body)) {
+          request.caller = sender;  // The request is admitted again after the wait.
+          return images_.resolve(request.body, *core,
+                                 [this, request, reply](wire::AdminBody resolved) mutable {
+                                   request.body = std::move(resolved);
+                                   handle(std::move(request), reply);
+                                 });
+        }
         if (request.body.is<wire::GetChanges>()) {
           return changes_.on(std::move(request), std::move(reply));
         }
@@ -200,6 +235,9 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
                             .version = options_.version,
                             .process = options_.process,
                             .http = http_};
+  if (knows_rights && registry::AccessControl(state).allows(*caller, Right::view, {})) {
+    status.missing_keys = missing_keys_of(state, std::to_address(parts_.secrets));
+  }
   const std::vector<Peer>& members = parts_.master.members();
   peers_.watch(members);
   for (const Peer& member : members) {
@@ -248,7 +286,8 @@ View Service::view_for(const std::vector<Query>& queries, master::Timestamp at,
       want_waiting_tasks_ || std::ranges::any_of(queries, [](const Query& query) {
         return query.body.is<wire::GetTasks, wire::GetTask, wire::GetExplanation>();
       });
-  if (is_about_tasks && parts_.waiting_tasks) view.waiting = parts_.waiting_tasks(view.live);
+  if (is_about_tasks && parts_.waiting_tasks)
+    view.waiting = parts_.waiting_tasks(view.live, names_in(queries));
   const bool is_about_services =
       want_waiting_tasks_ || std::ranges::any_of(queries, [](const Query& query) {
         return query.body.is<wire::GetServices>();

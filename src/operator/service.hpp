@@ -14,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,7 @@
 #include "operator/catch_up_gate.hpp"
 #include "operator/changes/changes.hpp"
 #include "operator/changes/instances.hpp"
+#include "operator/image_resolver.hpp"
 #include "operator/log_requests.hpp"
 #include "operator/peer_watch.hpp"
 #include "operator/queries/queries.hpp"
@@ -52,7 +54,9 @@ struct ServiceParts {
   // See `LogRequests`.
   LogRequests::ReadState read_state = {};
   // Returns the tasks of jobs that are not launched, with the reason in `why`.
-  std::function<std::vector<wire::TaskRow>(const master::LiveView&)> waiting_tasks = {};
+  std::function<std::vector<wire::TaskRow>(const master::LiveView&,
+                                           const std::set<std::string>& named)>
+      waiting_tasks = {};
   CountService count_service = {};               // None: the numbers of instances are not known.
   std::function<Metrics()> metrics = {};         // Returns the metrics of the process.
   std::shared_ptr<SecretBox> secrets = nullptr;  // Null: no secret can be stored.
@@ -131,6 +135,7 @@ class Service {
   PeerWatch peers_;
   Changes changes_;
   Instances instances_;
+  ImageResolver images_;
   std::string http_;
   std::unique_ptr<Requests> requests_;  // Set while this master leads.
   std::vector<std::function<void(const View*)>> readers_;

@@ -34,6 +34,7 @@ struct AgentCommand {
   std::vector<std::string> csi_plugins;
   std::uint64_t image_bytes_max = AgentOptions{}.image_bytes_max;
   std::uint64_t download_bytes_max = AgentOptions{}.download_bytes_max;
+  bool cached_images_on_auth_error = false;
   bool no_cgroups = false;
   bool no_cpu_quota = false;
   std::string service_addresses;
@@ -55,6 +56,7 @@ Result<AgentOptions> agent_of(const AgentCommand& command) {
                      .download_bytes_max = command.download_bytes_max,
                      .offer_unused = command.offer_unused,
                      .csi_plugins = command.csi_plugins};
+  agent.cached_images_on_auth_error = command.cached_images_on_auth_error;
   for (const std::string& attribute : command.attributes) {
     const std::size_t equals = attribute.find('=');
     if (equals == 0 || equals == std::string::npos) {
@@ -122,6 +124,10 @@ void add_agent_files(CliCommand command, AgentCommand& options) {
   command
       .option("--registry-auth", options.registry_auth_file,
               "A file with credentials for registries, as `docker login` writes it")
+      .under(group);
+  command
+      .flag("--cached-images-on-auth-error", options.cached_images_on_auth_error,
+            "Use the cached image if its registry rejects the credentials")
       .under(group);
   command
       .option("--insecure-registry", options.insecure_registries,

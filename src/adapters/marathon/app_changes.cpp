@@ -9,6 +9,7 @@
 #include "adapters/marathon/pages.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "base/task/spec_rules.hpp"
+#include "model/image_pins.hpp"
 
 namespace cluster::marathon {
 namespace {
@@ -136,6 +137,29 @@ bool is_locked(const App& app) {
 
 HttpResponse unknown_app(const std::string& id) {
   return refusal(404, "App '" + id + "' does not exist");
+}
+
+bool forces_pull(const Json& definition) {
+  const std::string text = printed(definition);
+  return text.find("\"forcePullImage\":true") != text.npos ||
+         text.find("\"forcePull\":true") != text.npos;
+}
+
+// Returns the version whose images the app keeps; null: its tags are looked up again.
+const ServiceVersion* source_of_images(const Target& target, const App& current,
+                                       const JobSpec& job) {
+  if (target.is_restart) return forces_pull(*target.definition) ? nullptr : current.version;
+  if (current.job != nullptr) {
+    StageSpec stage = job.stages.front();
+    stage.instances = current.job->spec.stages.front().instances;
+    if (stage == current.job->spec.stages.front()) return current.version;
+  }
+  // A rollback sends the definition of an earlier version.
+  for (const ServiceVersion& version : current.row->record.versions) {
+    const bool is_named = target.definition->value("version", Json()) == version_of(version);
+    if (is_named && version.number != current.version->number) return &version;
+  }
+  return nullptr;
 }
 
 // Collects the requests of one change.
@@ -298,10 +322,15 @@ class Planner {
     add_group_dependencies(target.id, service.settings.depends_on);
     std::vector<std::string> after = service.settings.depends_on;
     check(target.id, service);
+    const ServiceVersion* kept =
+        current == nullptr ? nullptr : source_of_images(target, *current, service.job);
+    ImagePins images;
+    if (kept != nullptr) images = kept_images(service.job.stages.front().settings, kept->images);
     steps_.push_back({.id = target.id,
                       .action = current == nullptr ? "StartApplication" : "RestartApplication",
                       .request = wire::DeployRequest{.job = std::move(service.job),
-                                                     .settings = std::move(service.settings)},
+                                                     .settings = std::move(service.settings),
+                                                     .images = std::move(images)},
                       .after = std::move(after)});
   }
 

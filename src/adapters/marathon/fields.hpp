@@ -39,7 +39,7 @@ inline constexpr FieldTable container_fields{
 inline constexpr FieldTable docker_fields{
     "docker",
     {{{converted, "image privileged parameters network portMappings"},
-      {without_effect, "forcePullImage", "agents look up each tag again"},
+      {without_effect, "forcePullImage", "each new version looks up its tags"},
       {unsupported, "pullConfig credential", "agents have the credentials of registries"}}}};
 inline constexpr FieldTable parameter_fields{"parameters", {{{converted, "key value"}}}};
 inline constexpr FieldTable volume_fields{
@@ -106,7 +106,7 @@ inline constexpr FieldTable pod_container_fields{
 inline constexpr FieldTable pod_image_fields{
     "image of a pod",
     {{{converted, "id kind"},
-      {without_effect, "forcePull", "agents look up each tag again"},
+      {without_effect, "forcePull", "each new version looks up its tags"},
       {without_effect, "labels", "they are only stored"},
       {unsupported, "pullConfig", "agents have the credentials of registries"}}}};
 inline constexpr FieldTable exec_fields{"exec", {{{converted, "command overrideEntrypoint"}}}};

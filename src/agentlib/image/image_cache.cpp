@@ -30,6 +30,7 @@ constexpr std::uint64_t progress_step = 1 << 20;
 struct ImageCache::PullProgress {
   std::mutex mutex;
   std::string name;
+  RegistryWait wait;  // Set before the first download.
   std::uint64_t received = 0;
   std::uint64_t reported = 0;
   std::uint64_t total = 0;
@@ -42,6 +43,10 @@ struct ImageCache::PullProgress {
     reported = received;
     report("pulling " + name + ", " + std::to_string(received >> 20) + " of " +
            std::to_string((total + (1 << 20) - 1) >> 20) + " MB");
+  }
+  void tell(const std::string& text) {
+    std::lock_guard lock(mutex);
+    if (report) report("pulling " + name + ": " + text);
   }
   void end() {
     std::lock_guard lock(mutex);
@@ -64,6 +69,19 @@ ImageCache::ImageCache(ImageCacheOptions options, Logger logger)
 }
 
 Result<Image> ImageCache::get(const std::string& text, const PrepareCall& call) {
+  const std::size_t at = text.rfind('@');
+  const std::string digest = at == text.npos ? "" : text.substr(at + 1);
+  if (!is_local_image(text) || !is_digest(digest)) return get_named(text, call);
+  if (auto image = records_.load(digest)) return *std::move(image);
+  auto image = get_named(text.substr(0, at), call);
+  if (!image || image->digest == digest) return image;
+  // Another agent may still have it.
+  return Error{Errc::failed, "the image " + text.substr(0, at) + " has the digest " +
+                                 image->digest + " on this machine, not the pinned " + digest +
+                                 "; deploy the service again, or set pin_images = false"};
+}
+
+Result<ImageName> ImageCache::checked_name(const std::string& text) const {
   auto name = parse_image_name(text, options_.registry);
   if (!name) return std::move(name).error();
   if (!name->is_remote()) {
@@ -76,6 +94,45 @@ Result<Image> ImageCache::get(const std::string& text, const PrepareCall& call) 
     }
     if (!file) return std::move(file).error();
   }
+  return name;
+}
+
+Result<std::string> ImageCache::resolve(const std::string& text, const std::stop_token& cancel) {
+  const auto name = checked_name(text);
+  if (!name) return name.error();
+  if (!name->is_remote()) {
+    if (const auto known = records_.find_name(*name); known && known->is_fresh)
+      return known->digest;
+    const auto opened = SkopeoImage::open(skopeo_options(*name), *name, cancel);
+    return opened ? Result<std::string>((*opened)->digest()) : opened.error();
+  }
+  const RegistryWait wait{.host = name->host, .silence_max = options_.resolve_time_max};
+  auto digest = watch_.run(wait, cancel, [&](const std::stop_token& stop) -> Result<std::string> {
+    std::string published = ask_version(
+        *name, {.auth_file = options_.auth_file, .may_lack_tls = may_lack_tls(*name)}, stop);
+    if (!published.empty()) return published;
+    return inspect_digest(skopeo_options(*name), *name, stop);
+  });
+  if (digest) watch_.note(name->host, "");
+  return digest;
+}
+
+Result<std::string> ImageCache::digest_in_use(const std::string& text,
+                                              const std::vector<std::string>& layers) const {
+  const auto name = parse_image_name(text, options_.registry);
+  const auto known = name ? records_.find_name(*name) : std::nullopt;
+  const auto image = known ? records_.load_any(known->digest) : std::nullopt;
+  if (image && !std::ranges::search(layers, image->layers).empty()) {
+    // The digest of the manifest itself would exclude machines of other architectures.
+    std::string digest = name->is_remote() ? known->published : known->digest;
+    if (!digest.empty()) return digest;
+  }
+  return Error{Errc::not_found, "the digest of the task's image is not known"};
+}
+
+Result<Image> ImageCache::get_named(const std::string& text, const PrepareCall& call) {
+  auto name = checked_name(text);
+  if (!name) return std::move(name).error();
   if (auto known = records_.find_name(*name); known && known->is_fresh) {
     if (auto image = records_.load(known->digest)) {
       // The age of a tag's record is the time since the registry was asked.
@@ -85,60 +142,86 @@ Result<Image> ImageCache::get(const std::string& text, const PrepareCall& call) 
     }
   }
   return pulls_.run(to_string(*name), call, [this, name = *name, text](const PrepareCall& pulling) {
-    return pull(name, text, pulling);
+    return pull_or_cached(name, text, pulling);
   });
+}
+
+Result<Image> ImageCache::pull_or_cached(const ImageName& name, const std::string& shown,
+                                         const PrepareCall& call) {
+  auto pulled = pull(name, shown, call);
+  if (pulled) watch_.note(name.host, "");
+  if (pulled || pulled.error().code == Errc::cancelled) return pulled;
+  Error error = std::move(pulled).error();
+  const bool is_rejected = name.is_remote() && error.code == Errc::permission;
+  const auto known =
+      is_rejected || error.code == Errc::unreachable ? records_.find_name(name) : std::nullopt;
+  auto image = known ? records_.load_any(known->digest) : std::nullopt;
+  if (image && is_rejected) watch_.note(name.host, "rejects the agent's credentials");
+  if (image && (!is_rejected || options_.cached_on_auth_error)) {
+    logger_.warning("using an image that may be outdated", "image", shown, "why", error.context);
+    return *std::move(image);
+  }
+  error.context = "cannot pull the image " + shown + ": " + error.context;
+  if (image)
+    error.context += ". `cluster agent --cached-images-on-auth-error` uses the cached image";
+  return error;
 }
 
 Result<Image> ImageCache::pull(const ImageName& name, const std::string& shown,
                                const PrepareCall& call) {
-  auto fail = [&](Error error) {
-    if (error.code != Errc::cancelled) {
-      error.context = "cannot pull the image " + shown + ": " + error.context;
-    }
-    return error;
-  };
   call.on_progress("pulling " + shown);
-  const std::string published = ask_version(
-      name, {.auth_file = options_.auth_file, .may_lack_tls = may_lack_tls(name)}, call.cancel);
   const auto known = records_.find_name(name);
-  if (known && !published.empty() && known->published == published) {
-    if (auto image = records_.load(known->digest)) {
-      records_.confirm_name(name);
-      return *std::move(image);
-    }
-  }
-  auto opened = SkopeoImage::open({.directory = options_.directory + "/skopeo",
-                                   .auth_file = options_.auth_file,
-                                   .may_lack_tls = may_lack_tls(name)},
-                                  name, call.cancel);
-  if (!opened) {
-    const bool is_silent = opened.error().code == Errc::unreachable;
-    auto image = known && is_silent ? records_.load_any(known->digest) : std::nullopt;
-    if (!image) return fail(std::move(opened).error());
-    logger_.warning("using an image that may be outdated", "image", shown, "why",
-                    opened.error().context);
-    return *std::move(image);
-  }
-  const std::shared_ptr<SkopeoImage> source = *std::move(opened);
-  auto layers = decode_manifest(source->manifest());
-  if (!layers) return fail(std::move(layers).error());
-  auto config = decode_image_config(source->config());
-  if (!config) return fail(std::move(config).error());
-
+  const bool is_cached = known && records_.is_complete(known->digest);
   auto progress = std::make_shared<PullProgress>();
   progress->name = shown;
   progress->report = call.on_progress;
+  progress->wait = {.host = name.host,
+                    .silence_max = is_cached ? options_.cached_silence_max : options_.silence_max,
+                    .on_silence = [&own = *progress](const std::string& text) { own.tell(text); }};
+  const auto asked = watch_.run(progress->wait, call.cancel, [&](const std::stop_token& stop) {
+    return Result<std::string>(ask_version(
+        name, {.auth_file = options_.auth_file, .may_lack_tls = may_lack_tls(name)}, stop));
+  });
+  if (!asked) return asked.error();
+  const std::string& published = *asked;
+  if (known && !published.empty() && known->published == published) {
+    if (auto image = records_.load(known->digest)) {
+      // If the record cannot be written, the next task only asks again.
+      static_cast<void>(records_.save_name(
+          name, {.digest = known->digest, .manifest = {}, .config = {}, .published = published}));
+      return *std::move(image);
+    }
+  }
+  // The cached image is known to be outdated, so the new one is worth a longer wait.
+  if (is_cached && !published.empty()) progress->wait.silence_max *= 3;
+  ImageName exact = name;  // The tag may move between the two requests.
+  if (!published.empty()) exact.digest = published;
+  auto opened = watch_.run(progress->wait, call.cancel, [&](const std::stop_token& stop) {
+    return SkopeoImage::open(skopeo_options(name), exact, stop);
+  });
+  if (!opened) return std::move(opened).error();
+  const std::shared_ptr<SkopeoImage> source = *std::move(opened);
+  auto layers = decode_manifest(source->manifest());
+  if (!layers) return std::move(layers).error();
+  auto config = decode_image_config(source->config());
+  if (!config) return std::move(config).error();
+
   std::vector<LayerStore::Hold> holds;
   auto fetched = fetch_layers(source, *layers, progress, holds, call);
+  // A write can fail between two checks of the free space.
+  if (!fetched && fetched.error().code == Errc::disk_full &&
+      layers_.clean(LayerStore::Clock::now(), {.bytes_max = 0}) > 0) {
+    fetched = fetch_layers(source, *layers, progress, holds, call);
+  }
   progress->end();
-  if (!fetched) return fail(std::move(fetched).error());
+  if (!fetched) return std::move(fetched).error();
   auto saved = records_.save(name, {.digest = source->digest(),
                                     .manifest = source->manifest(),
                                     .config = source->config(),
                                     .published = published});
-  if (!saved) return fail(std::move(saved).error());
+  if (!saved) return std::move(saved).error();
   if (auto image = records_.load(source->digest())) return *std::move(image);
-  return fail(Error{Errc::failed, "its files were removed by somebody else"});
+  return Error{Errc::failed, "its files were removed by somebody else"};
 }
 
 Result<void> ImageCache::fetch_layers(const std::shared_ptr<SkopeoImage>& image,
@@ -153,6 +236,7 @@ Result<void> ImageCache::fetch_layers(const std::shared_ptr<SkopeoImage>& image,
       holds.push_back(std::move(held));
     } else {
       missing.push_back(layer);
+      std::lock_guard lock(progress->mutex);
       progress->total += layer.size;
     }
   }
@@ -196,12 +280,15 @@ Result<LayerStore::Hold> ImageCache::fetch_layer(const std::shared_ptr<SkopeoIma
                                                  const std::stop_token& cancel) {
   auto job = [this, image, layer, progress](const PrepareCall& call) -> Result<LayerStore::Hold> {
     if (auto held = layers_.hold(layer.digest)) return held;
-    auto source = image->read_layer(layer, call.cancel);
+    auto source = watch_.run(progress->wait, call.cancel, [&](const std::stop_token& stop) {
+      return image->read_layer(layer, stop);
+    });
     if (!source) return std::move(source).error();
-    auto count = [progress, read = *std::move(source)](
+    auto count = [this, progress, read = *std::move(source)](
                      char* to, std::size_t size,
                      const std::stop_token& stop) -> Result<std::size_t> {
-      auto bytes = read(to, size, stop);
+      auto bytes = watch_.run(progress->wait, stop,
+                              [&](const std::stop_token& token) { return read(to, size, token); });
       if (bytes) progress->add(*bytes);
       return bytes;
     };
@@ -211,13 +298,9 @@ Result<LayerStore::Hold> ImageCache::fetch_layer(const std::shared_ptr<SkopeoIma
     return layers_.add(layer.digest, [&](const std::string& root) -> Result<std::uint64_t> {
       TarReader archive(
           [&](char* to, std::size_t size) { return stream.read(to, size, call.cancel); });
-      const UnpackOptions unpacking{
-          .bytes_max = options_.bytes_max,
-          .layer_ids = options_.ids,
-          .look = [&]() -> Result<void> {
-            if (!options_.is_full || !options_.is_full()) return {};
-            return Error{Errc::disk_full, "there is no room for it on the agent's disk"};
-          }};
+      const UnpackOptions unpacking{.bytes_max = options_.bytes_max,
+                                    .layer_ids = options_.ids,
+                                    .look = [this] { return make_room(); }};
       auto unpacked = unpack(archive, root, unpacking);
       // If the data ended early, its source or decompression knows why.
       if (unpacked || unpacked.error().code == Errc::corrupt) {
@@ -233,6 +316,23 @@ Result<LayerStore::Hold> ImageCache::fetch_layer(const std::shared_ptr<SkopeoIma
     });
   };
   return layer_jobs_.run(layer.digest, PrepareCall{.cancel = cancel}, job);
+}
+
+Result<void> ImageCache::make_room() {
+  const auto is_full = [this] { return options_.is_full && options_.is_full(); };
+  const auto has_room = [&] { return !is_full() && !(options_.is_low && options_.is_low()); };
+  if (has_room()) return {};
+  layers_.clean(
+      LayerStore::Clock::now(),
+      {.bytes_max = options_.bytes_max, .age_max = options_.age_max, .has_room = has_room});
+  if (!is_full()) return {};
+  return Error{Errc::disk_full, "there is no room for it on the agent's disk"};
+}
+
+SkopeoOptions ImageCache::skopeo_options(const ImageName& name) const {
+  return {.directory = options_.directory + "/skopeo",
+          .auth_file = options_.auth_file,
+          .may_lack_tls = may_lack_tls(name)};
 }
 
 bool ImageCache::may_lack_tls(const ImageName& name) const {

@@ -17,6 +17,7 @@
 #include "agentlib/image/image_name.hpp"
 #include "agentlib/image/image_records.hpp"
 #include "agentlib/image/layer_store.hpp"
+#include "agentlib/image/registry_watch.hpp"
 #include "agentlib/image/skopeo.hpp"
 #include "cluster/logger.hpp"
 
@@ -33,13 +34,28 @@ struct ImageCacheOptions {
   std::chrono::system_clock::duration tag_age_max = std::chrono::minutes(1);
   IdRange ids{};                       // The users of this machine that own an image's files.
   std::function<bool()> is_full = {};  // True if the disk has no room for more.
+  std::function<bool()> is_low = {};   // True if unused images should make room.
+  bool cached_on_auth_error = false;   // See `AgentOptions::cached_images_on_auth_error`.
+  // How long a registry may be silent: during a pull, if an image of that name is cached, and when
+  // only a digest is wanted.
+  Duration silence_max = std::chrono::minutes(2);
+  Duration cached_silence_max = std::chrono::seconds(8);
+  Duration resolve_time_max = std::chrono::seconds(5);
 };
 
 class ImageCache final : public ImageStore {
  public:
   ImageCache(ImageCacheOptions options, Logger logger);
 
+  // Also the name of a local image may end with "@" and a digest.
   Result<Image> get(const std::string& name, const PrepareCall& call) override;
+
+  // Returns the digest that the name means now, without pulling the image.
+  Result<std::string> resolve(const std::string& name, const std::stop_token& cancel);
+  // Returns the digest of the cached image with this name, if a task with these layers runs it.
+  Result<std::string> digest_in_use(const std::string& name,
+                                    const std::vector<std::string>& layers) const;
+  std::vector<std::string> problems() const { return watch_.problems(); }
 
   // Keeps the layers of a task that an earlier agent started.
   std::shared_ptr<const void> hold(const std::vector<std::string>& layers);
@@ -51,6 +67,13 @@ class ImageCache final : public ImageStore {
  private:
   struct PullProgress;
 
+  // Fails if the name is wrong, or names a file that tasks may not read.
+  Result<ImageName> checked_name(const std::string& text) const;
+  Result<Image> get_named(const std::string& text, const PrepareCall& call);
+  Result<Image> pull_or_cached(const ImageName& name, const std::string& shown,
+                               const PrepareCall& call);
+  Result<void> make_room();
+  SkopeoOptions skopeo_options(const ImageName& name) const;
   Result<Image> pull(const ImageName& name, const std::string& shown, const PrepareCall& call);
   Result<void> fetch_layers(const std::shared_ptr<SkopeoImage>& image,
                             const std::vector<LayerBlob>& layers,
@@ -64,6 +87,7 @@ class ImageCache final : public ImageStore {
 
   const ImageCacheOptions options_;
   const Logger logger_;
+  RegistryWatch watch_;
   LayerStore layers_;
   const ImageRecords records_;
   std::atomic<std::uint64_t> pulls_count_ = 0;

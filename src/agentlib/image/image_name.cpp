@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/text/hex.hpp"
-
 namespace cluster::agentlib {
 
 namespace {
@@ -81,12 +79,6 @@ Result<ImageName> parse_local(std::string_view text, std::string_view transport,
 }
 
 }  // namespace
-
-bool is_digest(std::string_view text) {
-  constexpr std::string_view algorithm = "sha256:";
-  return text.size() == algorithm.size() + 64 && text.starts_with(algorithm) &&
-         consists_of(text.substr(algorithm.size()), hex_digits);
-}
 
 bool is_loopback(std::string_view host) {
   if (host.starts_with("[::1]")) return true;

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "cluster/result.hpp"
+#include "model/image_pins.hpp"
 
 namespace cluster::agentlib {
 
@@ -34,8 +35,7 @@ Result<ImageName> parse_image_name(std::string_view text, std::string_view defau
 // Returns the name in full, for skopeo: "docker://docker.io/library/alpine:3".
 std::string to_string(const ImageName& name);
 
-// True for "sha256:" and 64 digits: such a digest can be part of a path.
-bool is_digest(std::string_view text);
+using cluster::is_digest;
 
 // True if the registry is on this machine, so that nobody can listen to a connection without TLS.
 bool is_loopback(std::string_view host);

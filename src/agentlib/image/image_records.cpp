@@ -81,8 +81,8 @@ std::optional<ImageRecords::KnownName> ImageRecords::find_name(const ImageName& 
   }
   if (!fields.is_whole() || !is_digest(known.digest)) return std::nullopt;
   const auto age = Clock::now() - Clock::from_time_t(info.st_mtime);
-  known.is_fresh =
-      !name.digest.empty() || (name.is_remote() ? age < tag_age_max_ : stamp == stamp_of(name));
+  known.is_fresh = !name.digest.empty() ||
+                   (stamp == stamp_of(name) && (!name.is_remote() || age < tag_age_max_));
   return known;
 }
 
@@ -151,6 +151,16 @@ Result<void> ImageRecords::save(const ImageName& name, const PulledImage& image)
     if (auto saved = save_image(image); !saved) return saved;
   }
   if (auto saved = save_name(name, image); !saved) return saved;
+  if (!name.digest.empty() && !name.tag.empty()) {
+    // Tasks that name only the tag can use this image while the registry does not answer.
+    ImageName tag = name;
+    tag.digest.clear();
+    if (const auto known = find_name(tag); known && is_complete(known->digest)) return {};
+    PulledImage tagged = image;
+    tagged.published = name.digest;
+    tagged.is_unconfirmed = true;
+    return save_name(tag, tagged);
+  }
   if (image.published.empty() || !name.digest.empty()) return {};
   ImageName exact = name;
   exact.digest = image.published;
@@ -182,7 +192,7 @@ Result<void> ImageRecords::save_name(const ImageName& name, const PulledImage& i
   std::string meaning;
   put_field(meaning, "name", to_string(name));
   put_field(meaning, "digest", image.digest);
-  put_field(meaning, "stamp", stamp_of(name));
+  put_field(meaning, "stamp", image.is_unconfirmed ? "unconfirmed" : stamp_of(name));
   if (!image.published.empty()) put_field(meaning, "published", image.published);
   const int code = write_file(directory_ + "/names", record_of(name), meaning, {});
   return code == 0 ? Result<void>() : system_error("write to " + directory_, code);
@@ -202,6 +212,15 @@ bool ImageRecords::is_complete(const std::string& digest) const {
          });
 }
 
+bool ImageRecords::names_complete_image(const std::string& record) const {
+  const std::string text = read_file(record).value_or("");
+  FieldReader fields(text);
+  for (std::string_view key, value; fields.next(key, value);) {
+    if (key == "digest") return is_digest(value) && is_complete(std::string(value));
+  }
+  return false;
+}
+
 void ImageRecords::forget_incomplete(Clock::time_point now, Clock::duration age_max) const {
   for (const char* folder : {"/manifests", "/names"}) {
     std::error_code error;
@@ -212,7 +231,7 @@ void ImageRecords::forget_incomplete(Clock::time_point now, Clock::duration age_
       if (Clock::from_time_t(info.st_mtime) + age_max > now) continue;
       const std::string name = at->path().filename().string();
       const bool is_manifest = folder == std::string_view("/manifests");
-      if (is_manifest && is_complete(name)) continue;
+      if (is_manifest ? is_complete(name) : names_complete_image(at->path().string())) continue;
       ::unlink(at->path().c_str());
       if (is_manifest) remove_tree(directories_of(name));
     }

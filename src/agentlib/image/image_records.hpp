@@ -21,6 +21,7 @@ struct PulledImage {
   // The registry's digest of this version. It differs from `digest` if there are manifests for
   // several kinds of machines. Empty: the registry was not asked.
   std::string published{};
+  bool is_unconfirmed = false;  // The registry was not asked whether the tag means this image.
 };
 
 class ImageRecords {
@@ -43,6 +44,9 @@ class ImageRecords {
   std::optional<Image> load(const std::string& digest) const { return read(digest, false); }
   // The same, but what an earlier version has unpacked is good enough.
   std::optional<Image> load_any(const std::string& digest) const { return read(digest, true); }
+  bool is_complete(const std::string& digest) const;  // Does not count as a use.
+  // Records only what the name means; the image must have been saved.
+  Result<void> save_name(const ImageName& name, const PulledImage& image) const;
   Result<void> save(const ImageName& name, const PulledImage& image) const;
 
   // Removes the small records of images whose layers are gone.
@@ -56,8 +60,7 @@ class ImageRecords {
   std::optional<std::vector<std::string>> layers_in(std::string_view manifest, bool accepts_earlier,
                                                     std::vector<LayerStore::Hold>& holds) const;
   Result<void> save_image(const PulledImage& image) const;
-  Result<void> save_name(const ImageName& name, const PulledImage& image) const;
-  bool is_complete(const std::string& digest) const;  // Does not count as a use.
+  bool names_complete_image(const std::string& record) const;
 
   const std::string directory_;
   LayerStore& layers_;

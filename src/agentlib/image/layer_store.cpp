@@ -127,7 +127,7 @@ void LayerStore::remove_abandoned() const {
   }
 }
 
-void LayerStore::clean(Clock::time_point now, const Limits& limits) {
+std::size_t LayerStore::clean(Clock::time_point now, const Limits& limits) {
   remove_abandoned();
   struct Layer {
     std::string name;
@@ -149,6 +149,7 @@ void LayerStore::clean(Clock::time_point now, const Limits& limits) {
   }
   std::sort(layers.begin(), layers.end(),
             [](const Layer& a, const Layer& b) { return a.used_at < b.used_at; });
+  std::size_t removed = 0;
   for (const Layer& layer : layers) {
     const bool is_old = layer.used_at + limits.age_max <= now;
     if (!is_old && total <= limits.bytes_max && (!limits.has_room || limits.has_room())) break;
@@ -160,7 +161,9 @@ void LayerStore::clean(Clock::time_point now, const Limits& limits) {
     }
     fs::remove_all(doomed, error);
     total -= layer.bytes;
+    ++removed;
   }
+  return removed;
 }
 
 }  // namespace cluster::agentlib

@@ -45,7 +45,8 @@ class LayerStore {
     std::function<bool()> has_room{};  // While false, layers are removed whatever their age.
   };
   // Removes layers beyond the limits that nobody holds, those first that were not used for longest.
-  void clean(Clock::time_point now, const Limits& limits);
+  // Returns how many it has removed.
+  std::size_t clean(Clock::time_point now, const Limits& limits);
 
  private:
   struct Holds {

@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "agentlib/container/remove_tree.hpp"
+#include "base/bytes/sha256.hpp"
 #include "base/text/lower_case.hpp"
 
 namespace cluster::agentlib {
@@ -46,7 +47,55 @@ Errc kind_of_answer(std::string answer) {
 
 Error abandoned_pull() { return {Errc::cancelled, "the pull was cancelled"}; }
 
+SubprocessOptions skopeo_command(const SkopeoOptions& options, const std::string& temporary,
+                                 const std::vector<std::string>& command) {
+  std::vector<std::string> arguments = {"skopeo", "--tmpdir", temporary};
+  // The operator's rules about signatures apply if there are any.
+  if (::access("/etc/containers/policy.json", R_OK) != 0) arguments.push_back("--insecure-policy");
+  arguments.insert(arguments.end(), command.begin(), command.end());
+  if (!options.auth_file.empty()) {
+    arguments.insert(arguments.end(), {"--authfile", options.auth_file});
+  }
+  if (options.may_lack_tls) arguments.push_back("--tls-verify=false");
+  // Without these it would use the credentials and settings of the agent's user.
+  return {.arguments = std::move(arguments),
+          .environment = {{"HOME", options.directory},
+                          {"XDG_RUNTIME_DIR", options.directory},
+                          {"TMPDIR", temporary}}};
+}
+
+Result<std::string> read_image_document(int pipe, const std::stop_token& cancel) {
+  std::string text;
+  std::vector<char> buffer(64 << 10);
+  const ByteSource source = read_from(pipe);
+  for (;;) {
+    auto count = source(buffer.data(), buffer.size(), cancel);
+    if (!count) return std::move(count).error();
+    if (*count == 0) return text;
+    text.append(buffer.data(), *count);
+    if (text.size() > document_size_max) {
+      return Error{Errc::corrupt, "the image's manifest or configuration is larger than 8 MB"};
+    }
+  }
+}
+
 }  // namespace
+
+Result<std::string> inspect_digest(const SkopeoOptions& options, const ImageName& name,
+                                   const std::stop_token& cancel) {
+  auto process = Subprocess::start(
+      skopeo_command(options, options.directory, {"inspect", "--raw", to_string(name)}));
+  if (!process) return std::move(process).error();
+  auto manifest = read_image_document((*process)->output(), cancel);
+  if (!manifest) return manifest;
+  if (auto ended = (*process)->finish(); !ended) {
+    const std::string& answer = ended.error().context;
+    const std::size_t message = answer.find("msg=");  // The time and the log level come first.
+    return Error{kind_of_answer(answer),
+                 message == answer.npos ? answer : answer.substr(message + 4)};
+  }
+  return "sha256:" + sha256_hex(*manifest);
+}
 
 Result<std::shared_ptr<SkopeoImage>> SkopeoImage::open(const SkopeoOptions& options,
                                                        const ImageName& name,
@@ -60,20 +109,10 @@ Result<std::shared_ptr<SkopeoImage>> SkopeoImage::open(const SkopeoOptions& opti
   // Skopeo unpacks archives here. It is killed at the end, so it does not remove them.
   std::string temporary = options.directory + "/XXXXXX";
   if (::mkdtemp(temporary.data()) == nullptr) return system_error("create " + temporary, errno);
-  std::vector<std::string> arguments = {"skopeo", "--tmpdir", temporary};
-  // The operator's rules about signatures apply if there are any.
-  if (::access("/etc/containers/policy.json", R_OK) != 0) arguments.push_back("--insecure-policy");
-  arguments.insert(arguments.end(), {"experimental-image-proxy", "--sockfd", "3"});
-  if (!options.auth_file.empty()) {
-    arguments.insert(arguments.end(), {"--authfile", options.auth_file});
-  }
-  if (options.may_lack_tls) arguments.push_back("--tls-verify=false");
-  // Without these it would use the credentials and settings of the agent's user.
-  auto process = Subprocess::start({.arguments = std::move(arguments),
-                                    .environment = {{"HOME", options.directory},
-                                                    {"XDG_RUNTIME_DIR", options.directory},
-                                                    {"TMPDIR", temporary}},
-                                    .socket = other.get()});
+  SubprocessOptions command =
+      skopeo_command(options, temporary, {"experimental-image-proxy", "--sockfd", "3"});
+  command.socket = other.get();
+  auto process = Subprocess::start(command);
   if (!process) {
     remove_tree(temporary);
     return std::move(process).error();
@@ -123,18 +162,8 @@ Result<std::string> SkopeoImage::read_text(const char* method, std::string* valu
   if (auto sent = send("FinishPipe", {std::uint64_t{answer->reply.pipe}}); !sent) {
     return std::move(sent).error();
   }
-  std::string text;
-  std::vector<char> buffer(64 << 10);
-  const ByteSource source = read_from(answer->pipe.get());
-  for (;;) {
-    auto count = source(buffer.data(), buffer.size(), cancel);
-    if (!count) return std::move(count).error();
-    if (*count == 0) break;
-    text.append(buffer.data(), *count);
-    if (text.size() > document_size_max) {
-      return Error{Errc::corrupt, "the image's manifest or configuration is larger than 8 MB"};
-    }
-  }
+  auto text = read_image_document(answer->pipe.get(), cancel);
+  if (!text) return text;
   auto finished = receive(cancel);
   if (!finished) return std::move(finished).error();
   return text;

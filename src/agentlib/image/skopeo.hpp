@@ -24,6 +24,10 @@ struct SkopeoOptions {
   bool may_lack_tls = false;  // The image's registry.
 };
 
+// Returns the digest under which a registry publishes the image, for all architectures together.
+Result<std::string> inspect_digest(const SkopeoOptions& options, const ImageName& name,
+                                   const std::stop_token& cancel);
+
 // One image, opened for reading. Several threads may read its layers at once.
 class SkopeoImage {
  public:

@@ -37,6 +37,10 @@ constexpr std::chrono::milliseconds problems_age_max{100};
 TaskFilesOptions with_places(TaskFilesOptions files, const std::string& directory) {
   files.images.directory = directory + "/images";
   files.images.ids = image_ids();
+  files.images.is_low = [directory] {
+    auto space = read_disk_space(directory);
+    return space && space->is_low();
+  };
   files.downloads.directory = directory + "/downloads";
   files.volumes.directory = directory + "/volumes";
   files.service_names = service_names_file(directory);
@@ -193,6 +197,9 @@ void ProcessLauncher::look_at_machine() {
   make_room();
   std::vector<AgentProblem> problems = machine_.problems();
   if (scope_problem_) problems.push_back(*scope_problem_);
+  for (std::string& problem : files_.registry_problems()) {
+    problems.push_back({.kind = "registry", .message = std::move(problem)});
+  }
   if (problems == problems_) return;
   problems_ = problems;
   tell([problems = std::move(problems)](LaunchObserver& to) { to.on_problems(problems); });

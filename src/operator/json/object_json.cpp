@@ -131,6 +131,7 @@ Json versions_json(const ServiceRecord& service) {
     Json& json = versions.emplace_back(json_of(list, versions.size()));
     json["deployed"] = time_json(version.deployed_at);
     json["outcome"] = to_string(version.outcome);
+    if (!version.images.empty()) json["images"] = version.images;
     json["settings"] = json_from<Json>(to_json(version.settings));
   }
   return versions;

@@ -376,3 +376,92 @@ TEST_CASE("a registry's images are pulled by tag and by digest, with credentials
   REQUIRE_FALSE(unknown);
   CHECK(unknown.error().code == Errc::not_found);
 }
+
+TEST_CASE("a registry that hangs delays a cached image only briefly", "[images][cache]") {
+  if (!has_skopeo()) return;
+  TestDirectory directory;
+  const TestImage source = small_image();
+  PlayedRegistry registry(source);
+  auto options = cache_options(directory);
+  REQUIRE(ImageCache(options, {}).get(registry.name() + "@" + source.digest, {}));
+  options.silence_max = options.cached_silence_max = options.resolve_time_max = 200ms;
+  ImageCache cache(options, {});
+  registry.is_silent = true;
+
+  CHECK(text_of(cache.get(registry.name(), {})) == "hello");
+  CHECK_THAT(cache.problems().at(0), Catch::Contains("does not answer"));
+  CHECK_FALSE(cache.resolve(registry.name(), {}));
+  const auto other = cache.get(registry.name() + "2", {});
+  REQUIRE_FALSE(other);
+  CHECK(other.error().code == Errc::unreachable);
+}
+
+TEST_CASE("a pull ends when a layer never arrives", "[images][cache]") {
+  if (!has_skopeo()) return;
+  TestDirectory directory;
+  PlayedRegistry registry(small_image());
+  registry.hangs = true;
+  auto options = cache_options(directory);
+  options.silence_max = 1s;
+  const auto image = ImageCache(options, {}).get(registry.name(), {});
+  REQUIRE_FALSE(image);
+  CHECK_THAT(image.error().context, Catch::Contains("has not answered for 1s"));
+}
+
+TEST_CASE("the operator chooses whether rejected credentials stop a cached image",
+          "[images][cache]") {
+  if (!has_skopeo()) return;
+  TestDirectory directory;
+  PlayedRegistry registry(small_image());
+  auto options = cache_options(directory);
+  options.tag_age_max = {};
+  options.cached_on_auth_error = GENERATE(false, true);
+  ImageCache cache(options, {});
+  REQUIRE(cache.get(registry.name(), {}));
+  registry.rejects = true;
+  CHECK(cache.get(registry.name(), {}).has_value() == options.cached_on_auth_error);
+  CHECK_THAT(cache.problems().at(0), Catch::Contains("rejects the agent's credentials"));
+  registry.rejects = false;
+  CHECK(cache.get(registry.name(), {}));
+  CHECK(cache.problems().empty());
+}
+
+TEST_CASE("a pull that lacks space removes unused images", "[images][cache]") {
+  if (!has_skopeo()) return;
+  TestDirectory directory;
+  auto options = cache_options(directory);
+  options.is_full = [&] { return layers_in(directory) >= 2; };
+  ImageCache cache(options, {});
+  const auto used = cache.get(write_layout(small_image("used"), directory.path() + "/a"), {});
+  REQUIRE(cache.get(write_layout(small_image("unused"), directory.path() + "/b"), {}));
+  CHECK(
+      cache.get(write_layout(small_image(std::string(9 << 20, 'x')), directory.path() + "/c"), {}));
+  CHECK(text_of(used) == "used");
+  CHECK(layers_in(directory) == 2);
+}
+
+TEST_CASE("a pinned local image is never replaced by other content", "[images][cache]") {
+  if (!has_skopeo()) return;
+  TestDirectory directory;
+  ImageCache cache(cache_options(directory), {});
+  const std::string name = write_layout(small_image(), directory.path() + "/layout");
+  const std::string pinned = name + "@" + cache.resolve(name, {}).value();
+  CHECK(text_of(cache.get(pinned, {})) == "hello");
+  write_layout(small_image("new"), directory.path() + "/layout");
+  CHECK(text_of(cache.get(pinned, {})) == "hello");
+  cache.clean(SystemClock::now(), [] { return false; });
+  const auto lost = cache.get(pinned, {});
+  REQUIRE_FALSE(lost);
+  CHECK_THAT(lost.error().context, Catch::Contains("deploy the service again"));
+}
+
+TEST_CASE("skopeo finds the digest that a registry publishes", "[images][cache]") {
+  if (!has_skopeo()) return;
+  TestDirectory directory;
+  const TestImage source = small_image();
+  PlayedRegistry registry(source);
+  const ImageName name = parse_image_name(registry.name(), "").value();
+  CHECK(inspect_digest({.directory = directory.path(), .auth_file = {}, .may_lack_tls = true}, name,
+                       {})
+            .value() == source.digest);
+}

@@ -25,12 +25,20 @@ class PlayedRegistry {
   std::atomic<int> blobs_sent{0};
   std::atomic<bool> hangs{false};      // Blobs never arrive.
   std::atomic<bool> is_broken{false};  // Answers everything with an error of its own.
+  std::atomic<bool> is_silent{false};  // Accepts connections and answers nothing.
+  std::atomic<bool> rejects{false};    // Accepts no credentials.
   std::atomic<int> requests{0};
   std::atomic<int> manifests_sent{0};  // Docker Hub counts these.
 
  private:
   WebResponse answer(const WebRequest& request) {
     requests += 1;
+    if (is_silent) return server_.never();
+    if (rejects) {
+      return {.status = 401,
+              .body = R"({"errors":[{"code":"UNAUTHORIZED","message":"authentication required"}]})",
+              .headers = "Content-Type: application/json\r\n"};
+    }
     if (is_broken) return {.status = 503};
     if (request.path == "/v2/") return {.body = "{}"};
     const std::string last = request.path.substr(request.path.rfind('/') + 1);

@@ -1,0 +1,31 @@
+// Answers the leading master's questions about the digests of images, each on a thread of its own.
+#include <utility>
+
+#include "agentlib/files/worker.hpp"
+#include "agentlib/process/process_launcher.hpp"
+#include "agentlib/process/task_directory.hpp"
+#include "model/job.hpp"
+
+namespace cluster::agentlib {
+
+void ProcessLauncher::resolve_image(const std::string& image, const TaskId& task, OnDigest done) {
+  constexpr std::size_t lookups_max = 64;
+  const TaskKey key{jobs_framework(), task};
+  if (task && !is_safe(key)) return done(Error{Errc::invalid_argument, "this is no id of a task"});
+  if (lookups_.size() >= lookups_max) {
+    return done(Error{Errc::overloaded, "the agent is looking up too many images"});
+  }
+  const auto lookup = lookups_.emplace(lookups_.end());
+  auto finish = lifeline_.guard([this, lookup, done = std::move(done)](Result<std::string> digest) {
+    lookups_.erase(lookup);
+    done(std::move(digest));
+  });
+  const std::string run = task ? run_directory(options_.directory, key) : "";
+  *lookup = start_worker([this, image, run, finish](const std::stop_token& cancel) {
+    host_.post([finish = finish, digest = files_.resolve_image(image, run, cancel)]() mutable {
+      finish(std::move(digest));
+    });
+  });
+}
+
+}  // namespace cluster::agentlib

@@ -1,0 +1,161 @@
+"""Versions of services keep their images while tags move and registries hang."""
+import hashlib
+import http.server
+import io
+import json
+import platform
+import re
+import shutil
+import subprocess
+import tarfile
+import threading
+import unittest
+import urllib.request
+
+from harness import HAS_ADAPTERS, ClusterTest, until
+from test_web import address_of
+
+OCI = "application/vnd.oci.image."
+SCRIPT = "read text </version; echo $text; exec /bin/sleep 1000"
+
+
+def layer_with(text):
+    programs = ["/bin/sh", "/bin/sleep"]
+    libraries = re.findall(r"(/\S+) \(0x", subprocess.check_output(["ldd", *programs], text=True))
+    data = io.BytesIO()
+    with tarfile.open(fileobj=data, mode="w", dereference=True) as archive:
+        for path in {*programs, *libraries}:
+            archive.add(path)
+        version = tarfile.TarInfo("version")
+        version.size = len(text)
+        archive.addfile(version, io.BytesIO(text.encode()))
+    return data.getvalue()
+
+
+class RegistryHandler(http.server.BaseHTTPRequestHandler):
+    def handle(self):
+        self.server.answers.wait()
+        if self.rfile.peek(1)[:1].isalpha():  # Clients try TLS first.
+            super().handle()
+
+    def do_GET(self):
+        found = self.server.contents.get(self.path.rpartition("/")[2])
+        kind, body = found or ("text/plain", b"")
+        self.send_response(200 if found else 404)
+        self.send_header("Content-Type", kind)
+        self.send_header("Content-Length", str(len(body)))
+        self.send_header("Docker-Content-Digest", "sha256:" + hashlib.sha256(body).hexdigest())
+        self.end_headers()
+        if self.command == "GET":
+            self.wfile.write(body)
+
+    do_HEAD = do_GET
+
+    def log_message(self, *_):
+        pass
+
+
+class Registry(http.server.ThreadingHTTPServer):
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), RegistryHandler)
+        self.image = f"127.0.0.1:{self.server_port}/app:stable"
+        self.contents = {"": ("application/json", b"{}")}
+        self.answers = threading.Event()
+        self.answers.set()
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def put(self, kind, content):
+        body = content if isinstance(content, bytes) else json.dumps(content).encode()
+        digest = "sha256:" + hashlib.sha256(body).hexdigest()
+        self.contents[digest] = (OCI + kind, body)
+        return {"mediaType": OCI + kind, "digest": digest, "size": len(body)}
+
+    def push(self, text):
+        """Moves the tag to a new multi-architecture image, and returns its digest."""
+        machine = {"os": "linux", "architecture": "arm64" if platform.machine() == "aarch64" else "amd64"}
+        layer = self.put("layer.v1.tar", layer_with(text))
+        config = self.put("config.v1+json", {**machine, "rootfs": {"type": "layers", "diff_ids": [layer["digest"]]}})
+        manifest = self.put("manifest.v1+json", {"schemaVersion": 2, "config": config, "layers": [layer]})
+        index = self.put("index.v1+json", {"schemaVersion": 2, "manifests": [{**manifest, "platform": machine}]})
+        self.contents["stable"] = self.contents[index["digest"]]
+        return index["digest"]
+
+
+@unittest.skipUnless(shutil.which("skopeo"), "skopeo is not installed")
+class ImagePinsTest(ClusterTest):
+    up = ("--masters", "1", "--agents", "2")
+
+    def setUp(self):
+        if subprocess.run(["unshare", "--user", "--map-root-user", "--mount", "true"], check=False).returncode:
+            self.skipTest("the kernel forbids user namespaces")
+        self.registry = Registry()
+        self.addCleanup(self.registry.server_close)
+        self.addCleanup(self.registry.shutdown)
+        self.addCleanup(self.registry.answers.set)
+
+    def deploy(self, name, *options):
+        text = (f'name = "{name}"\nkind = "service"\nimage = "{self.registry.image}"\nshell = "{SCRIPT}"\n'
+                'kill_grace = "0s"\ndeployment = { healthy_for = "0s" }\n')
+        return self.cluster("deploy", *options, "-", input=text, check=True).stderr
+
+    def expect(self, name, *texts):
+        def outputs():
+            return [self.cluster("logs", task["id"]).stdout.strip()
+                    for task in self.cluster.json("tasks", name, "--open")]
+        until(lambda: outputs() == list(texts), 20, f"the instances run {texts}")
+
+    def digests(self, name):
+        return [row["images"].partition("@")[2] for row in self.cluster.json("versions", name)]
+
+    def test_a_version_keeps_its_image(self):
+        one = self.registry.push("one")
+        self.deploy("web", "--wait")
+        self.assertIn("nothing has changed", self.deploy("web"))
+        two = self.registry.push("two")
+        self.cluster("scale", "--wait", "web", "2", check=True)
+        self.expect("web", "one", "one")
+        self.cluster("restart", "--wait", "web", check=True)
+        self.expect("web", "one", "one")
+        self.deploy("web", "--wait")
+        self.expect("web", "two")
+        self.assertEqual(self.digests("web"), [one, one, two])
+
+        del self.registry.contents["stable"]
+        self.assertIn("cannot look up the image", self.deploy("web"))
+        self.assertIn("cannot look up the image", self.cluster("why", "web").stdout)
+        self.registry.answers.clear()
+        self.cluster("rollback", "--wait", "web", check=True)
+        self.expect("web", "one")
+        [task] = self.cluster.json("tasks", "web", "--open")
+        self.assertIn(one, self.cluster("task", task["id"]).stdout)
+
+    def test_a_stuck_pull_is_reported_and_its_image_is_pinned_later(self):
+        one = self.registry.push("one")
+        self.registry.answers.clear()
+        self.assertIn("cannot look up the image", self.deploy("late"))
+        until(lambda: re.search("pulling .* has not answered", self.cluster("why", "late").stdout), 20, "why")
+        until(lambda: "does not answer, so pulls" in self.cluster("doctor").stdout, 20, "doctor")
+        self.registry.answers.set()
+        until(lambda: self.digests("late") == [one], 30, "the running image is pinned")
+
+    @unittest.skipUnless(HAS_ADAPTERS, "the program has no adapters")
+    def test_an_app_of_marathon_keeps_its_image(self):
+        def send(method, path, body):
+            request = urllib.request.Request(f"http://{address_of(self.cluster)}/v2/apps{path}?force=true",
+                                             json.dumps(body).encode(), {"Content-Type": "application/json"},
+                                             method=method)
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as response:
+                return json.load(response)
+
+        one = self.registry.push("one")
+        first = send("POST", "", {"id": "/app", "cmd": SCRIPT, "instances": 0,
+                                  "container": {"type": "DOCKER", "docker": {"image": self.registry.image}}})
+        two = self.registry.push("two")
+        send("POST", "/app/restart", {})
+        send("PUT", "/app", {"env": {"A": "1"}})
+        send("PUT", "/app", {"version": first["version"]})
+        self.assertEqual(self.digests("app"), [one, one, two, one])
+
+
+if __name__ == "__main__":
+    unittest.main()
