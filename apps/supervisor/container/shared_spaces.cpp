@@ -85,6 +85,12 @@ void SharedSpaces::prepare(const LaunchOrder& order, unsigned long flags, int go
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   char byte = 0;
   if (::read(go, &byte, 1) != 1) ::_exit(1);
+  // The root of an image may not enter the task's directory.
+  std::vector<int> places;
+  for (const MountPlan& memory : order.shared_memory) {
+    places.push_back(::open(memory.target.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+    if (places.back() < 0) report.fail(LaunchStep::container, "open " + memory.target);
+  }
   if (const char* action = become_namespace_root(*order.container)) {
     report.fail(LaunchStep::container, action);
   }
@@ -93,9 +99,11 @@ void SharedSpaces::prepare(const LaunchOrder& order, unsigned long flags, int go
       ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
     report.fail(LaunchStep::container, "separate its mounts");
   }
-  for (const MountPlan& memory : order.shared_memory) {
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    const MountPlan& memory = order.shared_memory[i];
     const int tree = make_file_system(memory, report);
-    if (::move_mount(tree, "", AT_FDCWD, memory.target.c_str(), MOVE_MOUNT_F_EMPTY_PATH) != 0) {
+    if (::move_mount(tree, "", places[i], "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) !=
+        0) {
       report.fail(LaunchStep::container, "mount memory at " + memory.target);
     }
     ::close(tree);
