@@ -132,6 +132,7 @@ wire::TaskAnswer answer(const ClusterState& state, const master::Core& core,
     answer.row.standing = standing_of(stage);
     answer.role = answer.row.standing.role;
   }
+  if (task.job) answer.row.status.data = {};
   if (rights.allows(Right::output, registry::object_of(state.tables(), task.job, framework)) &&
       task.job) {
     answer.row.status.data = result_of_attempt(state, *task.job);

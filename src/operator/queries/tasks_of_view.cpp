@@ -15,7 +15,6 @@ wire::TaskRow task_row(const KnownTask& task, const AgentRecord* agent) {
                     .job = record.job,
                     .launched_at = record.launched_at};
   row.status.state = task.state();
-  if (record.job) row.status.data = {};  // It is the result, which needs the permission `output`.
   if (agent != nullptr) {
     row.hostname = agent->hostname;
     row.agent_endpoint = agent->endpoint;
@@ -62,6 +61,7 @@ const std::string& TasksOfView::role_of(const KnownTask& task) const {
 wire::TaskRow TasksOfView::row(const KnownTask& task) const {
   wire::TaskRow row =
       task.record == nullptr ? holders_.explained(*task.waiting) : task_row(task, agent_of(task));
+  if (row.job) row.status.data = {};  // It is the result, which needs the permission `output`.
   row.standing = standing_of(stage_of(task));
   if (row.standing.role.empty()) row.standing.role = role_of(task);
   return row;
