@@ -97,8 +97,12 @@ Result<void> send_uploads(const AskLeader& ask, const JobSpec& job, const std::s
   // One chunk at a time leaves room in the log for everything else.
   for (const Bytes& chunk : chunks) {
     const auto stored = ask(wire::PutUploadChunk{.role = role, .job = name, .data = chunk});
-    if (!stored)
-      return Error{stored.error().code, "cannot upload the job's files: " + stored.error().context};
+    if (stored) continue;
+    Error error = stored.error();
+    error.context = "cannot upload the job's files: " + error.context;
+    if (error.context.find("closed the session") != std::string::npos)
+      error.context += "; masters of a version without uploads do that";
+    return error;
   }
   return {};
 }
