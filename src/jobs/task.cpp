@@ -1,6 +1,8 @@
 #include "jobs/task.hpp"
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
@@ -123,6 +125,12 @@ void add_outputs(TaskSpec& task, const JobRecord& record, const std::vector<std:
   const JobSpec& job = record.spec;
   const bool has_files = features != nullptr && unmet_need({"results_from"}, *features).empty();
   constexpr std::size_t names_size = 64;  // The rest of a variable, beside the stage's name.
+  // Failure hooks and stored jobs may follow both "a-b" and "a_b". These get only files.
+  std::map<std::string, std::set<std::size_t>> writers;
+  for (const std::size_t number : stages) {
+    if (has_files && has_any_result(record.tasks[number]))
+      writers[result_variable_of(job.stages[number].name)].insert(number);
+  }
   std::size_t size = 0;
   for (const std::size_t number : stages) {
     const auto stage = static_cast<std::uint32_t>(number);
@@ -130,7 +138,8 @@ void add_outputs(TaskSpec& task, const JobRecord& record, const std::vector<std:
     const JobTasks& tasks = record.tasks[stage];
     std::string results = results_of(tasks);
     const std::size_t more = names_size + name.size() + results.size();
-    if (!results.empty() && size + more <= results_size_max) {
+    if (!results.empty() && size + more <= results_size_max &&
+        writers[result_variable_of(name)].size() < 2) {
       size += more;
       StageResults file{.stage = name,
                         .variable = result_variable_of(name),

@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "base/task/usual_resources.hpp"
+
 namespace cluster {
 namespace {
 
@@ -56,7 +58,30 @@ StageSpec failure_hook_of(const JobSpec& job, std::string shell) {
     if (from.resources.values().contains(name))
       hook.resources.set(name, from.resources.scalar(name));
   }
+  // A hook should also start if its job has failed because it found no room.
+  if (hook.resources.cpus() > Scalar::whole(1)) hook.resources.set("cpus", Scalar::whole(1));
   return hook;
+}
+
+JobSpec with_inherited_hook(JobSpec job) {
+  if (job.stages.size() < 2 || job.stages.back().name != failure_hook_stage) return job;
+  StageSpec hook = std::move(job.stages.back());
+  job.stages.pop_back();
+  const TaskSettings& first = job.stages.front().settings;
+  const TaskSettings bare{.image = hook.settings.image.empty() ? "" : first.image,
+                          .role = role_of(job),
+                          .task_class = first.task_class,
+                          .priority = first.priority,
+                          .when = StageCondition::failed};
+  StageSpec inherited = failure_hook_of(job, hook.command.shell);
+  if (hook.settings == bare && hook.after == inherited.after &&
+      hook.resources == usual_resources() && hook.instances == 1) {
+    hook.settings = std::move(inherited.settings);
+    hook.resources = std::move(inherited.resources);
+    hook.command.environment.merge(inherited.command.environment);
+  }
+  job.stages.push_back(std::move(hook));
+  return job;
 }
 
 }  // namespace cluster

@@ -14,6 +14,7 @@
 #include "base/task/task_settings_json.hpp"
 #include "base/task/task_template.hpp"
 #include "base/text/iso_time.hpp"
+#include "model/failure_hook.hpp"
 #include "model/stage_results.hpp"
 
 namespace cluster {
@@ -222,7 +223,7 @@ std::string problem_of_batch_stage(const JobSpec& job, const StagesByName& stage
   std::map<std::string, std::string_view> variables;
   for (const std::string& name : stage.after) {
     const auto other = variables.emplace(result_variable_of(name), name).first;
-    if (other->second != name) {
+    if (other->second != name && stage.name != failure_hook_stage) {
       return "after has \"" + std::string(other->second) + "\" and \"" + name +
              "\", whose results would both be in " + other->first + "; rename one of these stages";
     }

@@ -1,7 +1,6 @@
 // Where a task finds the results of an earlier stage.
 #pragma once
 
-#include <algorithm>
 #include <string>
 
 #include "base/text/lower_case.hpp"
@@ -15,8 +14,7 @@ inline constexpr const char* results_variable = "CLUSTER_RESULTS";
 // "CLUSTER_RESULT_MAP_2" for the stage "map-2".
 inline std::string result_variable_of(const std::string& stage) {
   std::string name = "CLUSTER_RESULT_" + upper_case(stage);
-  std::ranges::replace_if(
-      name, [](char c) { return c == '.' || c == '-'; }, '_');
+  for (char& c : name) c = c == '.' || c == '-' ? '_' : c;
   return name;
 }
 

@@ -114,6 +114,13 @@ shell = "echo $CLUSTER_RESULT_ONE; awk 1 inputs/one/total inputs/one/*/total $CL
         self.assertIn("6543z", self.ok("job", job, "--json"))
         self.assertNotIn("6543z", self.ok("job", job, "--json", env=self.bob))
 
+    def test_a_hook_gets_the_results_of_stages_with_similar_names(self):
+        job = self.refused("failed", "submit", "--wait", "-", input="""on_failure = "cd $CLUSTER_RESULTS; cat a-b a_b"
+            stage = [{ name = "a-b", shell = "echo 1 > $CLUSTER_RESULT" },
+                     { name = "a_b", after = ["a-b"], shell = "echo 2 > $CLUSTER_RESULT" },
+                     { name = "c", after = ["a_b"], shell = "false" }]""")
+        self.assertEqual(self.ok("logs", f"{job}.on-failure.0.1"), "1\n2")
+
     def test_nothing_is_downloaded_from_the_directory_of_an_agent(self):
         self.ok("run", "--name", "pay", "--role", "a", "--upload", self.write("list", "salaries"), "--", "cat", "list")
         output = self.sandbox("pay-*") / "stdout"
@@ -144,6 +151,16 @@ shell = "echo $CLUSTER_RESULT_ONE; awk 1 inputs/one/total inputs/one/*/total $CL
         job = self.refused("failed", "submit", "--wait", "--upload", "alert", "-",
                            input='user = "nobody"\nmem = 48\nenv = { TO = "ops" }\nshell = "false"\non_failure = "sh alert"')
         self.assertEqual(self.ok("logs", f"{job}.on-failure.0.1"), "nobody ops 48")
+
+    @needs_root
+    def test_the_failure_hook_of_an_earlier_client_gets_the_user_too(self):
+        stages = """stage = [{ name = "main", user = "nobody", shell = "false" },
+            { name = "on-failure", after = ["main"], when = "failed", shell = "id -un > $CLUSTER_RESULT" }]"""
+        self.ok("submit", "-", input=f'name = "once"\n{stages}')
+        self.ok("submit", "-", input=f'name = "stored"\nschedule = "@yearly"\n{stages}')
+        self.ok("schedules", "run", "stored")
+        for job in ("once", "stored"):
+            self.assertEqual(until(lambda: self.cluster("result", job, "on-failure").stdout, 20, "the hook"), "nobody\n")
 
 
 class FaultsTest(FilesTest):

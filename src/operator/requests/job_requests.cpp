@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "model/failure_hook.hpp"
 #include "model/job_settings.hpp"
 #include "operator/requests/request_kinds.hpp"
 #include "operator/requests/service_requests.hpp"
@@ -46,10 +47,11 @@ RequestNeeds needs_for(const Context& context, const wire::SubmitJobRequest& sub
 }
 
 void submit_job(const Call& call, const wire::SubmitJobRequest& submit) {
-  const JobSpec& spec = submit.job;
+  const JobSpec spec = with_inherited_hook(submit.job);
   if (!call.is_valid(problem_of(spec))) return;
   if (const JobRecord* known = call.state.find(spec.id)) {
-    return call.reply(known->spec == spec ? wire::Done{} : other_job(spec.id));
+    return call.reply(known->spec == spec || known->spec == submit.job ? wire::Done{}
+                                                                       : other_job(spec.id));
   }
   if (!call.has_format(format_for(spec)) || !call.is_allowed(spec)) return;
   if (!spec.service.empty()) {
