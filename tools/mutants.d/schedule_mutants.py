@@ -23,7 +23,7 @@ ENGINE = [
     ("a schedule that is submitted again forgets what waits", "src/schedules/changes.cpp",
      "  if (known == nullptr || !has_same_times) {", "  if (true) {"),
     ("an hour that clocks show twice has the runs of one", "src/schedules/times.cpp",
-     "  if (!times.hours.all()) {", "  if (true) {"),
+     "if (times.hours.all()) return next_shown(", "if (times.hours.all()) return next_fixed("),
 ]
 
 TESTED = [
