@@ -85,8 +85,10 @@ class StateTest(ClusterTest):
         return next(row for row in self.cluster.json("volumes") if row["name"] == name)
 
     def test_the_example_of_the_manual_is_right(self) -> None:
-        with open(MANUAL, encoding="utf-8") as file:
-            examples = re.findall(r"```toml\n(.*?)```", file.read(), re.DOTALL)
+        examples = []
+        for page in (MANUAL, os.path.join(os.path.dirname(MANUAL), "backups.md")):
+            with open(page, encoding="utf-8") as file:
+                examples += re.findall(r"```toml\n(.*?)```", file.read(), re.DOTALL)
         self.assertEqual(len(examples), 2)
         for example in examples:
             done = program("submit", "--check", self.write("example.toml", example), check=True)

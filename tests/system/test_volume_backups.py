@@ -147,6 +147,18 @@ class BackupTest(ClusterTest):
         until(lambda: len(set(self.running()) - set(self.tasks)) == 2, 30, "both instances run again")
         self.assertEqual({row["generation"] for row in self.cluster.json("volumes") if row["service"] == "paired"}, {2})
 
+    def test_an_instance_starts_after_a_restore_to_a_new_disk(self):
+        self.deploy("renewed")
+        (self.data / "v").write_text("saved")
+        self.volumes("backup", "--snapshot", "renewed", self.folder, check=True)
+        for path in sorted(self.data.parent.glob("renewed.*")):
+            path.rename(Path(self.cluster.base, path.name))
+        until(lambda: "renewed.0.data" in self.cluster("doctor").stdout, 30, "the loss is noticed")
+
+        self.volumes("restore", "--force", "renewed", self.folder, check=True)
+
+        until(lambda: self.cluster("exec", "renewed.0", "--", "cat", "data/v").stdout == "saved", 20, "it runs")
+
     def test_all_instances_are_captured_at_one_moment(self):
         # The instances pass a token back and forth, and note each turn.
         pipes = f"{self.cluster.base}/turn"

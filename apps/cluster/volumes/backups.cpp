@@ -2,8 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <map>
+#include <set>
+#include <thread>
 #include <utility>
 
 #include "backups/backups.hpp"
@@ -98,6 +101,52 @@ int cmd_back_up_volumes(const VolumeScope& scope, VolumeBackupOptions options) {
   return done ? 0 : fail(done.error());
 }
 
+// Returns true if the masters reject this volume. Its agent may take some seconds to report it.
+bool is_rejected_soon(Client& client, const VolumePlace& place) {
+  for (int attempt = 0; attempt < 25; ++attempt) {
+    const auto users = find_users(client);
+    const VolumeUser* user = users ? find_user(*users, place.row.name, place.agent.id) : nullptr;
+    if (user == nullptr || !user->home.problem.empty()) return user != nullptr;
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+  return false;
+}
+
+// A new disk lacks the identities of its volumes, so the masters must be told to use what was
+// restored there. That concerns all volumes of an instance.
+Result<void> adopt_restored_volumes(Client& client, const BackupParts& parts) {
+  const auto known = learn_volumes(client);
+  if (!known) return known.error();
+  std::set<std::string> instances;
+  for (const backups::Part& part : parts) {
+    const auto place = find_volume(*known, "", part.name);
+    if (!place || !place->user || place->agent.endpoint != part.agent) continue;
+    const VolumeHome& home = place->user->home;
+    const bool is_unknown = place->row.generation == 0 && !home.id.empty();
+    if (!is_unknown || !instances.insert(part.instance).second) continue;
+    if (!is_rejected_soon(client, *place)) continue;
+    const bool is_whole = std::ranges::all_of(known->users, [&](const VolumeUser& user) {
+      return user.service != place->user->service || user.home.instance != home.instance ||
+             std::ranges::count(parts, user.home.volume, &backups::Part::name) > 0;
+    });
+    if (!is_whole) {
+      complain(
+          fmt::format("instance {} waits until you restore all its volumes, or run `cluster "
+                      "volumes use {} --on {}`",
+                      part.instance, part.name, home.agent));
+      continue;
+    }
+    wire::ChangeServiceRequest request{
+        .name = place->user->service,
+        .action = wire::ServiceAction::use_volume,
+        .volume = {
+            .instance = home.instance, .volume = home.volume, .generation = home.generation}};
+    request.volume.agent = home.agent;
+    if (const auto done = ask_when_able<wire::Done>(client, request); !done) return done.error();
+  }
+  return {};
+}
+
 int cmd_restore_volumes(const VolumeScope& scope, VolumeBackupOptions options) {
   auto client = Client::open(scope.client);
   if (!client) return fail(client.error());
@@ -112,7 +161,12 @@ int cmd_restore_volumes(const VolumeScope& scope, VolumeBackupOptions options) {
   };
   backups::Agents agents((*client)->admin(), observer);
   if (auto done = backups::restore(agents, options); !done) return fail(done.error());
-  if (has_errors && !options.command.empty()) {
+  if (options.command.empty()) {
+    const auto adopted = adopt_restored_volumes(**client, options.parts);
+    if (!adopted)
+      observer.on_warning("check with `cluster why` that the instances start: " +
+                          adopted.error().context);
+  } else if (has_errors) {
     observer.on_warning(
         "the command has succeeded, but wrote to its standard error; check the data, because tools "
         "such as psql continue after errors");

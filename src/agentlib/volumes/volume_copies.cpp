@@ -1,5 +1,6 @@
 #include "agentlib/volumes/volume_copies.hpp"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -44,15 +45,32 @@ Result<void> protect_from_move(const std::string& directory, const std::string& 
   return system_error("rename " + path, errno);
 }
 
+// Raises the volume's generation if the command has replaced its directory, before tasks can use
+// it.
+VolumeCopies::OnReady raising_generation(const std::string& directory, const std::string& volume,
+                                         VolumeCopies::OnReady on_ready) {
+  const auto inode = [path = directory + "/" + volume]() -> ino_t {
+    struct stat info {};
+    return ::lstat(path.c_str(), &info) == 0 ? info.st_ino : 0;
+  };
+  return [directory, volume, inode, on_ready = std::move(on_ready)](Result<TaskEntry> entry) {
+    if (!entry) return on_ready(std::move(entry));
+    const auto release = [directory, volume, inode, before = inode(),
+                          held = entry->hold](const void*) {
+      if (inode() != before) static_cast<void>(raise_generation(directory, volume));
+    };
+    entry->hold = VolumeHold(entry->hold.get(), release);
+    on_ready(std::move(entry));
+  };
+}
+
 // `words` are the arguments of `ExecKind::copy_volume`.
-Result<void> update_identities_of_copies(const std::string& directory,
-                                         const std::vector<std::string>& words) {
+Result<void> inherit_roles_of_copies(const std::string& directory,
+                                     const std::vector<std::string>& words) {
   Result<void> done;
   for (std::size_t i = 1; done && i < words.size(); i += 2) {
     const std::string& to = words[i + 1];
-    if (::access((directory + "/" + to).c_str(), F_OK) == 0) {
-      done = raise_generation(directory, to);
-    } else if (!to.starts_with(words[i] + ".")) {
+    if (::access((directory + "/" + to).c_str(), F_OK) != 0 && !to.starts_with(words[i] + ".")) {
       done = inherit_role(directory, words[i], to);
     }
   }
@@ -118,9 +136,7 @@ void VolumeCopies::prepare(const wire::StartExec& start, OnReady on_ready) {
   } else if (start.kind != Kind::read_volume) {
     entry.way = exec_write_volume;
     entry.arguments.push_back(place_of_unfinished(path_of("")));
-    on_ready =
-        after([directory = path_of(""), volume] { return raise_generation(directory, volume); },
-              std::move(on_ready));
+    on_ready = raising_generation(path_of(""), volume, std::move(on_ready));
   }
   const bool ends_tasks = option == "force" && start.kind != Kind::serve_volume;
   free_all({volume}, ends_tasks, std::move(entry), std::move(on_ready));
@@ -157,13 +173,14 @@ void VolumeCopies::prepare_local_copies(const wire::StartExec& start, OnReady on
     entry.arguments.push_back(path_of(to));
     if (mode == "begin") continue;
     replaced.push_back(to);
+    on_ready = raising_generation(path_of(""), to, std::move(on_ready));
     for (const TaskKey& user : monitor_.users_of(from)) {
       entry.variables.push_back(run_directory(options_.directory, user));
     }
   }
   if (mode != "begin") {
     on_ready = after(
-        [directory = path_of(""), words] { return update_identities_of_copies(directory, words); },
+        [directory = path_of(""), words] { return inherit_roles_of_copies(directory, words); },
         std::move(on_ready));
   }
   free_all(std::move(replaced), mode == "force", std::move(entry), std::move(on_ready));
