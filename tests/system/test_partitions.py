@@ -5,7 +5,7 @@ import signal
 import subprocess
 import unittest
 
-from harness import PROGRAM, ClusterTest, free_ports, program, until
+from harness import PROGRAM, SLOWNESS, ClusterTest, free_ports, program, until
 
 SERVICE = 'name = "work"\nkind = "service"\nshell = "echo $$; exec sleep 100000"\n'
 
@@ -99,6 +99,20 @@ class OneAgentTest(AgentsTest):
         self.assertIn('tasks_resumed_total{process="master-1"} 2', self.cluster("metrics").stdout)
         self.cluster("kill", "--wait", job, check=True)
 
+    def test_output_of_run_continues_when_its_task_returns(self):
+        go = self.cluster.base + "/go"
+        script = f"echo before; until test -e {go}; do sleep 0.05; done; echo after"
+        run = subprocess.Popen([PROGRAM, "run", "--dir", self.cluster.directory, "--", "sh", "-c",
+                                script], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.addCleanup(run.kill)
+        self.assertEqual(run.stdout.readline(), "before\n")
+        self.cluster.kill("agent-1")
+        self.assertTrue(any("is not complete" in line for line in run.stderr))
+        open(go, "w").close()
+        self.cluster.up()
+        rest, _ = run.communicate(timeout=30 * SLOWNESS)
+        self.assertEqual((rest, run.returncode), ("after\n", 0))
+
     def test_restored_masters_give_an_ended_task_a_new_attempt(self):
         job, (first,) = self.service(1)
         output = until(lambda: self.cluster("logs", first).stdout, 30, "it prints its process id")
@@ -116,6 +130,7 @@ class OneAgentTest(AgentsTest):
         self.assertEqual(until(lambda: self.ids(job), 30, "it runs again") & used, set())
         self.assertEqual(self.cluster("logs", first).stdout, output)
         self.assertIn("restored from a backup", self.cluster("why", first).stdout)
+        self.assertEqual(self.cluster.job(job)["launches"], 2)
         self.await_health()
         self.cluster("kill", "--wait", job, check=True)
 

@@ -39,6 +39,20 @@ void OutputStreamer::add(const TaskKey& task, bool standard_error) {
   wake_at(host_.now());
 }
 
+void OutputStreamer::resume(const TaskKey& task) {
+  if (const auto place = places_.find(task); place != places_.end() && place->second.lost) {
+    places_.erase(place);
+  }
+  for (const bool standard_error : {false, true}) {
+    const auto stream = streams_.find({task, standard_error});
+    if (stream == streams_.end() || !std::exchange(stream->second.was_lost, false)) continue;
+    if (!standard_error) complain(task.task.value() + " has returned; its output continues");
+    stream->second.ended = false;
+    stream->second.gone_since = time_never;
+    wake_at(host_.now());
+  }
+}
+
 bool OutputStreamer::is_idle() const {
   return std::all_of(streams_.begin(), streams_.end(),
                      [](const auto& entry) { return entry.second.ended; });
@@ -176,6 +190,7 @@ void OutputStreamer::failed(const StreamKey& key, Stream& stream, const Error& e
   bool lost = place != places_.end() && place->second.lost;
   // The master's answer may be outdated, but a task that had ended then has still ended.
   if (over && (lost || error.code == Errc::not_found || now - stream.gone_since > patience_)) {
+    stream.was_lost = lost;
     return end(key, stream, error.context.empty() ? error.message() : error.context);
   }
   places_.erase(key.task);

@@ -38,6 +38,8 @@ class OutputStreamer {
   // How long to wait for the agent of an ended task, which may be restarting.
   void set_patience(Duration patience) { patience_ = patience; }
   void add(const TaskKey&, bool standard_error);
+  // Continues the streams of a task that was lost and has returned. Does nothing for other tasks.
+  void resume(const TaskKey&);
   bool is_idle() const;  // True if every stream has ended.
 
  private:
@@ -51,6 +53,7 @@ class OutputStreamer {
     bool has_begun = false;  // The agent has said where the stream begins.
     bool reading = false;
     bool ended = false;
+    bool was_lost = false;  // It has ended because its task was lost.
     bool told_gap = false;
     Time retry_at{};               // Do not read before this time.
     Time gone_since = time_never;  // The time of the first failure since the last success.

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 
@@ -86,11 +87,16 @@ void RunSession::tell_loss(const std::string& why) {
 // Several attempts may have ended while no master was reached.
 void RunSession::follow_task(std::uint32_t index, const JobTask& task) {
   Followed& known = followed_[index];
+  const bool is_lost = task.state != JobTask::State::launched && !task.exit;
+  if (task.attempt == known.attempt && !is_lost) streamer_.resume({jobs_framework(), task.task});
   if (task.attempt <= known.attempt) return;
   if (task.lost_runs > known.lost_runs) {
     complain("a task was lost with its agent; it runs again, and its output begins anew");
   }
   known.lost_runs = task.lost_runs;
+  if (task.attempt > record_.attempt_base) {
+    known.attempt = std::max(known.attempt, record_.attempt_base);
+  }
   while (known.attempt < task.attempt) {
     const JobRef ref{.job = job_, .stage = 0, .index = index, .attempt = ++known.attempt};
     const TaskKey key{.framework = jobs_framework(), .task = jobs::task_id_of(record_.spec, ref)};

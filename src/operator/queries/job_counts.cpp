@@ -4,6 +4,18 @@
 #include "operator/lists/lists.hpp"
 
 namespace cluster::operators {
+namespace {
+
+// Attempts that were skipped after a restore are no launches. Earlier ones are known by their ends.
+std::uint32_t launches_of(const JobRecord& job, const JobTask& task) {
+  if (job.attempt_base == 0 || task.attempt <= job.attempt_base) return task.attempt;
+  const bool has_another =
+      task.state == JobTask::State::launched || task.state == JobTask::State::succeeded;
+  return std::max(task.attempt - job.attempt_base,
+                  task.failures + task.losses + (has_another ? 1 : 0));
+}
+
+}  // namespace
 
 JobCount count_tasks(const JobRecord& job, std::size_t stage) {
   JobCount all;
@@ -11,7 +23,7 @@ JobCount count_tasks(const JobRecord& job, std::size_t stage) {
   using Outcome = StageRecord::Outcome;
   const Outcome outcome = stage < job.stages.size() ? job.stages[stage].outcome : Outcome::open;
   job.tasks[stage].for_each_run([&](std::size_t, std::size_t count, const JobTask& task) {
-    all.launches += count * task.attempt;
+    all.launches += count * launches_of(job, task);
     all.failures += count * task.failures;
     all.losses += count * task.losses;
     const bool is_idle = !is_wanted(task) && task.state != JobTask::State::launched;
