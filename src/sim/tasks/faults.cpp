@@ -259,6 +259,9 @@ void TaskFaults::isolate(const SimAgent& agent, Duration least, Duration most) {
 }
 
 void TaskFaults::outage() {
+  // If most agents were cut off at a time, none would become unreachable.
+  if (world_.now() < next_outage_) return;
+  next_outage_ = world_.now() + seconds(3) * plan_.pace;
   SimAgent& agent = any_agent();
   isolate(agent, seconds(2), seconds(5));
   after(milliseconds(1800), milliseconds(2600), [this, &agent] {

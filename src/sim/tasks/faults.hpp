@@ -103,6 +103,7 @@ class TaskFaults {
   TaskFaultPlan plan_;
   FaultTimes times_;
   Time masters_off_until_{};
+  Time next_outage_{};
   bool is_blacked_out_ = false;
   bool has_backup_ = false;
   std::uint64_t crashes_ = 0;
