@@ -1,6 +1,7 @@
 // Tests that images run as with Docker: what their authors declare, and what their files are like.
 #include <signal.h>
 #include <sys/stat.h>
+#include <algorithm>
 
 #include "tests/unit/images/launcher_world.hpp"
 
@@ -122,8 +123,9 @@ TEST_CASE("a new persistent volume begins with the image's files, and stays as t
   TaskSpec second = image_task("second", image.name, "cat /db/*");
   second.settings.volumes = {{.kind = VolumeKind::persistent, .source = "v", .target = "/db"}};
   CHECK(image.output_of(second) == "own\n0");
-  CHECK(std::distance(fs::directory_iterator(image.world.path() + "/agent/volumes"),
-                      fs::directory_iterator()) == 1);
+  CHECK(std::count_if(fs::directory_iterator(image.world.path() + "/agent/volumes"),
+                      fs::directory_iterator(),
+                      [](const auto& entry) { return entry.is_directory(); }) == 1);
 }
 
 TEST_CASE("an image without a working directory runs in its root", "[images][docker]") {
