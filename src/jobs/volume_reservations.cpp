@@ -43,11 +43,8 @@ InstanceDemand demand_of(const ClusterState& state, const ServiceRecord& service
       demand.job = &job->spec;
   }
   if (demand.job == nullptr) return demand;
-  // An ordered service at scale 0 is stopped, and comes back with the instances that it had.
   const bool is_ordered = demand.job->stages.front().settings.ordered;
-  const bool is_paused = is_ordered && service.instances == 0 && !service.decisions.empty();
-  const std::uint32_t count = is_paused ? service.decisions.back().from : service.instances;
-  demand.is_wanted |= instance < count && (is_ordered || is_deploying(service));
+  demand.is_wanted |= instance < service.instances && (is_ordered || is_deploying(service));
   demand.is_wanted &= !service.is_stopping;
   return demand;
 }

@@ -118,8 +118,7 @@ TEST_CASE("by default, only ordered instances run on while their agent is unreac
   CHECK(master::unreachable_max_of(world.state, task) == milliseconds(5));
 }
 
-TEST_CASE(
-    "an instance's resources stay reserved during a move and at scale 0, and its disk for good") {
+TEST_CASE("an instance's resources stay reserved during a move, and its disk for good") {
   OrderedWorld world;
   world.apply(RaiseFormat{.format = registry::format_of_volume_identities});
   JobSpec sized = world.database("one", 1);
@@ -147,7 +146,7 @@ TEST_CASE(
 
   REQUIRE(world.ask_about(0, Action::cancel_move).empty());
   REQUIRE(world.scale(0).empty());
-  CHECK(free_on("a0").empty());
+  CHECK(free_on("a0") == "cpus:1");
   CHECK(free_on("a3") == all.to_string());
 
   REQUIRE(world.change("db", Action::remove).empty());
