@@ -84,6 +84,9 @@ std::optional<LocalDaemon> daemon_from(const json& object) {
   }
   LocalDaemon daemon;
   daemon.name = object["name"].get<std::string>();
+  // Files below the directory of this name are removed, so it must not lead elsewhere.
+  if (daemon.name.empty() || daemon.name.find_first_of("./") != std::string::npos)
+    return std::nullopt;
   daemon.number = object["number"].get<std::uint64_t>();
   daemon.process = {.pid = object["pid"].get<pid_t>(),
                     .start_time = object["start_time"].get<std::uint64_t>()};
@@ -193,7 +196,10 @@ Security LocalCluster::security() const {
 }
 
 Security LocalCluster::owner_security() const {
-  return insecure ? security() : tls_in(certificate_of(masters.front()));
+  if (insecure) return security();
+  // A master that was removed has exited, and its certificate has no permissions.
+  const auto live = std::ranges::find_if(masters, &LocalDaemon::runs);
+  return tls_in(certificate_of(live == masters.end() ? masters.front() : *live));
 }
 
 std::string default_directory() {

@@ -104,7 +104,9 @@ Result<void> ClusterStarter::bring_up(const LeaderNews& news) {
                 std::min<Duration>(timeout, std::chrono::seconds(3)));
   if (auto led = wait_for_leader(client); !led) return led;
   if (auto told = tell_leader(client, news); !told) return told;
-  return wait_for_agents(client);
+  if (auto joined = wait_for_agents(client); !joined) return joined;
+  // Only now do the records of the copied agents have their new addresses.
+  return news.is_copied ? give_up_other_agents(client) : Result<void>();
 }
 
 Result<void> ClusterStarter::start() {
@@ -176,7 +178,10 @@ Result<void> ClusterStarter::tell_leader(Client& client, const LeaderNews& news)
     };
     if (auto done = ask_until_done(change, "the masters' new ports"); !done) return done;
   }
-  if (!news.is_copied) return {};
+  return {};
+}
+
+Result<void> ClusterStarter::give_up_other_agents(Client& client) {
   auto give_up_agents = [&]() -> Result<void> {
     auto known = client.ask<wire::AgentRows>(wire::GetAgents{});
     if (!known) return std::move(known).error();

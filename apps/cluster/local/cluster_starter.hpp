@@ -43,6 +43,7 @@ class ClusterStarter {
   bool wants_first_to_lead(NodeId leader);
   Result<void> tell_leader(Client&, const LeaderNews&);
   Result<void> ask_until_done(const std::function<Result<void>()>& ask, const std::string& what);
+  Result<void> give_up_other_agents(Client&);
   Result<void> wait_for_agents(Client&);
   Result<void> pause(const std::string& what_is_missing);
   Error describe_end(const Started&) const;

@@ -2,9 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 
+#include "agentlib/copied_directory.hpp"
 #include "base/random.hpp"
+#include "cluster/resources.hpp"
 #include "cluster_starter.hpp"
 #include "local_addresses.hpp"
 #include "replog/recovery/copied_members.hpp"
@@ -19,20 +22,65 @@ std::string draft_of(const LocalCluster& cluster, const LocalDaemon& master) {
   return cluster.directory_of(master) + ".new";
 }
 
-// The agents' directories hold the identities of the original agents and name their tasks,
-// processes and cgroups. Agents that started with them would end the tasks of the original cluster.
-// The logs describe the original's processes. In a hard-linked copy they are even the same files,
-// to which both clusters would write.
-Result<void> remove_agents_and_logs(const LocalCluster& cluster) {
-  std::vector<std::string> paths{cluster.directory + "/log"};
-  for (const LocalDaemon& agent : cluster.agents) paths.push_back(cluster.directory_of(agent));
-  for (const std::string& path : paths) {
-    std::error_code failure;
-    fs::remove_all(path, failure);
-    if (failure)
-      return Error{Errc::storage, fmt::format("cannot remove {}: {}", path, failure.message())};
+// The description that was copied still names the processes of the original.
+bool is_original_running(const LocalCluster& cluster) {
+  const auto described = load_local_cluster(cluster.directory);
+  return described && *described &&
+         std::ranges::any_of((*described)->agents, [](const LocalDaemon& agent) {
+           return agent.runs() && is_alive(agent.process);
+         });
+}
+
+// A symbolic link leads the copy to the same data as the original.
+Result<void> check_no_links(const fs::path& agent) {
+  std::error_code ignored;
+  std::vector<fs::path> paths{agent, agent / "volumes"};
+  for (const auto& volume : fs::directory_iterator(agent / "volumes", ignored))
+    paths.push_back(volume.path());
+  for (const fs::path& path : paths) {
+    if (!fs::is_symlink(path, ignored)) continue;
+    return Error{Errc::already_exists,
+                 path.string() +
+                     " is a link to data that the original may use; replace it by a copy of that "
+                     "data, or stop the original for good and use --follow-links"};
   }
   return {};
+}
+
+Result<void> detach_agents(const LocalCluster& cluster, bool follow_links) {
+  for (const LocalDaemon& agent : cluster.agents) {
+    const std::string directory = cluster.directory_of(agent);
+    auto done = follow_links ? Result<void>() : check_no_links(directory);
+    if (done) done = agentlib::detach_copied_directory(directory);
+    if (!done) return done;
+  }
+  return {};
+}
+
+// The logs describe the original's processes. In a hard-linked copy they are even the same files,
+// to which both clusters would write.
+Result<void> remove_logs(const LocalCluster& cluster) {
+  const std::string path = cluster.directory + "/log";
+  std::error_code failure;
+  fs::remove_all(path, failure);
+  if (!failure) return {};
+  return Error{Errc::storage, fmt::format("cannot remove {}: {}", path, failure.message())};
+}
+
+// Gives the tasks other ports than those of the original's tasks.
+void shift_task_ports(LocalCluster& cluster) {
+  std::optional<bool> is_upward;
+  for (LocalDaemon& agent : cluster.agents) {
+    auto resources = Resources::parse(agent.value_of("--resources"));
+    if (!resources || !resources->values().contains("ports")) continue;
+    const auto* ports = std::get_if<Ranges>(&resources->values().at("ports"));
+    if (ports == nullptr || ports->size() != 1) continue;
+    const auto& range = ports->front();
+    if (!is_upward) is_upward = range.first + 2 * task_ports <= task_port_end;
+    const std::uint64_t first = *is_upward ? range.first + task_ports : range.first - task_ports;
+    resources->set("ports", Ranges{{.first = first, .end = first + range.end - range.first}});
+    std::ranges::find(agent.settings, "--resources")[1] = resources->to_string();
+  }
 }
 
 Result<void> choose_ports(LocalCluster& cluster) {
@@ -71,7 +119,7 @@ Result<void> take_drafts(const LocalCluster& cluster) {
 
 }  // namespace
 
-Result<bool> settle_copy(LocalCluster& cluster) {
+Result<bool> settle_copy(LocalCluster& cluster, bool follow_links) {
   if (auto taken = take_drafts(cluster); !taken) return std::move(taken).error();
   if (!is_copy(cluster)) return false;
   if (const LocalDaemon* running = cluster.running()) {
@@ -81,8 +129,14 @@ Result<bool> settle_copy(LocalCluster& cluster) {
                     "directories as they are; first stop the cluster with `cluster down --keep`",
                     cluster.directory, running->name)};
   }
-  say(cluster.directory + " is a copy of a cluster's directory: it becomes a cluster of its own");
-  if (auto removed = remove_agents_and_logs(cluster); !removed) return std::move(removed).error();
+  say(cluster.directory +
+      " is a copy of a cluster's directory: it becomes a cluster of its own, and keeps its "
+      "volumes");
+  const bool has_original = is_original_running(cluster);
+  if (auto done = detach_agents(cluster, follow_links && !has_original); !done)
+    return std::move(done).error();
+  if (auto removed = remove_logs(cluster); !removed) return std::move(removed).error();
+  if (has_original) shift_task_ports(cluster);
   if (auto chosen = choose_ports(cluster); !chosen) return std::move(chosen).error();
   std::vector<replog::CopiedMember> members;
   for (const LocalDaemon& master : cluster.masters) {

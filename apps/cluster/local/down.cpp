@@ -1,8 +1,10 @@
 // `cluster down`: stops the cluster that `up` started and removes its files.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <cstdio>
 #include <filesystem>
+#include <iostream>
 #include <memory>
 
 #include "cli.hpp"
@@ -16,8 +18,24 @@ namespace {
 struct DownOptions {
   std::string directory;
   bool keep = false;
+  bool yes = false;
   Duration timeout = std::chrono::seconds(20);
 };
+
+// Asks only on a terminal, and only if there are volumes.
+bool may_delete_volumes(const LocalCluster& cluster) {
+  if (::isatty(STDIN_FILENO) == 0 || ::isatty(STDOUT_FILENO) == 0) return true;
+  const std::vector<std::string> volumes = volumes_on_disk(cluster);
+  if (volumes.empty()) return true;
+  std::printf("this deletes %s with %s:\n", cluster.directory.c_str(),
+              count_of(volumes.size(), "volume").c_str());
+  for (const std::string& volume : volumes) std::printf("  %s\n", for_terminal(volume).c_str());
+  std::printf("Delete this data? [y/N] ");
+  std::fflush(stdout);
+  std::string answer;
+  std::getline(std::cin, answer);
+  return answer == "y" || answer == "Y" || answer == "yes";
+}
 
 int cmd_down(const DownOptions& options) {
   std::string directory = chosen_directory(options.directory);
@@ -34,6 +52,11 @@ int cmd_down(const DownOptions& options) {
   if (!loaded) return fail(loaded.error());
   if (!*loaded) return 0;
   LocalCluster cluster = **std::move(loaded);
+  const bool removes = !options.keep && (cluster.is_over || !cluster.keep);
+  if (removes && !options.yes && !may_delete_volumes(cluster)) {
+    complain("nothing was stopped or deleted; `cluster down --keep` keeps the data");
+    return 1;
+  }
   find_processes(cluster);
 
   std::printf("stopping the cluster in %s\n", directory.c_str());
@@ -47,7 +70,7 @@ int cmd_down(const DownOptions& options) {
   if (stopped.swept > 0) {
     std::printf("; killed %s that no agent had ended", count_of(stopped.swept, "task").c_str());
   }
-  if (cluster.is_over || !(cluster.keep || options.keep)) {
+  if (removes) {
     std::printf("\n");
     if (auto emptied = empty_local_cluster(cluster); !emptied) return fail(emptied.error());
     std::error_code failure;
@@ -60,6 +83,8 @@ int cmd_down(const DownOptions& options) {
     for (LocalDaemon& daemon : *daemons) daemon.process = {};
   }
   std::printf("; %s is kept\n", directory.c_str());
+  if (cluster.is_over)
+    complain("an earlier `cluster down` has deleted a part of it, so it cannot start again");
   auto saved = save_local_cluster(cluster);
   return saved ? 0 : fail(saved.error());
 }
@@ -73,13 +98,15 @@ void add_down(CliCommand program) {
   command.option("--dir", options->directory,
                  "The directory given to `up`; default: CLUSTER_DIR, else ~/.local/state/cluster");
   command.flag("--keep", options->keep, "Leave the directory for the next `up`");
+  command.flag("--yes", options->yes, "Delete volumes without asking on a terminal");
   command.duration("--timeout", options->timeout,
                    "How long a process may take to stop before it is killed");
   command.footer(
       "Examples:\n"
       "  cluster down\n"
       "  cluster down --dir /tmp/c --keep\n\n"
-      "Tasks are ended first (SIGTERM, their grace, SIGKILL), then agents, then masters.");
+      "Tasks are ended first (SIGTERM, their grace, SIGKILL), then agents, then masters.\n"
+      "Without --keep, here or at `up`, the directory is deleted with all volumes.");
 }
 
 }  // namespace cluster::app

@@ -15,6 +15,9 @@ namespace cluster::app {
 // higher ones by itself.
 inline constexpr std::uint16_t task_port_min = 23'000;
 inline constexpr std::uint16_t task_port_end = 32'700;
+// The agents of a cluster offer so many ports together. Clusters on one machine begin at different
+// ports, so that their tasks don't get the same ones.
+inline constexpr std::uint64_t task_ports = 1000;
 
 // Returns a port on 127.0.0.1 that is free now and not among `taken`, and adds it to them. It is
 // `usual` if possible, and otherwise outside of the range from which the kernel assigns ports. No

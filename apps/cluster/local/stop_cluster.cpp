@@ -1,6 +1,8 @@
 #include "stop_cluster.hpp"
 
+#include <algorithm>
 #include <csignal>
+#include <filesystem>
 
 #include "agentlib/process/run_files.hpp"
 #include "client.hpp"
@@ -89,6 +91,22 @@ void stop_masters(const LocalCluster& cluster, Duration timeout, Stopped& stoppe
 }
 
 }  // namespace
+
+// Reads the directories, because the agents may not be running.
+std::vector<std::string> volumes_on_disk(const LocalCluster& cluster) {
+  std::vector<std::string> volumes;
+  std::error_code ignored;
+  for (const auto& agent : std::filesystem::directory_iterator(cluster.directory, ignored)) {
+    for (const auto& entry :
+         std::filesystem::directory_iterator(agent.path() / "volumes", ignored)) {
+      if (!entry.is_directory(ignored) || entry.is_symlink(ignored)) continue;
+      volumes.push_back(entry.path().filename().string() + " on " +
+                        agent.path().filename().string());
+    }
+  }
+  std::ranges::sort(volumes);
+  return volumes;
+}
 
 Stopped stop_cluster(const LocalCluster& cluster, Duration timeout) {
   Stopped stopped;

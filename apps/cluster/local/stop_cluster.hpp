@@ -18,4 +18,7 @@ struct Stopped {
 // them. `timeout` applies to each step.
 Stopped stop_cluster(const LocalCluster&, Duration timeout);
 
+// Returns the volumes that removing the directory would delete: "db.0.data on agent-1".
+std::vector<std::string> volumes_on_disk(const LocalCluster&);
+
 }  // namespace cluster::app

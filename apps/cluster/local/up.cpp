@@ -30,6 +30,7 @@ struct UpOptions {
   std::uint32_t agents = 3;
   bool keep = false;
   bool insecure = false;
+  bool follow_links = false;
   double agent_cpus = 0;  // 0: an equal share of the machine.
   double agent_mem = 0;
   std::vector<std::string> host_paths;  // Tasks may use these files of the machine.
@@ -47,10 +48,6 @@ constexpr Duration stop_max = std::chrono::seconds(5);
 // Clients of Mesos look for the first master and the first agent at these ports.
 constexpr std::uint16_t usual_http_of_master = 5050;
 constexpr std::uint16_t usual_http_of_agent = 5051;
-
-// The agents of a cluster offer so many ports together. Clusters on one machine begin at different
-// ports, so that their tasks don't get the same ones.
-constexpr std::uint64_t task_ports = 1000;
 
 std::uint64_t choose_first_port() {
   return Random(system_random()).between(task_port_min, task_port_end - task_ports);
@@ -155,6 +152,12 @@ Result<std::optional<LocalCluster>> known_cluster(const std::string& directory) 
   LocalCluster& cluster = **known;
   if (!cluster.is_over) return known;
   // A `down` was interrupted while it removed the directory.
+  if (const auto volumes = volumes_on_disk(cluster); !volumes.empty()) {
+    return Error{Errc::already_exists,
+                 fmt::format("an interrupted `cluster down` has left {} in {}; save what you need, "
+                             "then run `cluster down` again",
+                             count_of(volumes.size(), "volume"), directory)};
+  }
   find_processes(cluster);
   stop_cluster(cluster, stop_max);
   if (auto emptied = empty_local_cluster(cluster); !emptied) return std::move(emptied).error();
@@ -277,7 +280,7 @@ int cmd_up(const UpOptions& options) {
   if (!is_new) {
     say_what_is_ignored(cluster, options);
     find_processes(cluster);
-    auto settled = settle_copy(cluster);
+    auto settled = settle_copy(cluster, options.follow_links);
     if (!settled) return fail(settled.error());
     news.is_copied = *settled;
     apply_http_port(cluster.masters.front(), options.http_port);
@@ -326,6 +329,8 @@ void add_up(CliCommand program) {
   command.option("--dir", options->directory,
                  "Directory for its state and logs; default: CLUSTER_DIR, else "
                  "~/.local/state/cluster");
+  command.flag("--follow-links", options->follow_links,
+               "Let a copied directory use volumes that are links to other places");
   command.flag("--keep", options->keep, "`cluster down` leaves the directory for the next `up`");
   command.flag("--insecure", options->insecure,
                "Plain text instead of TLS with certificates made for this cluster");

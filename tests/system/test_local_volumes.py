@@ -1,0 +1,74 @@
+"""`cluster up` deletes no volume in a copied or restored directory, and `cluster down` asks first."""
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import unittest
+
+from harness import Cluster, Terminal, program, until
+
+DATABASE = """name = "db"
+kind = "service"
+ordered = true
+shell = "exec sleep 1000"
+volumes = ["data:data"]
+deployment = { healthy_for = "0s" }
+"""
+
+
+def inside(directory, script):
+    def run():
+        done = program("exec", "--dir", directory, "db", "--", "sh", "-c", script)
+        return done if done.returncode == 0 else None
+    return until(run, 30, f"the instance runs `{script}`").stdout
+
+
+class LocalVolumesTest(unittest.TestCase):
+    def setUp(self):
+        self.cluster = Cluster("--masters", "1", "--agents", "1")
+        self.addCleanup(self.cluster.remove)
+        self.cluster("deploy", "--wait", "-", input=DATABASE, check=True)
+        inside(self.cluster.directory, "echo precious >data/file")
+
+    def test_copies_and_restored_directories_have_their_own_data(self):
+        original, copy = self.cluster.directory, self.cluster.base + "/copy"
+        self.addCleanup(program, "down", "--dir", copy)
+        tasks = [task["id"] for task in self.cluster.running("db.1")]
+        for option in ("-a", "-al"):
+            subprocess.run(["cp", option, original, copy], check=True)
+            program("up", "--dir", copy, check=True)
+            self.assertEqual(inside(copy, "cat data/file; echo more >>data/file"), "precious\n")
+            until(lambda: program("doctor", "--dir", copy).returncode == 0, 20, "the copy is healthy")
+            program("down", "--dir", copy, check=True)
+            self.assertEqual(inside(original, "cat data/file"), "precious\n")
+            self.assertEqual([task["id"] for task in self.cluster.running("db.1")], tasks)
+
+        self.cluster("down", "--keep", check=True)
+        subprocess.run(["cp", "-a", original, copy], check=True)
+        shutil.rmtree(original)
+        os.rename(copy, original)
+        os.symlink(self.cluster.base + "/disk", original + "/agent-1/volumes/linked")
+        self.assertIn("is a link to data", self.cluster("up").stderr)
+        self.assertIn("keeps its volumes", self.cluster("up", "--follow-links", check=True).stdout)
+        self.assertEqual(inside(original, "cat data/file"), "precious\n")
+
+    def test_up_does_not_finish_an_interrupted_deletion_of_volumes(self):
+        self.cluster("down", "--keep", check=True)
+        description = pathlib.Path(self.cluster.directory, "cluster.json")
+        description.write_text(json.dumps({**json.loads(description.read_text()), "is_over": True}))
+        self.assertIn("has left 1 volume", self.cluster("up").stderr)
+        self.assertTrue(os.path.exists(self.cluster.directory + "/agent-1/volumes/db.0.data/file"))
+
+    def test_down_asks_on_a_terminal(self):
+        for answer, code in (("\n", 1), ("y\n", 0)):
+            self.assertEqual(inside(self.cluster.directory, "cat data/file"), "precious\n")
+            terminal = Terminal("down", "--dir", self.cluster.directory)
+            terminal.read_until(r"db\.0\.data on agent-1\s+Delete this data")
+            terminal.type(answer)
+            self.assertEqual(terminal.wait(), code)
+        self.assertFalse(os.path.exists(self.cluster.directory))
+
+
+if __name__ == "__main__":
+    unittest.main()
