@@ -12,9 +12,9 @@
 
 #include "base/check.hpp"
 #include "gateway/authentication.hpp"
-#include "gateway/web/change_json.hpp"
 #include "gateway/web/lists/selection.hpp"
 #include "gateway/web/login/id_token.hpp"
+#include "gateway/web/routes.hpp"
 #include "http/target.hpp"
 
 namespace {
@@ -88,6 +88,7 @@ std::vector<std::string> fuzz_corpus() {
           "services/web/scale\n{\"instances\":3}",
           "jobs/a/retry\n{\"stage\":\"b\"}",
           "schedules/a/run",
+          "services/a/remove?check=TRUE&check=0",
           "grants\n{\"principal\":\"a\",\"rights\":[\"run\"],\"users\":[]}",
           "tokens\n{\"groups\":[\"a\"],\"lifetime\":\"2h\"}",
           "roles/a%2Fb/weight\n{\"weight\":1e9}",

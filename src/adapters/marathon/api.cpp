@@ -5,6 +5,8 @@
 
 #include "adapters/marathon/document_changes.hpp"
 #include "adapters/marathon/path_id.hpp"
+#include "adapters/marathon/routes.hpp"
+#include "http/parameters.hpp"
 #include "master/driver.hpp"
 #include "operator/lists/text.hpp"
 #include "operator/service.hpp"
@@ -77,7 +79,10 @@ void MarathonApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) 
     return read(*call, std::move(page), access.rights_of(call->caller));
   }
   if (!parts_.master.is_leading()) return redirect(*call);
-  if (kind == "leader" && call->request.method == "DELETE") {
+  if (auto refused = refusal_of_route(call->request, call->path)) {
+    return call->reply->respond(*std::move(refused));
+  }
+  if (kind == "leader") {
     if (!refuse_without(Right::members, {})) abdicate(call);
     return;
   }
@@ -176,8 +181,20 @@ MarathonApi::Planner MarathonApi::planner_for(const Call& call, Right& right,
   }
   if (path.kind == "pods" && path.part == "instances" && request.method == "DELETE") {
     right = Right::kill;
-    return [path, kill](const Reading& reading) {
-      return plan_task_removal(reading, path.id, path.name, "", kill);
+    return [path, kill, ids = *body,
+            has_body = !request.body.empty()](const Reading& reading) -> Plan {
+      const App* pod = reading.find(path.id);
+      if (pod == nullptr || !path.name.empty() || !has_body)
+        return plan_task_removal(reading, path.id, path.name, "", kill);
+      if (!ids.is_array()) return refusal(400, "Send a list of the instances' ids");
+      std::vector<std::string> tasks;
+      for (const wire::TaskRow* row : pod->tasks) {
+        const std::string& id = row->key.task.value();
+        if (std::find(ids.begin(), ids.end(), Json(id)) != ids.end()) tasks.push_back(id);
+      }
+      if (tasks.size() != ids.size())
+        return refusal(404, "Not all of these are instances of pod '" + path.id + "'");
+      return plan_kill(reading, tasks, kill);
     };
   }
   if (path.kind == "deployments" && request.method == "DELETE") {
@@ -207,9 +224,7 @@ MarathonApi::Planner MarathonApi::app_planner(const Call& call, const Json& body
                                               const ChangeOptions& options, Right& right) const {
   const RequestPath& path = call.path;
   const std::string& method = call.request.method;
-  const auto partial = call.request.parameters.find("partialUpdate");
-  const bool keeps_others =
-      method == "PATCH" || partial == call.request.parameters.end() || partial->second != "false";
+  const bool keeps_others = method == "PATCH" || http::flag_of(call.request, "partialUpdate", true);
   if (path.id == "/" && method == "POST") {
     return [body, options](const Reading& reading) { return plan_new_app(reading, body, options); };
   }
@@ -301,6 +316,10 @@ void MarathonApi::change(const std::shared_ptr<Call>& call, const Planner& plann
       Plan plan_made = planner(Reading(*view, registry::CallerRights::everything()));
       if (auto* response = std::get_if<HttpResponse>(&plan_made)) {
         return call->reply->respond(std::move(*response));
+      }
+      if (is_set(call->request, "dryRun")) {
+        return call->reply->respond(
+            refusal(400, "This change has no dry run; nothing was changed"));
       }
       auto changes = std::make_shared<Changes>(std::get<Changes>(std::move(plan_made)));
       host.post([begin, changes]() mutable { begin(changes); });

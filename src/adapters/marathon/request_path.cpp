@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/marathon/path_id.hpp"
+#include "http/parameters.hpp"
 #include "http/target.hpp"
 
 namespace cluster::marathon {
@@ -108,9 +109,7 @@ std::vector<std::string> values_of(const HttpRequest& request, std::string_view 
 }
 
 bool is_set(const HttpRequest& request, const std::string& parameter) {
-  const auto found = request.parameters.find(parameter);
-  if (found == request.parameters.end()) return false;
-  return found->second.empty() || found->second == "true" || found->second == "True";
+  return http::flag_of(request, parameter);
 }
 
 bool read_selector(std::string_view text, std::vector<LabelRule>& rules) {

@@ -1,4 +1,4 @@
-// The JSON API of the web UI, below /cluster/v1/. docs/ui.md lists its requests.
+// The JSON API of the web UI, below /cluster/v1/. routes.cpp lists its requests.
 //
 // Lists are made on another thread from an immutable view of the cluster. Objects and changes are
 // requests of operators (src/operator) with the caller that HTTP showed, so they have the same
@@ -14,10 +14,10 @@
 #include "gateway/gateway.hpp"
 #include "gateway/leader_watch.hpp"
 #include "gateway/web/call.hpp"
-#include "gateway/web/change_json.hpp"
 #include "gateway/web/event_stream.hpp"
 #include "gateway/web/history.hpp"
 #include "gateway/web/login/sessions.hpp"
+#include "gateway/web/routes.hpp"
 #include "gateway/web/service_traffic.hpp"
 #include "gateway/web/task_files.hpp"
 #include "operator/queries/queries.hpp"
@@ -42,13 +42,15 @@ class WebApi {
 
  private:
   void redirect(const WebCall&) const;
-  void serve_get(WebCall);
-  void change(const WebCall&);
+  void dispatch(const WebRoute&, const WebCall&);
+  void change(const WebRoute&, const WebCall&);
+  void perform(const WebCall&, Result<WebChange>);
   void serve_services(const WebCall&);  // The list, or one of them.
   void serve_overview(const WebCall&, const registry::CallerRights&);
   Result<void> admit(const WebCall&, wire::AdminBody) const;
   // Makes the request of an operator. `done` is the response if it is answered with `Done`.
-  void ask(const WebCall&, wire::AdminBody, const std::string& done = "{}");
+  void ask(const WebCall&, wire::AdminBody, const std::string& done = "{}",
+           bool is_dry_run = false);
   // Responds on another thread with what `make` returns for a view of the cluster.
   using Make = std::function<Result<std::string>(const operators::View&)>;
   void read(WebCall, Make make, bool with_waiting_tasks = false);
@@ -63,6 +65,7 @@ class WebApi {
   ServiceTraffic traffic_;
   EventStreams events_;
   MetricsHistory history_;
+  runtime::Lifeline lifeline_;
 };
 
 }  // namespace cluster::gateway

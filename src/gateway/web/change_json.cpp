@@ -9,6 +9,7 @@
 #include "base/field_json.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/json_writer.hpp"
+#include "http/parameters.hpp"
 #include "operator/access.hpp"
 #include "operator/lists/amounts.hpp"
 #include "wire/access_messages.hpp"
@@ -107,35 +108,40 @@ Result<wire::DeployRequest> job_file_in(const WebCall& call, const ReadJobFile& 
   return read_job(call.request.body, parameters);
 }
 
+}  // namespace
+
+Result<void> expect_no_fields(const WebCall& call) {
+  if (call.request.body.empty()) return {};
+  const auto object = fields::parse_object(call.request.body, "the request's fields");
+  if (object && object->empty()) return {};
+  return invalid(call.request.path + " takes no fields; send an empty body");
+}
+
 Result<WebChange> submitted_job(const WebCall& call, const ReadJobFile& read_job) {
   auto file = job_file_in(call, read_job);
   if (!file) return std::move(file).error();
   if (!file->schedule.times.empty()) {
     std::string name = object_with("schedule", file->job.name);
-    return WebChange{.request = *std::move(file),
-                     .done = std::move(name),
-                     .only_checks = !call.parameter("check").empty()};
+    return WebChange{.request = *std::move(file), .done = std::move(name)};
   }
   std::string done = object_with("id", file->job.id.value());
   return WebChange{.request = wire::SubmitJobRequest{std::move(file->job)},
-                   .done = std::move(done),
-                   .only_checks = !call.parameter("check").empty()};
+                   .done = std::move(done)};
 }
 
-Result<WebChange> deployment(const WebCall& call, const ReadJobFile& read_job) {
+Result<WebChange> deployed_job(const WebCall& call, const ReadJobFile& read_job) {
   auto file = job_file_in(call, read_job);
   if (!file) return std::move(file).error();
-  // Otherwise a check would accept what the deployment refuses.
   if (auto problem = rules::problem_of_id("the service's name", file->job.name); !problem.empty()) {
     return invalid(std::move(problem));
   }
+  file->wants_version = true;
+  file->is_forced = http::flag_of(call.request, "force");
   std::string done = object_with("name", file->job.name);
-  return WebChange{.request = *std::move(file),
-                   .done = std::move(done),
-                   .only_checks = !call.parameter("check").empty()};
+  return WebChange{.request = *std::move(file), .done = std::move(done)};
 }
 
-Result<WebChange> plan(const WebCall& call, const ReadJobFile& read_job) {
+Result<WebChange> planned_change(const WebCall& call, const ReadJobFile& read_job) {
   std::vector<std::string> drain = comma_separated(call.parameter("drain"));
   if (!drain.empty()) {
     return WebChange{.request = wire::PlanRequest{.deploy = {}, .drain = std::move(drain)}};
@@ -149,7 +155,7 @@ Result<WebChange> plan(const WebCall& call, const ReadJobFile& read_job) {
 }
 
 // Also for jobs of kind `service`, which can only be scaled.
-Result<WebChange> scaling(const WebCall& call) {
+Result<WebChange> scale_of_service(const WebCall& call) {
   const auto body = read_body<ScaleBody>(call);
   if (!body) return body.error();
   if (body->instances == not_given) return invalid(R"(write {"instances": 3})");
@@ -158,43 +164,21 @@ Result<WebChange> scaling(const WebCall& call) {
                                                          .number = body->instances}};
 }
 
-std::optional<wire::ServiceAction> action_named(std::string_view name) {
-  using Action = wire::ServiceAction;
-  constexpr std::pair<std::string_view, Action> actions[] = {
-      {"pause", Action::pause},   {"resume", Action::resume},   {"promote", Action::promote},
-      {"cancel", Action::cancel}, {"restart", Action::restart}, {"remove", Action::remove}};
-  for (const auto& [known, action] : actions) {
-    if (known == name) return action;
-  }
-  return std::nullopt;
+Result<WebChange> rollback_of_service(const WebCall& call) {
+  const auto body = read_body<RollbackBody>(call);
+  if (!body) return body.error();
+  return WebChange{
+      .request = wire::ChangeServiceRequest{.name = call.path[1],
+                                            .action = wire::ServiceAction::rollback,
+                                            .number = body->version,
+                                            .is_forced = http::flag_of(call.request, "force")}};
 }
 
-Result<WebChange> change_of_schedule(const WebCall& call) {
-  const auto& actions = Words<wire::ScheduleAction>::all;
-  const auto found = std::ranges::find(actions, call.path[2]);
-  if (found == actions.end()) {
-    return Error{Errc::not_found, "a schedule takes pause, resume, run and remove"};
-  }
-  return WebChange{.request = wire::ChangeScheduleRequest{
-                       .name = call.path[1],
-                       .action = static_cast<wire::ScheduleAction>(found - actions.begin())}};
-}
-
-Result<WebChange> change_of_agent(const WebCall& call) {
-  using Change = wire::ChangeAgentRequest;
-  using Service = AgentRecord::Service;
-  Change change{.agent = AgentId(call.path[1]), .to = Service::draining};
-  const std::string& what = call.path[2];
-  if (what == "deactivate") {
-    change.to = Service::deactivated;
-  } else if (what == "activate") {
-    change.to = Service::active;
-  } else if (what == "gone") {
-    change.to = Change::Gone{};
-  } else if (what != "drain") {
-    return Error{Errc::not_found, "an agent takes drain, deactivate, activate and gone"};
-  }
-  return WebChange{.request = std::move(change)};
+Result<WebChange> retry_of_job(const WebCall& call) {
+  auto body = read_body<RetryBody>(call);
+  if (!body) return std::move(body).error();
+  return WebChange{.request = wire::RetryJobRequest{.job = JobId(call.path[1]),
+                                                    .stage = std::move(body->stage)}};
 }
 
 Result<WebChange> weight_of_role(const WebCall& call) {
@@ -242,55 +226,6 @@ Result<WebChange> new_token(const WebCall& call) {
                                                      .groups = std::move(body->groups),
                                                      .lifetime = body->lifetime,
                                                      .description = std::move(body->description)}};
-}
-
-}  // namespace
-
-Result<WebChange> read_change(const WebCall& call, const ReadJobFile& read_job) {
-  if (call.is({"jobs"})) return submitted_job(call, read_job);
-  if (call.is({"jobs", "*", "stop"})) {
-    return WebChange{.request = wire::StopJobRequest{JobId(call.path[1])}};
-  }
-  if (call.is({"jobs", "*", "retry"})) {
-    auto body = read_body<RetryBody>(call);
-    if (!body) return std::move(body).error();
-    return WebChange{.request = wire::RetryJobRequest{.job = JobId(call.path[1]),
-                                                      .stage = std::move(body->stage)}};
-  }
-  if (call.is({"jobs", "*", "scale"}) || call.is({"services", "*", "scale"})) return scaling(call);
-  if (call.is({"services"})) return deployment(call, read_job);
-  if (call.is({"services", "*", "rollback"})) {
-    const auto body = read_body<RollbackBody>(call);
-    if (!body) return body.error();
-    return WebChange{.request = wire::ChangeServiceRequest{.name = call.path[1],
-                                                           .action = wire::ServiceAction::rollback,
-                                                           .number = body->version}};
-  }
-  if (call.is({"services", "*", "*"})) {
-    const auto action = action_named(call.path[2]);
-    if (action) {
-      return WebChange{.request =
-                           wire::ChangeServiceRequest{.name = call.path[1], .action = *action}};
-    }
-  }
-  if (call.is({"schedules", "*", "*"})) return change_of_schedule(call);
-  if (call.is({"plan"})) return plan(call, read_job);
-  if (call.is({"tasks", "*", "*", "kill"})) {
-    return WebChange{.request =
-                         wire::KillTaskRequest{FrameworkId(call.path[1]), TaskId(call.path[2])}};
-  }
-  if (call.is({"agents", "*", "*"})) return change_of_agent(call);
-  if (call.is({"roles", "*", "weight"})) return weight_of_role(call);
-  if (call.is({"roles", "*", "quota"})) return quota_of_role(call);
-  if (call.is({"grants"})) return new_grant(call);
-  if (call.is({"grants", "*", "remove"})) {
-    return WebChange{.request = wire::RemoveGrantRequest{call.path[1]}};
-  }
-  if (call.is({"tokens"})) return new_token(call);
-  if (call.is({"tokens", "*", "remove"})) {
-    return WebChange{.request = wire::RemoveTokenRequest{call.path[1]}};
-  }
-  return Error{Errc::not_found, "there is no " + call.request.method + " " + call.request.path};
 }
 
 }  // namespace cluster::gateway

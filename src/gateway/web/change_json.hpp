@@ -1,4 +1,4 @@
-// Reads the web requests that change something: their path and their JSON. Pure.
+// Reads the bodies of web requests that change something; routes.hpp has their paths. Pure.
 //
 // Each of them is a request of an operator's tool, so it needs the same rights and appears in the
 // audit trail in the same way.
@@ -23,10 +23,24 @@ using ReadJobFile = std::function<Result<wire::DeployRequest>(
 struct WebChange {
   wire::AdminBody request{};
   std::string done = "{}";   // The response to a request that is answered with `Done`.
-  bool only_checks = false;  // Nothing is changed; `done` is the response.
+  bool only_checks = false;  // It is a dry run.
 };
 
-// Fails with `not_found` if the path names no change. Without `read_job`, job files are refused.
-Result<WebChange> read_change(const WebCall&, const ReadJobFile& read_job);
+// These read a job file, and fail with `unsupported` if the reader is empty.
+Result<WebChange> submitted_job(const WebCall&, const ReadJobFile&);
+Result<WebChange> deployed_job(const WebCall&, const ReadJobFile&);
+Result<WebChange> planned_change(const WebCall&, const ReadJobFile&);
+
+// These read JSON fields. The call must have the path of their route.
+Result<WebChange> scale_of_service(const WebCall&);
+Result<WebChange> rollback_of_service(const WebCall&);
+Result<WebChange> retry_of_job(const WebCall&);
+Result<WebChange> weight_of_role(const WebCall&);
+Result<WebChange> quota_of_role(const WebCall&);
+Result<WebChange> new_grant(const WebCall&);
+Result<WebChange> new_token(const WebCall&);
+
+// Accepts only an empty body or an empty object.
+Result<void> expect_no_fields(const WebCall&);
 
 }  // namespace cluster::gateway

@@ -1,5 +1,6 @@
 #include "gateway/web/change_json.hpp"
 
+#include "gateway/web/routes.hpp"
 #include "http/target.hpp"
 #include "tests/catch.hpp"
 #include "wire/access_messages.hpp"
@@ -47,6 +48,35 @@ std::string problem_with(const char* target, const char* body = "") {
 
 }  // namespace
 
+TEST_CASE("no route changes anything with another method, or with a parameter that it ignores",
+          "[gateway][web]") {
+  for (const WebRoute& route : web_routes()) {
+    if (route.handler != WebHandler::change) continue;
+    const std::string path(route.path);
+    INFO(path);
+    CHECK(*find_route(post(path, "")) == &route);
+    for (const char* method : {"OPTIONS", "PUT", "PATCH", "DELETE", "TRACE"}) {
+      WebCall call = post(path, "");
+      call.request.method = method;
+      const auto found = find_route(call);
+      REQUIRE_FALSE(found);
+      const HttpResponse response = route_refusal(call, found.error());
+      CHECK(response.status == 405);
+      CHECK(response.headers.back().first == "Allow");
+      CHECK(response.headers.back().second.ends_with("POST"));
+    }
+    for (const char* query : {"?dry_run=1", "?Check=1", "?check=maybe", "?check=1&check=0"}) {
+      CHECK_FALSE(find_route(post(path + query, "")));
+    }
+    for (const char* query : {"?check", "?check=1", "?check=TRUE"}) {
+      const auto change = read_change(post(path + query, ""), read_any_file);
+      CHECK((change ? change->only_checks : change.error().code == Errc::invalid_argument));
+    }
+  }
+  CHECK_FALSE(read_change(post("services?check=0", "web"), read_any_file)->only_checks);
+  CHECK_FALSE(problem_with("services/db/remove", R"({"check": true})").empty());
+}
+
 TEST_CASE("web requests about services are those of operators", "[gateway][web]") {
   using Action = wire::ServiceAction;
   using Change = wire::ChangeServiceRequest;
@@ -78,7 +108,8 @@ TEST_CASE("web requests about batches and schedules are those of operators", "[g
   using Change = wire::ChangeScheduleRequest;
   CHECK(request_in<Change>(post("schedules/report/run")) ==
         Change{.name = "report", .action = wire::ScheduleAction::run});
-  CHECK(problem_with("schedules/report/start") == "a schedule takes pause, resume, run and remove");
+  CHECK(problem_with("schedules/report/start")
+            .ends_with("the actions are pause, resume, run, remove"));
 }
 
 TEST_CASE("a part of a path may contain a slash", "[gateway][web]") {
@@ -138,7 +169,7 @@ TEST_CASE("a wrong change says what is right", "[gateway][web]") {
         R"(write a weight over 0: {"weight": 2.5})");
   CHECK(problem_with("plan").starts_with("send a job file"));
   CHECK(problem_with("services/web/explode").starts_with("there is no POST"));
-  CHECK(problem_with("agents/a/explode").starts_with("an agent takes drain"));
+  CHECK(problem_with("agents/a/explode").ends_with("drain, deactivate, activate, gone"));
 }
 
 }  // namespace cluster::gateway

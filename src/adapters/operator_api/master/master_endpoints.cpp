@@ -12,6 +12,7 @@
 #include "adapters/operator_api/page_response.hpp"
 #include "adapters/operator_api/paths.hpp"
 #include "base/text/json_writer.hpp"
+#include "http/parameters.hpp"
 #include "http/target.hpp"
 
 namespace cluster::gateway {
@@ -137,7 +138,21 @@ void MasterEndpoints::handle_old(std::string_view endpoint, HttpRequest& request
   const bool may_change =
       endpoint == "/teardown" ||
       std::ranges::find(changes_by_post, endpoint, &Change::endpoint) != changes_by_post.end();
-  if (is_change && may_change) return handle_change(endpoint, request, reply);
+  if (is_change && may_change) {
+    const std::string problem = http::problem_of_parameters(request, {.strings = {"jsonp"}});
+    if (!problem.empty()) return reply->respond(refusal(400, problem));
+    return handle_change(endpoint, request, reply);
+  }
+  // A page in response to DELETE would look like a successful change.
+  const bool has_page =
+      endpoint == "/quota" || endpoint == "/weights" || endpoint == "/maintenance/schedule";
+  if (has_page && request.method != "GET" && request.method != "HEAD") {
+    const std::string allowed = endpoint == "/quota" ? "GET, POST, PUT, DELETE" : "GET, POST, PUT";
+    HttpResponse response =
+        refusal(405, "Expecting one of " + allowed + ", received '" + request.method + "'");
+    response.headers.emplace_back("Allow", allowed);
+    return reply->respond(std::move(response));
+  }
   parts_.host.post(lifeline_.guard([this, endpoint, request = std::move(request), reply] {
     serve_page(endpoint, request, reply);
   }));

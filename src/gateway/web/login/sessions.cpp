@@ -61,8 +61,7 @@ void Sessions::handle(const WebCall& call) {
   if (call.is({"login", "callback"})) return finish_oidc(call);
   if (call.is_get()) return describe(call);
   if (call.request.method == "POST") return log_in(call);
-  if (call.request.method == "DELETE") return log_out(call);
-  call.refuse(Errc::invalid_argument, "a session takes GET, POST and DELETE");
+  log_out(call);
 }
 
 void Sessions::describe(const WebCall& call) const {
