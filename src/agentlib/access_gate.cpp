@@ -3,6 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "model/caller.hpp"
+
 namespace cluster::agentlib {
 
 namespace {
@@ -24,13 +26,17 @@ std::string key_of(const wire::AccessQuery& question) {
 
 }  // namespace
 
-AccessGate::AccessGate(runtime::Host& host, Master master)
+AccessGate::AccessGate(runtime::Host& host, Master master, std::vector<NodeId> removed_members)
     : host_(host),
       master_(std::move(master)),
+      removed_members_(std::move(removed_members)),
       alarm_(host.make_alarm([this] { give_up(host_.now()); })) {}
 
 void AccessGate::check(const Caller& caller, Right right, const TaskKey& task, OnVerdict on_verdict,
                        const TaskId& reader, const std::string& volume) {
+  if (std::string why = refusal_of_removed(caller, removed_members_); !why.empty()) {
+    return on_verdict(std::move(why));
+  }
   const bool is_open = is_told_ && is_enforced_ == false;
   // A token replaces the certificate, even that of a master.
   const bool is_trusted = caller.is_trusted && caller.token.empty();
@@ -72,7 +78,10 @@ void AccessGate::on_registration(bool is_registered) {
 void AccessGate::on_verdict(const wire::AccessVerdict& verdict) {
   if (is_enforced_ != verdict.is_enforced) known_.clear();
   is_enforced_ = verdict.is_enforced;
-  if (verdict.id == 0) is_told_ = true;
+  if (verdict.id == 0) {
+    is_told_ = true;
+    removed_members_ = verdict.removed_members;
+  }
   const auto open = open_.extract(verdict.id);
   if (!open) return;
   remember(open.mapped().key, verdict.refusal);

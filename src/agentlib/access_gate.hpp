@@ -4,7 +4,7 @@
 // refused, and the master only hears of commands in tasks, which it records. Verdicts are
 // remembered for a few seconds. While no master answers, the agent serves everybody if there were
 // no permissions the last time that it heard of them, and nobody otherwise. Masters are not asked
-// about.
+// about: the leader tells the agent which ones were removed.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "model/access.hpp"
 #include "model/task_key.hpp"
@@ -35,7 +36,7 @@ class AccessGate {
   // Gets the reason for a refusal; "": it is allowed.
   using OnVerdict = std::function<void(std::string refusal)>;
 
-  AccessGate(runtime::Host&, Master);
+  AccessGate(runtime::Host&, Master, std::vector<NodeId> removed_members = {});
 
   // Says whether the caller may do this with a task, or with the whole agent if `task` is empty.
   // Calls `on_verdict` once, perhaps inside this call, unless the gate is destroyed first. For
@@ -67,6 +68,7 @@ class AccessGate {
   const Master master_;
   std::optional<bool> is_enforced_;  // As the master said last.
   bool is_told_ = false;  // `is_enforced_` is from the present master, which tells changes.
+  std::vector<NodeId> removed_members_;
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, Open> open_;  // Questions without an answer.
   std::map<std::string, Known> known_;

@@ -13,6 +13,8 @@
 #include "gateway/web/api.hpp"
 #include "gateway/web/site.hpp"
 #include "http/server.hpp"
+#include "master/driver.hpp"
+#include "model/caller.hpp"
 #include "operator/service.hpp"
 
 namespace cluster {
@@ -146,6 +148,21 @@ class MasterGateway final : public Gateway {
     if (std::string problem = problem_of_origin(request, own_names_); !problem.empty()) {
       return reply->respond(refusal(403, std::move(problem)));
     }
+    if (request.names.empty() || caller_of(request).members.empty())
+      return route(std::move(request), std::move(reply));
+    // Only the node thread knows whether the member has been removed.
+    node_->run([this, request = std::move(request), reply = std::move(reply),
+                loop = context_->server.executor()](const MasterParts* parts) mutable {
+      if (parts == nullptr) return reply->respond(refusal(503, "The master is starting"));
+      std::string why = refusal_of_removed(caller_of(request), parts->master.removed_members());
+      if (!why.empty()) return reply->respond(refusal(403, std::move(why)));
+      loop->execute([this, request = std::move(request), reply = std::move(reply)]() mutable {
+        route(std::move(request), std::move(reply));
+      });
+    });
+  }
+
+  void route(HttpRequest request, std::shared_ptr<HttpReply> reply) {
     const bool is_secure = options_.tls.has_value();
     if (auto page = site_response(request, origins_of(news_.others, is_secure))) {
       // Only the leader has the data that the pages show.

@@ -175,7 +175,7 @@ struct MasterDriver::Impl {
     auto* to_agent = std::get_if<wire::AgentMessage>(&send.message);
     auto* verdict = to_agent == nullptr ? nullptr : to_agent->get_if<wire::AccessVerdict>();
     if (verdict != nullptr && verdict->id == 0) {
-      verdict->removed_members = replog::removed_members(log);
+      verdict->removed_members = replog::removed_members(log, removed);
       sessions.at(send.session).takes_verdicts = true;
     }
     Bytes bytes =
@@ -209,7 +209,11 @@ struct MasterDriver::Impl {
         return flush_later();
       }
       logger.warning("a command is too large for the log", "bytes", entry.size());
-      if (done) done(Error{Errc::too_large, "this takes more than one entry of the log can hold"});
+      if (done)
+        done(Error{Errc::too_large,
+                   "this takes more than one entry of the log can hold (" +
+                       std::to_string(entry.size()) +
+                       " bytes); move large texts and long lists of inputs into files"});
       return;
     }
     if (done) done(stopped_leading());
@@ -300,9 +304,9 @@ struct MasterDriver::Impl {
 
   // Closes the sessions of members that have just been removed, and tells the agents.
   void follow_removals() {
-    std::vector<NodeId> now = replog::removed_members(log);
+    const std::size_t now = replog::removed_members(log, removed).size();
     if (now == announced_removals) return;
-    announced_removals = std::move(now);
+    announced_removals = now;
     const bool is_enforced = registry::AccessControl(registry.state()).is_enforced();
     for (const auto& [id, open] : std::map(sessions)) {
       if (close_if_removed(id) || !open.takes_verdicts) continue;
@@ -318,7 +322,7 @@ struct MasterDriver::Impl {
     if (session == sessions.end()) return true;
     const Caller& caller = session->second.peer.caller;
     if (caller.members.empty()) return false;
-    const std::string why = refusal_of_removed(caller, replog::removed_members(log));
+    const std::string why = refusal_of_removed(caller, replog::removed_members(log, removed));
     if (why.empty()) return false;
     act([&](Effects& effects) {
       refuse(id, session->second.lane, Error{Errc::permission, why}, effects);
@@ -431,7 +435,7 @@ struct MasterDriver::Impl {
     SessionPeer peer;
     bool takes_verdicts = false;  // The agent has asked whether there are permissions.
   };
-  std::vector<NodeId> announced_removals;
+  std::size_t announced_removals = 0;
   std::vector<NodeId> removed;  // The last result of `removed_members`.
   std::map<SessionId, OpenSession> sessions;
   std::map<SessionId, Receiver> inner;  // Schedulers in this process.
@@ -508,7 +512,7 @@ void MasterDriver::close(SessionId id) {
 }
 
 const std::vector<NodeId>& MasterDriver::removed_members() const {
-  return impl_->removed = replog::removed_members(impl_->log);
+  return replog::removed_members(impl_->log, impl_->removed);
 }
 
 Result<Caller> MasterDriver::identify(Caller caller) const {

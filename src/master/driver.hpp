@@ -67,6 +67,8 @@ class MasterDriver {
   std::optional<Endpoint> leader();
   // Returns the masters: the log's members, or the configured founders before the log has formed.
   const std::vector<Peer>& members();
+  // Returns the former members, sorted. Their certificates have no permissions.
+  const std::vector<NodeId>& removed_members() const;
 
   // See `Core`. Empty while another master leads.
   std::map<AgentId, std::string> held_back_agents() const;

@@ -121,6 +121,7 @@ struct Caller {
   std::string token{};      // If it is not empty, it decides who the caller is.
   std::string from{};       // The address, for the audit trail.
   bool is_trusted = false;  // A master, or a process on a master's own socket: may do everything.
+  std::vector<NodeId> members{};  // The members that its certificate names.
 
   friend bool operator==(const Caller&, const Caller&) = default;
 };

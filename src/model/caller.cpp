@@ -1,5 +1,7 @@
 #include "model/caller.hpp"
 
+#include <algorithm>
+#include <charconv>
 #include <string_view>
 #include <utility>
 
@@ -27,8 +29,23 @@ Caller caller_of(const std::vector<std::string>& certificate_names, bool is_mast
     caller.name = name_in(name);
     if (!caller.name.empty()) break;
   }
-  if (is_master) caller.name = "master";
+  if (!is_master) return caller;
+  caller.name = "master";
+  constexpr std::string_view prefix = "cluster:member:";
+  for (const std::string& name : certificate_names) {
+    if (!name.starts_with(prefix)) continue;
+    std::uint64_t id = 0;
+    std::from_chars(name.data() + prefix.size(), name.data() + name.size(), id);
+    if (id != 0) caller.members.emplace_back(id);
+  }
   return caller;
+}
+
+std::string refusal_of_removed(const Caller& caller, const std::vector<NodeId>& removed) {
+  const auto is_removed = [&](NodeId id) { return std::ranges::binary_search(removed, id); };
+  if (caller.members.empty() || !std::ranges::all_of(caller.members, is_removed)) return {};
+  return "member " + std::to_string(caller.members.front().value()) +
+         " was removed from the cluster, so its certificate has no permissions; use another one";
 }
 
 }  // namespace cluster

@@ -35,13 +35,17 @@ void Registry::Core::open_listeners() {
                            std::function<void(Result<Bytes>)> done) {
     digests->read_state(asked, std::move(done));
   };
+  auto removed = [this, cache = std::vector<NodeId>()]() mutable -> const std::vector<NodeId>& {
+    return replog::removed_members(*own_log, cache);
+  };
   const std::size_t watches = options.client_watches_max;
   listener = std::make_unique<registry::KeyListener>(
       host, replog::listener_of(*own_log), shared_from_this(),
       registry::KeyDoorOptions{.serves_clients = options.serve_clients,
                                .clients_max = options.clients_max,
                                .limits = {.questions = 2 * watches + 10'000, .watches = watches},
-                               .read_state = read_state});
+                               .read_state = read_state,
+                               .removed_members = removed});
 }
 
 // Called with the mutex held. The state includes exactly the entries before this one.

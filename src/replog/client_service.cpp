@@ -29,6 +29,14 @@ ClientService::~ClientService() {
 }
 
 void ClientService::on_message(SessionId session, Bytes bytes) {
+  const std::vector<NodeId>& members = host_.transport().peer(session).members;
+  const Configuration& configuration = driver_.core().configuration();
+  const auto is_removed = [&](NodeId id) {
+    return id < configuration.ids_end() && configuration.find(id) == nullptr;
+  };
+  if (!members.empty() && std::ranges::all_of(members, is_removed)) {
+    return refuse(session, Error{Errc::permission, "this is the certificate of a removed member"});
+  }
   auto message = decode_client_message(bytes);
   if (!message) return refuse(session, std::move(message).error());
   const std::uint64_t tag = message->tag;

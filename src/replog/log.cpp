@@ -447,6 +447,21 @@ NodeId next_member(const Log& log) {
   return LogAccess::impl(log).driver->core().configuration().ids_end();
 }
 
+const std::vector<NodeId>& removed_members(const Log& log, std::vector<NodeId>& cache) {
+  const auto& driver = LogAccess::impl(log).driver;
+  if (!driver) return cache;
+  const Configuration& configuration = driver->core().configuration();
+  const std::uint64_t end =
+      std::min<std::uint64_t>(configuration.ids_end().value(), member_id_max + 1);
+  // Ids are never reused, so the list only grows.
+  if (cache.size() + configuration.all().size() + 1 == end) return cache;
+  cache.clear();
+  for (std::uint64_t id = 1; id < end; ++id) {
+    if (configuration.find(NodeId(id)) == nullptr) cache.emplace_back(id);
+  }
+  return cache;
+}
+
 bool is_connected(const Log& log, NodeId member) {
   bool connected = false;
   const auto& impl = LogAccess::impl(log);

@@ -53,6 +53,9 @@ const LogOptions& options_of(const Log&);
 // The token of the newcomer that was added at this endpoint and has not joined yet. Node thread.
 std::optional<JoinToken> open_token(const Log&, const Endpoint&);
 NodeId next_member(const Log&);  // The id that the next newcomer will get. Node thread.
+// Returns the ids below that one that belong to no member, sorted. `cache` must be empty or the
+// last result, and is rebuilt only after a removal. Node thread.
+const std::vector<NodeId>& removed_members(const Log&, std::vector<NodeId>& cache);
 
 // Whether this member has a session to that one. Used by `cluster masters`.
 bool is_connected(const Log&, NodeId);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "model/caller.hpp"
 #include "wire/file_messages.hpp"
 
 namespace cluster::registry {
@@ -45,6 +46,12 @@ void KeyListener::on_message(SessionId session, Bytes bytes) {
     logger_.warning("closed a client's session", "why", message.error().message());
     sessions_.erase(session);
     return host_.transport().close(session);
+  }
+  if (const auto& members = host_.transport().peer(session).members;
+      !members.empty() && options_.removed_members) {
+    const std::string why = refusal_of_removed({.members = members}, options_.removed_members());
+    if (!why.empty())
+      return answer(session, message->id, wire::Failure{Error{Errc::permission, why}});
   }
   auto refuse = [&](const char* why) {
     answer(session, message->id, wire::Failure{Error{Errc::unsupported, why}});

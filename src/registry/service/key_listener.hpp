@@ -19,6 +19,8 @@ struct KeyDoorOptions {
   KeyServiceLimits limits;
   // See `DigestWatch::read_state`.
   std::function<void(const wire::ReadSnapshot&, std::function<void(Result<Bytes>)>)> read_state;
+  std::function<const std::vector<NodeId>&()>
+      removed_members{};  // Their certificates are rejected.
 };
 
 class KeyListener final : private runtime::SessionHandler {

@@ -64,6 +64,14 @@ std::uint64_t last_sequence(const Effects& effects) {
 
 }  // namespace
 
+TEST_CASE("a removed member cannot become the leader", "[replog][core]") {
+  Replica member(settled(members_of({{one, MemberRole::voter}, {two, MemberRole::voter}}, 4), 5));
+
+  CHECK_FALSE(promises(member, NodeId(3), ballot(7, 3), 5));
+  CHECK(member.hear(NodeId(3), Replica::beat(ballot(7, 3), 5)).empty());
+  CHECK(promises(member, two, ballot(7, 2), 5));
+}
+
 TEST_CASE("one that is told again to stand goes on with its candidacy", "[replog][core]") {
   Replica member;
   member.hear(two, Replica::beat(ballot(3, 2), 1));

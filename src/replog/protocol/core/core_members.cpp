@@ -22,6 +22,14 @@ bool is_vote(const Message& message) {
          std::holds_alternative<HeartbeatResponse>(message);
 }
 
+bool changes_log(const Message& message) {
+  return std::holds_alternative<Prepare>(message) || std::holds_alternative<Accept>(message) ||
+         std::holds_alternative<Heartbeat>(message) || std::holds_alternative<Forward>(message) ||
+         std::holds_alternative<Command>(message) ||
+         std::holds_alternative<LearnResponse>(message) ||
+         std::holds_alternative<SnapshotOffered>(message);
+}
+
 }  // namespace
 
 void Core::on_unformed(Time now, Sender from, const Message& message, Effects& effects) {
@@ -57,6 +65,10 @@ bool Core::is_heeded(Sender from, const Message& message, Effects& effects) {
   const Member* member = configuration_.find(from.id);
   bool is_known = member != nullptr && member->incarnation != 0;
   if (from.incarnation == 0) return false;
+  // A removed leader finishes its entries and hands over. Afterwards it may only learn.
+  const bool is_removed = member == nullptr && from.id < configuration_.ids_end();
+  const bool is_leaving = std::max(leader_ballot_, acceptor_.promised()).member == from.id;
+  if (is_removed && !is_leaving && changes_log(message)) return false;
   if (!is_known) {
     if (from.id >= configuration_.ids_end() && is_alone()) note_other_log(from.id, effects);
     return !is_vote(message) && !is_superseded_;

@@ -1,0 +1,101 @@
+"""A removed master has no permissions, and a master without the key of secrets says so."""
+import http.client
+import os
+import ssl
+import subprocess
+import unittest
+
+from harness import PROGRAM, Cluster, program, until
+from test_web import address_of
+
+
+class MasterTrustTest(unittest.TestCase):
+    def start(self, masters):
+        self.cluster = Cluster("--masters", masters, "--agents", "1")
+        self.addCleanup(self.cluster.remove)
+        return self.cluster
+
+    def own(self, process):
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def connect(self, daemon, member):
+        folder = f"{self.cluster.directory}/certs/member-{member}"
+        tls = ssl.create_default_context(cafile=folder + "/ca.pem")
+        tls.load_cert_chain(folder + "/cert.pem", folder + "/key.pem")
+        connection = http.client.HTTPSConnection(address_of(self.cluster, daemon), timeout=30, context=tls)
+        self.addCleanup(connection.close)
+        return connection
+
+    def status(self, connection, path="/metrics"):
+        try:
+            connection.request("GET", path)
+        except ConnectionRefusedError:
+            return connection.close()
+        response = connection.getresponse()
+        response.read()
+        return response.status
+
+    def test_a_removed_master_is_rejected_everywhere(self):
+        cluster = self.start("3")
+        restarted, connections = [], []
+        for daemon in ("master-2", "agent-1"):
+            cluster.kill(daemon)
+            restarted.append(self.own(cluster.start(daemon, "--http-tls")))
+            connections.append(self.connect(daemon, 3))
+            until(lambda: self.status(connections[-1]) == 200, 20, f"{daemon} serves a member")
+        master = cluster.daemons()["master-1"]["endpoint"]
+        certificate = ("--certs", cluster.directory + "/certs/member-3")
+        self.own(subprocess.Popen([PROGRAM, "agent", "--dir", cluster.base + "/other", "--masters", master, "--no-cgroups",
+                                   "--http", "off", "--service-addresses", "none", "--listen", "127.0.0.1:0",
+                                   *certificate], stderr=subprocess.DEVNULL))
+
+        def connected():
+            return sum(agent["state"] == "registered" for agent in cluster.json("agents"))
+        until(lambda: connected() == 2, 20, "an agent has registered with the member's certificate")
+
+        program("members", "remove", "3", "--dir", cluster.directory, check=True)
+
+        until(lambda: all(self.status(one) == 403 for one in connections), 20, "open connections are rejected")
+        until(lambda: connected() == 1, 20, "its agent is disconnected")
+        for path in ("/cluster/v1/jobs", "/v2/apps", "/state"):
+            self.assertEqual(self.status(connections[0], path), 403)
+        for command in (("rights", "grant", "carol", "admin"), ("kv", "put", "k", "v"), ("members", "remove", "2"),
+                        ("backup", cluster.base + "/backup"), ("jobs",)):
+            self.assertIn("member 3 was removed", program(*command, "--master", master, *certificate).stderr)
+        self.assertIn("member 3 was removed", program("doctor", "--master", master, *certificate).stdout)
+
+        # The agent remembers the removal while there is no leader.
+        for process in restarted:
+            process.kill()
+            process.wait()
+        cluster.kill("master-1")
+        self.own(cluster.start("agent-1", "--http-tls"))
+        member = self.connect("agent-1", 1)
+        until(lambda: self.status(member) == 200, 20, "the agent serves a member")
+        self.assertEqual(self.status(self.connect("agent-1", 3)), 403)
+
+    def test_a_missing_key_is_reported_and_read_once_it_is_there(self):
+        cluster = self.start("1")
+        cluster("secrets", "set", "password", input="value", check=True)
+        backup = cluster.base + "/backup"
+        self.assertIn("secrets.key", cluster("backup", backup, check=True).stdout)
+        self.assertIn("secrets.key", program("restore", backup, check=True).stdout)
+        cluster.kill("master-1")
+        key = cluster.directory + "/certs/member-1/secrets.key"
+        os.rename(key, key + ".away")
+        arguments = cluster.daemons()["master-1"]["arguments"]
+        at = arguments.index("--secrets-key")
+        self.own(subprocess.Popen([PROGRAM, *arguments[:at], *arguments[at + 2:]], stderr=subprocess.DEVNULL))
+        cluster.leader()
+
+        until(lambda: "Copy secrets.key" in cluster("doctor").stdout, 20, "doctor names the key")
+        os.rename(key + ".away", key)
+        done = cluster("run", "--set", 'secrets=[{name="password", variable="P"}]', "--", "printenv", "P", check=True)
+        self.assertEqual(done.stdout, "value\n")
+        cluster("doctor", check=True)
+
+
+if __name__ == "__main__":
+    unittest.main()
