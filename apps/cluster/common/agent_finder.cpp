@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <vector>
 
 #include "text.hpp"
@@ -19,6 +20,10 @@ Result<AgentRecord> find_agent(Client& client, const std::string& name) {
     known.push_back(row.record.id.value());
     if (row.record.hostname == name) on_host.push_back(row.record);
   }
+  const auto is_gone = [](const AgentRecord& agent) {
+    return agent.state == AgentRecord::State::gone;
+  };
+  if (!std::ranges::all_of(on_host, is_gone)) std::erase_if(on_host, is_gone);
   if (on_host.size() == 1) return on_host.front();
   if (on_host.size() > 1) {
     return Error{Errc::invalid_argument,

@@ -162,6 +162,14 @@ void warn_of_undecided(const BackupHead& head) {
            " on were received by this master, but perhaps never confirmed");
 }
 
+void remind_of_secrets_key() {
+  std::printf(
+      "A backup does not contain secrets.key, without which secrets cannot be decrypted. Keep a "
+      "copy\n"
+      "of that file; a restored master needs it in the directory of --certs, or as --secrets-key "
+      "FILE.\n");
+}
+
 Result<replog::CheckedBackup> read_through(const std::string& path) {
   auto reader = StreamFileReader::open(path);
   if (!reader) return std::move(reader).error();
@@ -184,6 +192,7 @@ int describe(const RestoreOptions& options, const replog::CheckedBackup& checked
   std::printf("  everything before position %s: %s%s\n", number(head.end).c_str(),
               head.snapshot ? ("a snapshot to " + number(head.first) + " and ").c_str() : "",
               count_of(checked.entries, "entry").c_str());
+  remind_of_secrets_key();
   warn_of_undecided(head);
   return 0;
 }
@@ -204,6 +213,7 @@ int cmd_backup(const BackupOptions& options) {
   std::printf("%s: cluster %s, everything before position %s, %llu bytes\n", options.file.c_str(),
               to_hex(head->cluster).c_str(), number(head->end).c_str(),
               static_cast<unsigned long long>(file->size()));
+  remind_of_secrets_key();
   return 0;
 }
 
@@ -245,6 +255,7 @@ int cmd_restore(const RestoreOptions& options) {
       options.directory.c_str(), static_cast<unsigned long long>(restored->identity.member.value()),
       to_hex(restored->identity.cluster).c_str(), number(restored->from.end).c_str(),
       to_hex(restored->from.cluster).c_str(), how_to_start(options.directory).c_str());
+  remind_of_secrets_key();
   return 0;
 }
 

@@ -2,6 +2,7 @@
 
 #include <openssl/evp.h>
 #include <openssl/rand.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <utility>
@@ -83,6 +84,10 @@ class SecretKeys final : public SecretBox {
 
   Result<SealedValue> seal(std::string_view name, ByteView value) override {
     if (auto keys = read_keys(path_)) keys_ = *std::move(keys);
+    if (keys_.empty()) {
+      return Error{Errc::failed, "the leading master has no key for secrets; copy it to " + path_ +
+                                     ", or start all masters with --secrets-key FILE"};
+    }
     const SecretKey& key = keys_.front();
     OpensslUse use;
     if (!use) return Error{Errc::closed, "the process is exiting"};
@@ -152,12 +157,15 @@ class SecretKeys final : public SecretBox {
   }
 
   const std::string path_;
-  std::vector<SecretKey> keys_;  // The newest first; never empty.
+  std::vector<SecretKey> keys_;  // The newest first.
 };
 
 }  // namespace
 
-Result<std::shared_ptr<SecretBox>> open_secret_keys(const std::string& path) {
+Result<std::shared_ptr<SecretBox>> open_secret_keys(const std::string& path, bool is_optional) {
+  if (is_optional && ::access(path.c_str(), F_OK) != 0) {
+    return std::shared_ptr<SecretBox>(std::make_shared<SecretKeys>(path, std::vector<SecretKey>()));
+  }
   auto keys = read_keys(path);
   if (!keys) return std::move(keys).error();
   return std::shared_ptr<SecretBox>(std::make_shared<SecretKeys>(path, *std::move(keys)));

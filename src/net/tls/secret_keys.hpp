@@ -16,8 +16,10 @@
 
 namespace cluster::net {
 
-// Fails with `invalid_argument` if the file is missing or contains something else.
-Result<std::shared_ptr<SecretBox>> open_secret_keys(const std::string& path);
+// Fails with `invalid_argument` if the file is missing or contains something else. An optional file
+// may be missing until a key is needed.
+Result<std::shared_ptr<SecretBox>> open_secret_keys(const std::string& path,
+                                                    bool is_optional = false);
 
 // Returns a new random key as a line of such a file.
 Result<std::string> make_secret_key();

@@ -22,6 +22,22 @@ TEST_CASE("a healthy cluster is told so", "[app][doctor]") {
   CHECK(to_text(std::vector<Finding>()) == "Nothing is wrong.\n");
 }
 
+TEST_CASE("a master that answers may still be cut off or behind", "[app][doctor]") {
+  Evidence seen{.members = {seen_member(1, true), seen_member(2, true), seen_member(3, true)},
+                .leader = NodeId(1)};
+  seen.members[1].behind = 5;
+  seen.members[2].behind = 40;
+  seen.members[2].is_cut_off = true;
+
+  const auto findings = diagnose(seen);
+
+  REQUIRE(findings.size() == 2);
+  CHECK_THAT(findings[0].what,
+             Contains("Member 3") && Contains("cut off") && Contains("40 entries"));
+  CHECK_THAT(findings[1].what, Contains("5 entries behind"));
+  CHECK(findings[1].weight != Weight::advice);
+}
+
 TEST_CASE("whoever may not see everything is not told that nothing is wrong", "[app][doctor]") {
   Evidence seen{.members = {seen_member(1, true), seen_member(2, true), seen_member(3, true)},
                 .leader = NodeId(1),
