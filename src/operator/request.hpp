@@ -23,6 +23,9 @@ struct Request {
   Caller caller{};
   std::string token{};    // The id of the token that says who the caller is; empty: none does.
   bool is_plain = false;  // It came over a network in plain text.
+  // Nothing is proposed, and the response is what it would have been. Only for requests whose
+  // actions use nothing but `Call::propose` and `Call::change_document`.
+  bool is_dry_run = false;
 };
 
 struct RequestLimits {

@@ -1,1 +1,1 @@
-cluster_layer(services LINK cluster_master cluster_jobs cluster_admin)
+cluster_layer(services LINK cluster_master cluster_jobs cluster_admin NEEDS fmt)

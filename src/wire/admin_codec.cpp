@@ -141,6 +141,7 @@ std::span<const CustomForm> admin_forms() {
       json_form<InstanceRows>(),
       json_form<GetExplanation>(),
       json_form<Explanation>(),
+      json_form<Deployed>(),
       json_form<PlanAnswer>(),
       json_form<GetSchedules>(),
       json_form<ChangeScheduleRequest>(),

@@ -114,8 +114,10 @@ struct MasterStatus {
   std::string version;
   std::int64_t process = 0;
   std::string http{};  // Where it serves HTTP: "10.0.0.1:5050". Empty: nowhere.
+  // The names of the keys that stored secrets need and this master does not have.
+  std::vector<std::string> missing_keys{};
   CLUSTER_FIELDS(self, cluster, term, leader, log_end, applied, digest, agents, frameworks, tasks,
-                 jobs, members, version, process, http)
+                 jobs, members, version, process, http, missing_keys)
   friend bool operator==(const MasterStatus&, const MasterStatus&) = default;
 };
 struct MetricsAnswer {

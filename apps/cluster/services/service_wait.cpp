@@ -119,6 +119,28 @@ ServiceProgress progress_of(const wire::ServiceRow& row, const ServiceWish& wish
   return wish.version ? of_deployment(row, wish) : of_instances(row, wish);
 }
 
+Result<wire::Deployed> ask_for_version(Client& client, const std::string& service,
+                                       const wire::AdminBody& request) {
+  const std::optional<ServiceRecord> before = record_of(client, service);
+  auto response = ask_any_when_able(client, request);
+  if (!response || !response->is<wire::Done>())
+    return admin::expect<wire::Deployed>(std::move(response));
+  const std::optional<ServiceRecord> now = record_of(client, service);
+  if (!now || !now->deployment) return wire::Deployed();
+  const DeploymentState state = now->deployment->state;
+  const bool has_begun =
+      !request.is<wire::DeployRequest>() || wish_after_deploy(before, *now).version;
+  return wire::Deployed{.version = has_begun ? now->deployment->to : now->current,
+                        .is_deploying = has_begun,
+                        .is_rolling_back = state == DeploymentState::rolling_back ||
+                                           state == DeploymentState::rolled_back,
+                        .is_same = now == before};
+}
+
+ServiceWish wish_of(const wire::Deployed& deployed) {
+  return deployed.is_deploying ? ServiceWish{.version = deployed.version} : ServiceWish();
+}
+
 ServiceWish wish_after_deploy(const std::optional<ServiceRecord>& before,
                               const ServiceRecord& now) {
   if (!now.deployment) return {};

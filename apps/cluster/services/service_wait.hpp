@@ -27,7 +27,11 @@ struct ServiceProgress {
 
 ServiceProgress progress_of(const wire::ServiceRow&, const ServiceWish&);
 
-// Returns what `cluster deploy` has begun: a deployment, or only a change of the running instances.
+// Sends a request with `wants_version`, and returns what it has begun.
+Result<wire::Deployed> ask_for_version(Client&, const std::string& service, const wire::AdminBody&);
+ServiceWish wish_of(const wire::Deployed&);
+
+// For older masters, which return no version: infers whether a request has begun a deployment.
 // `before` is the service before the command; none: there was no such service.
 ServiceWish wish_after_deploy(const std::optional<ServiceRecord>& before, const ServiceRecord& now);
 

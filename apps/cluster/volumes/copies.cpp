@@ -165,9 +165,9 @@ int cmd_grow(const VolumeScope& scope, const CopyVolumeOptions& options) {
                                            .volume = place->user->home,
                                            .size = options.size,
                                            .wants_version = true};
-  auto deployed = ask_for_version(**client, service, request);
-  if (!deployed && deployed.error().code == Errc::protocol)
-    deployed = grow_by_deployment(**client, request);
+  // Volumes get generations only once all masters have a version that also knows this action.
+  const auto deployed = request.volume.generation > 0 ? ask_for_version(**client, service, request)
+                                                      : grow_by_deployment(**client, request);
   if (!deployed) return fail(deployed.error());
   complain("all instances of " + service + " get this size; write it into the job file, too");
   return options.wait ? wait_for(**client, service, wish_of(*deployed)) : 0;

@@ -293,6 +293,39 @@ bool belongs_to_earlier(const std::vector<BookingRecord>& all, const BookingReco
   });
 }
 
+std::string problem_of_allowance(const ClusterState& state, const BookingRecord& booking,
+                                 const std::string& managed) {
+  constexpr const char* advice =
+      "; an admin can raise it with `cluster quota`, or make the reservation";
+  const std::vector<BookingRecord> others = bookings_in(state.documents());
+  std::set<std::string> uncounted(booking.agents.begin(), booking.agents.end());
+  // The caller sets the quotas of sub-roles, so those prove nothing.
+  for (std::string_view role = managed; !role.empty(); role = rules::role_around(role)) {
+    const RoleRecord* record = state.roles().get(std::string(role));
+    if (record == nullptr) continue;
+    std::set<std::string> agents(booking.agents.begin(), booking.agents.end());
+    for (const BookingRecord& other : others) {
+      if (!overlap(booking, other) || !rules::is_role_within(other.role, role)) continue;
+      agents.insert(other.agents.begin(), other.agents.end());
+    }
+    for (const auto& [name, given] :
+         record->guarantee.empty() ? record->limit : record->guarantee) {
+      Scalar sum;
+      for (const std::string& id : agents) {
+        const AgentRecord* agent = state.find(AgentId(id));
+        if (agent == nullptr || agent->total.scalar(name) == Scalar()) continue;
+        sum = sum + agent->total.scalar(name);
+        uncounted.erase(id);
+      }
+      if (sum <= given) continue;
+      return "role " + record->name + " would have reserved " + name + ":" + sum.to_string() +
+             ", and its quota is " + name + ":" + given.to_string() + advice;
+    }
+  }
+  if (uncounted.empty()) return {};
+  return "role " + managed + " has no quota for the resources of these agents" + advice;
+}
+
 std::string problem_of_shares(const ClusterState& state, const BookingRecord& booking) {
   const auto text_of_amount = [](const std::string& name, Scalar amount) {
     return name + ":" + amount.to_string();

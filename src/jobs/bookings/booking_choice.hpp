@@ -26,6 +26,11 @@ bool belongs_to_earlier(const std::vector<BookingRecord>& all, const BookingReco
 // Returns why this new booking is refused; empty if it is not. It must have its agents already.
 std::string problem_of_shares(const ClusterState&, const BookingRecord&);
 
+// The same for a caller who manages only the role `managed` and those within it. All bookings of a
+// role at one time must be within its guarantee, or within its limit if it has no guarantee.
+std::string problem_of_allowance(const ClusterState&, const BookingRecord&,
+                                 const std::string& managed);
+
 // True if the agent takes tasks at all.
 bool is_usable(const AgentRecord*);
 

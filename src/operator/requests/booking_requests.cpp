@@ -47,7 +47,8 @@ std::string free_name(const ClusterState& state, std::string role) {
 }
 
 Result<ChangedDocument> make_booking(const ClusterState& state, const DocumentRecord* known,
-                                     BookingRecord booking, WallTime now) {
+                                     BookingRecord booking, WallTime now,
+                                     const std::string& managed) {
   if (known != nullptr) {
     const auto old = parse_booking_record(known->value.view());
     if (!old || old->state != BookingState::ended) {
@@ -62,6 +63,8 @@ Result<ChangedDocument> make_booking(const ClusterState& state, const DocumentRe
   booking.agents = std::move(choice.agents);
   std::string problem = jobs::problem_of_shares(state, booking);
   if (!problem.empty()) return wrong_booking(std::move(problem));
+  if (!managed.empty()) problem = jobs::problem_of_allowance(state, booking, managed);
+  if (!problem.empty()) return Error{Errc::permission, std::move(problem)};
   return ChangedDocument{.value = Bytes(to_json(booking))};
 }
 
@@ -83,6 +86,17 @@ RequestNeeds needs_for(const Context& context, const wire::ChangeBookingRequest&
     role = booking ? booking->role : "";
   }
   return needs(audit_text(change), Right::agents, {.role = std::move(role)});
+}
+
+// Returns the outermost role around this one that the caller manages; empty: the whole cluster.
+std::string managed_role(const Call& call, std::string role) {
+  const registry::AccessControl access(call.state);
+  while (!role.empty()) {
+    std::string parent(rules::role_around(role));
+    if (!access.allows(call.request.caller, Right::agents, {.role = parent})) break;
+    role = std::move(parent);
+  }
+  return role;
 }
 
 void change_booking(const Call& call, const wire::ChangeBookingRequest& change) {
@@ -109,11 +123,13 @@ void change_booking(const Call& call, const wire::ChangeBookingRequest& change) 
                         .made_by = call.request.who};
   if (booking.name.empty()) booking.name = free_name(call.state, booking.role);
   if (!call.is_valid(problem_of_booking(booking, call.at.wall))) return;
+  const std::string managed = managed_role(call, booking.role);
   const std::string document = document_of_booking(booking.name);
-  call.change_document(
-      document, audit_text(change),
-      [&state = call.state, booking = std::move(booking), now = call.at.wall](
-          const DocumentRecord* known) { return make_booking(state, known, booking, now); });
+  call.change_document(document, audit_text(change),
+                       [&state = call.state, booking = std::move(booking), now = call.at.wall,
+                        managed](const DocumentRecord* known) {
+                         return make_booking(state, known, booking, now, managed);
+                       });
 }
 
 }  // namespace

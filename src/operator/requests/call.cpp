@@ -5,6 +5,7 @@
 
 #include "master/saturating.hpp"
 #include "model/importance.hpp"
+#include "registry/state/quota_rules.hpp"
 
 namespace cluster::operators {
 
@@ -19,6 +20,7 @@ void Call::fail(Errc code, std::string why) const { reply(failure(code, std::mov
 void Call::propose(std::string what, ClusterCommand command, OnRefused on_refused,
                    wire::AdminBody done) const {
   if (!has_room()) return;
+  if (request.is_dry_run) return reply(std::move(done));
   command = audited(request.who, std::move(what), at.wall, std::move(command), request.caller.from);
   ++*backlog.changes;
   effects.propose(
@@ -41,7 +43,8 @@ void Call::change_document(std::string document, std::string what,
                                                              .what = std::move(what),
                                                              .make = std::move(make),
                                                              .reply = reply,
-                                                             .pending = backlog.changes}),
+                                                             .pending = backlog.changes,
+                                                             .is_dry_run = request.is_dry_run}),
              at, effects);
 }
 
@@ -87,6 +90,7 @@ bool Call::has_room() const {
 
 bool Call::is_allowed(const JobSpec& job) const {
   std::string problem = problem_of_importance(job, state.roles());
+  if (problem.empty()) problem = registry::problem_of_quota(state, job);
   if (problem.empty()) return true;
   fail(Errc::permission, std::move(problem));
   return false;

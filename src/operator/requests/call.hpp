@@ -38,7 +38,7 @@ struct Call {
   bool is_valid(std::string problem) const;     // True if there is no problem.
   bool has_format(std::uint32_t format) const;  // The state's format is at least this one.
   bool has_room() const;                        // Not too many requests wait.
-  bool is_allowed(const JobSpec&) const;        // The roles' limits allow a job this important.
+  bool is_allowed(const JobSpec&) const;        // The roles' limits allow this job.
 
   const Request& request;
   const Reply& reply;

@@ -25,14 +25,15 @@ void try_change(const std::shared_ptr<DocumentChange>& change, master::Timestamp
   auto made = change->make(known);
   if (!made) return change->reply(wire::Failure{std::move(made).error()});
   const bool is_same = known == nullptr ? !made->value : made->value == known->value;
-  if (is_same && made->jobs.empty()) return change->reply(wire::Done{});
+  const wire::AdminBody response = made->response;
+  if (change->is_dry_run || (is_same && made->jobs.empty())) return change->reply(response);
   ++*change->pending;
   effects.propose(
       audited(change->who, change->what, at.wall,
               command_to_store(*change, known, *std::move(made), at.wall), change->from),
-      [change](master::Timestamp now, const Result<void>& result, master::Effects& more) {
+      [change, response](master::Timestamp now, const Result<void>& result, master::Effects& more) {
         --*change->pending;
-        if (result) return change->reply(wire::Done{});
+        if (result) return change->reply(response);
         const bool is_final =
             result.error().outcome == Outcome::maybe || ++change->tries == changes_tried_max;
         if (is_final) return change->reply(wire::Failure{result.error()});

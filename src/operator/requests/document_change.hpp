@@ -18,6 +18,7 @@ namespace cluster::operators {
 struct ChangedDocument {
   std::optional<Bytes> value;   // None: the document is removed.
   std::vector<JobSpec> jobs{};  // To submit together with it.
+  wire::AdminBody response = wire::Done{};
 };
 
 // One change until it is applied or refused.
@@ -33,10 +34,11 @@ struct DocumentChange {
   Make make;
   Reply reply;
   std::shared_ptr<std::size_t> pending;  // Counts the changes that are being committed.
+  bool is_dry_run = false;
   int tries = 0;
 };
 
-// Replies with `Done` once the change is applied, or at once if it changes nothing.
+// Responds once the change is applied, or at once if it changes nothing.
 void try_change(const std::shared_ptr<DocumentChange>&, master::Timestamp, master::Effects&);
 
 }  // namespace cluster::operators

@@ -105,7 +105,10 @@ Result<Caller> AccessControl::identify(Caller caller, WallTime now) const {
     return refuse("the token is not known: it was removed, or belongs to another cluster");
   }
   if (token->expires_at <= now) return refuse("the token " + token->id + " has expired");
-  return Caller{.name = token->principal, .groups = token->groups, .from = std::move(caller.from)};
+  return Caller{.name = token->principal,
+                .groups = token->groups,
+                .from = std::move(caller.from),
+                .members = std::move(caller.members)};
 }
 
 template <class F>
@@ -167,10 +170,14 @@ std::string AccessControl::refusal(const Caller& caller, Right right,
   if (has_role) text += " for role " + object.role;
   if (!object.job.empty()) text += (has_role ? " and job " : " for job ") + object.job;
   if (!object.user.empty()) text += " as user " + object.user;
-  if (object.is_job && !has_role && !caller.name.empty()) {
+  if (object.is_job && (!has_role || object.role == "*") && !caller.name.empty()) {
     any_grant(caller, [&](const GrantRecord& grant) {
       const bool has_other = has_right(grant, right) && !grant.role.empty() && grant.job.empty();
       if (has_other) text += ", but has it for role " + grant.role;
+      if (has_other && right == Right::run) {
+        text += "; a new job needs `--role " + grant.role + "`, or role = \"" + grant.role +
+                "\" in its file";
+      }
       return has_other;
     });
   }
