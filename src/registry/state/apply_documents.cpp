@@ -38,6 +38,7 @@ void RegistryApply::on(const SetDocument& command) {
   if (known != nullptr) erase(tables_.documents, command.name);
   insert(tables_.documents,
          DocumentRecord{.name = command.name, .value = command.value, .revision = at_.value()});
+  state_.ended_jobs_.on_document(command.name, true);
   events_.push_back(ClusterEvent{.kind = Kind::document_changed, .document = command.name});
   for (const JobSpec& job : command.jobs) {
     add_job(job, command.at, job.kind != JobKind::service);
@@ -51,6 +52,7 @@ void RegistryApply::on(const RemoveDocument& command) {
     return refuse({.document = command.name}, "the document has changed meanwhile");
   }
   erase(tables_.documents, command.name);
+  state_.ended_jobs_.on_document(command.name, false);
   events_.push_back(ClusterEvent{.kind = Kind::document_changed, .document = command.name});
 }
 

@@ -21,6 +21,7 @@
 #include "cluster/types.hpp"
 #include "model/commands.hpp"
 #include "model/records.hpp"
+#include "registry/state/ended_jobs.hpp"
 #include "registry/state/tables.hpp"
 #include "registry/state/tasks_of_agents.hpp"
 
@@ -172,11 +173,11 @@ class ClusterState {
   std::set<TaskKey> ended_tasks_;  // Subset of `tables_.tasks`.
   std::set<AgentId> agents_in_maintenance_;
   std::map<AgentId, std::size_t> draining_;  // Number of open tasks of each draining agent.
-  // This set and the three below are ordered by time, oldest first.
+  // This set and the two below are ordered by time, oldest first.
   std::set<std::pair<WallTime, AgentId>> unreachable_agents_;
   std::set<std::pair<WallTime, AgentId>> gone_agents_;
   std::set<std::pair<WallTime, FrameworkId>> removed_frameworks_;
-  std::set<std::pair<WallTime, JobId>> ended_jobs_;
+  registry::EndedJobs ended_jobs_;
 
   // Recently requested resources, shared by later tasks that request the same.
   std::array<Shared<Resources>, 256> asked_;

@@ -238,6 +238,7 @@ struct RegistrySnapshot {
     }
     // Adds what is derived from a row, and checks it.
     void index(const auto&) {}
+    void index(const DocumentRecord& row) { state.ended_jobs_.on_document(row.name, true); }
     void index(const AgentRecord& row) { RegistryApply::index(state, row); }
     void index(const FrameworkRecord& row) {
       framework = nullptr;
@@ -297,11 +298,17 @@ struct RegistrySnapshot {
         if (!row.stages.empty() && row.stages.size() != row.tasks.size()) {
           problem = "has a job with other stages";
         }
+        for (std::size_t i = 0; i < row.stages.size() && problem.empty(); ++i) {
+          const StageRecord& stage = row.stages[i];
+          if (stage.abort == StageRecord::Abort::none || stage.abort_rank < row.tasks[i].size())
+            continue;
+          problem = "has a gang that an unknown member has aborted";
+        }
         if (auto its = launched.extract(row.spec.id)) compare(row, its.mapped());
         if (jobs.contains(row.spec.id)) problem = "has a row twice";
         if (!problem.empty()) return;
         if (is_terminal(row.state)) {
-          state.ended_jobs_.emplace(row.ended_at, row.spec.id);
+          state.ended_jobs_.insert({row.ended_at, row.spec.id});
         } else {
           RegistryApply::index(state, row);
         }

@@ -1,0 +1,53 @@
+// The index of ended jobs, which decides which of them the state forgets first.
+//
+// Runs of schedules and other jobs have separate limits, so that a frequent schedule pushes out no
+// other job. The latest runs of each schedule that exists are kept in addition.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "cluster/types.hpp"
+
+namespace cluster::registry {
+
+// This document replaces `RegistryLimits::ended_jobs_kept` with a decimal number.
+inline constexpr const char* job_history_document = "settings/job-history";
+inline constexpr std::size_t job_history_max = 10'000;
+// Returns none unless the text is a number from 1 to `job_history_max`.
+std::optional<std::size_t> parse_job_history(std::string_view);
+
+class EndedJobs {
+ public:
+  using Entry = std::pair<WallTime, JobId>;  // The time is that of the job's end.
+  static constexpr std::size_t latest_runs_kept = 3;
+
+  void insert(const Entry&);
+  void erase(const Entry&);
+  // Call it for each document that is added or removed.
+  void on_document(std::string_view name, bool exists);
+
+  // Returns the next job to forget, or none if both kinds of jobs are within the limit.
+  std::optional<Entry> excess(std::size_t limit) const;
+  // The same with one limit for all jobs, as formats before 10 require.
+  std::optional<Entry> excess_of_all(std::size_t limit) const;
+
+ private:
+  struct Schedule {
+    bool exists = false;
+    std::set<Entry> runs;
+  };
+  void change_schedule(const std::string& name, auto change);
+
+  std::set<Entry> all_;
+  std::set<Entry> unscheduled_;
+  std::set<Entry> older_runs_;  // All runs but the latest ones of the schedules that exist.
+  std::map<std::string, Schedule> schedules_;
+};
+
+}  // namespace cluster::registry
