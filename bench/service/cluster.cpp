@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -17,7 +18,7 @@ namespace bench {
 using Moment = std::chrono::steady_clock::time_point;
 
 void give_up(const std::string& why) {
-  std::fprintf(stderr, "service_bench: %s\n", why.c_str());
+  std::fprintf(stderr, "%s: %s\n", program_invocation_short_name, why.c_str());
   std::exit(1);
 }
 

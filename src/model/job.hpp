@@ -69,6 +69,8 @@ constexpr std::uint32_t losses_max(std::uint32_t attempts_max) {
 std::string_view to_string(JobState);
 bool is_terminal(JobState);
 
+inline constexpr std::size_t stages_max = 10'000;
+
 // Returns one line that says what is wrong with a spec and how to correct it; empty if it is valid.
 std::string problem_of(const JobSpec&);
 // The rules that every replica checks when it applies a submitted job. They determine the state, so
@@ -85,7 +87,7 @@ bool is_array(const StageSpec&);
 std::string input_of(const StageSpec&, std::uint32_t index);
 
 // Returns the settings without those that only the job scheduler uses.
-TaskSettings without_job_settings(TaskSettings);
+TaskSettings without_job_settings(const TaskSettings&);
 
 // Returns the role on whose account the stage's tasks run: "*" if it names none.
 const std::string& role_of(const StageSpec&);

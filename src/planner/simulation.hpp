@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -70,6 +71,7 @@ class Simulation {
 
   ClusterState state_;
   Position position_;
+  std::set<std::string> affected_;  // Jobs that were submitted, or of which a task has ended.
   Time now_ = Time(std::chrono::hours(1));
   WallTime wall_;
   std::map<AgentId, Machine> machines_;

@@ -16,6 +16,7 @@ SHORT_RUNS = ("journal_bench DIR 1",
               "restart_bench DIR 10x10",
               "state_bench --tasks 10 --entries 1 --dir DIR",
               "service_bench --launches 0 --instances 0 --array 0 --graph 0 --tasks 0 --dir DIR",
+              "query_bench --scale 1 --dir DIR",
               "gateway_bench --idle 0 --launches 0 --subscribers 0 --tasks 0 --dir DIR")
 
 
@@ -36,7 +37,7 @@ class GivenDirectory(unittest.TestCase):
     def test_a_run_leaves_the_directory_as_it_was(self):
         for line in SHORT_RUNS:
             with self.subTest(line):
-                if line.startswith("gateway_bench") and not (PROGRAMS / "gateway_bench").exists():
+                if line.startswith(("gateway_bench", "query_bench")) and not (PROGRAMS / "gateway_bench").exists():
                     self.skipTest("this build has no adapters")
                 folder = self.folder_with_file()
                 done = subprocess.run(command(line, folder), capture_output=True, text=True, check=False)
