@@ -146,6 +146,11 @@ shell = "echo $CLUSTER_RESULT_ONE; awk 1 inputs/one/total inputs/one/*/total $CL
         self.assertEqual(self.ok("run", "--user", "4711", "--download", private, "--", "cat", "private"), "mine")
 
     @needs_root
+    def test_a_root_task_can_open_its_sandbox_before_it_changes_its_user(self):
+        script = 'echo text > f; chmod o+x ..; setpriv --reuid 4711 --regid 4711 --clear-groups cat "$PWD/f"'
+        self.assertEqual(self.ok("run", "--", "sh", "-c", script), "text")
+
+    @needs_root
     def test_the_failure_hook_runs_like_its_job(self):
         self.write("alert", "echo $(id -un) $TO $CLUSTER_MEM")
         job = self.refused("failed", "submit", "--wait", "--upload", "alert", "-",

@@ -74,6 +74,25 @@ class BackupTest(ClusterTest):
         self.assertNotIn("wait", self.cluster("why", self.name, check=True).stdout)
         self.assertNotIn(self.name, self.cluster("doctor").stdout)
 
+    def test_a_viewer_can_neither_read_nor_replace_data(self):
+        self.deploy("guarded")
+        (self.data / "rows").write_text("old")
+        self.volumes("backup", "--snapshot", "guarded", self.folder, check=True)
+        self.volumes("backup", "guarded", self.folder, "--", "cat", "data/rows", check=True)
+        (self.data / "rows").write_text("new")
+        self.cluster("rights", "grant", "local", "admin", check=True)
+        self.cluster("rights", "grant", "carol", "viewer", check=True)
+        token = self.cluster("tokens", "make", "carol", check=True).stdout.strip()
+        (self.folder / "x").mkdir()
+
+        for action, *arguments in (("snapshot", "guarded"), ("backup", "--snapshot", "guarded", self.folder / "x"),
+                                   ("restore", "--force", "guarded", self.folder),
+                                   ("restore", "guarded", self.folder, "--", "tee", "data/rows")):
+            self.refused("lacks the right", action, "--token", token, *arguments)
+
+        self.assertEqual((self.data / "rows").read_text(), "new")
+        self.check_undisturbed()
+
     def test_a_dump_is_verified_before_the_command_runs(self):
         self.deploy("dumped")
         self.volumes("backup", "dumped", self.folder, "--", "seq", "20000", check=True)

@@ -136,9 +136,11 @@ class OneAgentTest(VolumeTest):
         job = self.cluster.submit('name = "work"\ninstances = 3\nshell = "exec sleep 3600"\ncpus = 0.5\nmem = 16')
         self.addCleanup(self.run_ok, "kill", job)
         self.run_ok("restart", "--wait", "db")
-        self.stop("db")
+        path = self.path("agent-1", "db.0.data")
+        away = path.rename(pathlib.Path(self.cluster.base, "away"))  # This keeps the instance from starting.
+        self.run_ok("kill", self.cluster.json("instances", "db")[0]["task"])
         self.await_text("is reserved for the volumes of service db", "why", job)
-        self.run_ok("scale", "db", "1")
+        away.rename(path)
         self.await_starts("db", 3)
 
     def test_why_names_a_volume_that_has_outgrown_its_size(self):
