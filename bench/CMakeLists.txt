@@ -44,5 +44,6 @@ if(TARGET cluster_supervisor)
     cluster_bench(gateway_bench SOURCES gateway/http_client.cpp gateway/state_cost.cpp gateway/subscribers.cpp
                   LINK bench_log cluster::gateway cluster::scheduler cluster::node)
     add_dependencies(gateway_bench cluster_supervisor)
+    cluster_bench(query_bench SOURCES service/agents.cpp service/cluster.cpp state/masters.cpp LINK bench_log cluster_app)
   endif()
 endif()

@@ -66,7 +66,8 @@ struct GatewayOptions {
   // If another process listens there, the node works without a gateway and logs a warning.
   bool may_be_taken = false;
   std::optional<OidcProvider> oidc{};  // Masters only.
-  // Masters only: reads a job file that somebody submits in the web UI. None: nobody can.
+  // Masters only: reads a job file that somebody submits in the web UI. None: nobody can. It is
+  // called on a background thread, for one file at a time.
   std::function<Result<wire::DeployRequest>(std::string_view text)> read_job{};
   // Replaces `read_job` for files whose parameters get values, by name.
   std::function<Result<wire::DeployRequest>(std::string_view text,
