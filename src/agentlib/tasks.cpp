@@ -326,7 +326,10 @@ void Tasks::on_ended(const Timestamp& at, const TaskKey& key, const TaskEnd& end
   }
   const TaskState state = end_state(end, task.row);
   if (state != TaskState::lost) status.exit = end.exit;  // Nobody must take it for a result.
-  if (task.row.kill_requested || !is_ended_early(status)) {
+  // A later kill does not hide these causes: they tell that the task's gang was not at fault.
+  const bool is_interrupted =
+      status.reason == reason_evicted || status.reason == reason_machine_restarted;
+  if ((task.row.kill_requested && !is_interrupted) || !is_ended_early(status)) {
     status.reason = end.reason;
     status.message = describe(end);
   }

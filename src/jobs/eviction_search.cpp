@@ -1,8 +1,10 @@
 #include "jobs/eviction_search.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/task/spec_rules.hpp"
+#include "jobs/gangs.hpp"
 #include "model/service.hpp"
 
 namespace cluster::jobs {
@@ -24,6 +26,7 @@ void EvictionSearch::exclude(const TaskId& id) {
   ending_[outermost(role)] += task->resources;
   ending_tasks_.emplace_back(role, task->resources);
   ++ending_of_jobs_[job->spec.id];
+  ending_stages_.emplace(job->spec.id, task->job->stage);
 }
 
 void EvictionSearch::expect(const StageSpec& stage, std::uint32_t tasks) {
@@ -103,11 +106,14 @@ std::vector<EvictionSearch::Victim> EvictionSearch::victims_on(const AgentId& ag
     const TaskSettings& settings = job->spec.stages[task->job->stage].settings;
     if (settings.is_executor || !settings.executor.empty()) continue;
     victims.push_back({task, job, importance_of_running(job->spec, task->job->stage)});
+    if (!restarts_as_gang(state_, *job, task->job->stage)) continue;
+    const bool is_ending = ending_stages_.contains({job->spec.id, task->job->stage});
+    victims.back().tasks = is_ending ? 0 : job->tasks[task->job->stage].size();
   }
   // The task that has run for the shortest time loses the least.
   std::ranges::sort(victims, [](const Victim& a, const Victim& b) {
-    return std::pair(a.importance, b.task->launched_at) <
-           std::pair(b.importance, a.task->launched_at);
+    return std::tuple(a.importance, a.tasks, b.task->launched_at) <
+           std::tuple(b.importance, b.tasks, a.task->launched_at);
   });
   return victims;
 }
@@ -216,8 +222,8 @@ std::optional<EvictionSearch::Option> EvictionSearch::examine(const AgentId& age
   Option option;
   option.plan.agent = agent;
   if (!excess.empty()) option.plan.limited_role = excess.back().role;  // The outermost one.
-  option.cost.victims = chosen.size();
   for (const Victim& victim : chosen) {
+    option.cost.victims += victim.tasks;
     option.plan.victims.push_back(victim.task->key.task);
     option.plan.is_guaranteed = option.plan.is_guaranteed || !is_less_important(victim, spec);
     option.plan.grace =

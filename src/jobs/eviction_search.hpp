@@ -63,6 +63,8 @@ class EvictionSearch {
     const TaskRecord* task = nullptr;
     const JobRecord* job = nullptr;
     Importance importance{};
+    // So many tasks lose their work: all members of a gang, or none if that is ending already.
+    std::size_t tasks = 1;
   };
 
   // How much the role would use beyond a limit.
@@ -90,6 +92,7 @@ class EvictionSearch {
   const ClusterState& state_;
   const Allocator& allocator_;
   std::set<TaskId> excluded_;
+  std::set<std::pair<JobId, std::uint32_t>> ending_stages_;
   std::map<std::string, Resources> ending_;    // By the outermost role.
   std::map<std::string, Resources> expected_;  // The same.
   RoleResources ending_tasks_;

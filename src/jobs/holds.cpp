@@ -22,7 +22,18 @@ bool Holds::on(const ClusterEvent& event) {
 bool Holds::await(std::optional<AwaitedRoom> room) {
   if (awaited_ == room) return false;
   awaited_ = std::move(room);
+  guaranteed_.clear();
   return is_due_ = true;
+}
+
+bool Holds::review_guarantee(const StageKey& key, const Resources& need,
+                             const Allocator& allocator) {
+  const JobRecord* waiting = awaited_ ? state_.find(awaited_->stage.first.job) : nullptr;
+  if (waiting == nullptr) return false;
+  const std::string& role = role_of(state_.find(key.first.job)->spec.stages[key.second]);
+  const std::string& holder = role_of(waiting->spec.stages[awaited_->stage.second]);
+  return allocator.is_guaranteed(role, need, holder) ? guaranteed_.insert(key).second
+                                                     : guaranteed_.erase(key) > 0;
 }
 
 bool Holds::allows(const AgentId& agent, const StageKey& key, WallTime now) const {
@@ -39,6 +50,7 @@ bool Holds::allows(const AgentId& agent, const StageKey& key, WallTime now) cons
 bool Holds::is_in_the_way(const StageKey& key, const JobRecord& job, WallTime now) const {
   const JobRecord* waiting = state_.find(awaited_->stage.first.job);
   if (waiting == nullptr || waiting == &job || waiting->state != JobState::active) return false;
+  if (guaranteed_.contains(key)) return false;
   const StageSpec& first = waiting->spec.stages[awaited_->stage.second];
   const StageSpec& stage = job.spec.stages[key.second];
   const Importance importance = importance_of_waiting(first);

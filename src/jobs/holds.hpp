@@ -39,6 +39,10 @@ class Holds {
   bool await(std::optional<AwaitedRoom>);
   const std::optional<AwaitedRoom>& awaited() const { return awaited_; }
 
+  // Lets the stage use awaited room while its role's guarantee covers `need`. Call it before each
+  // placement. Returns true if that changes the result of `allows`.
+  bool review_guarantee(const StageKey&, const Resources& need, const Allocator&);
+
   // True if no agent is held for anybody.
   bool empty() const { return bookings_.empty() && !awaited_; }
   // True if nothing keeps tasks of the stage from starting on the agent now.
@@ -62,6 +66,7 @@ class Holds {
   Bookings bookings_;
   std::optional<AwaitedRoom> awaited_;
   std::map<AgentId, std::string> limits_;  // As the allocator knows them.
+  std::set<StageKey> guaranteed_;
   bool is_due_ = false;
 };
 

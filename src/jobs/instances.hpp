@@ -34,7 +34,9 @@ struct StageProgress {
   std::uint32_t next_new = 0;
   std::uint32_t running = 0;      // Launching and launched.
   std::uint32_t running_max = 0;  // 0: no limit.
-  bool has_outcome = false;       // The registry says that it has ended.
+  std::uint32_t resting = 0;
+  bool is_gang = false;      // It starts only when all members are ready.
+  bool has_outcome = false;  // The registry says that it has ended.
   // When an instance first waited for a better agent; reset once all are placed.
   std::optional<Time> held_since;
   std::size_t left = 0;  // Instances that have not succeeded.
@@ -95,9 +97,10 @@ class JobInstances {
   bool take_news() { return std::exchange(news_, false); }
   // True if tasks that must be killed may have appeared since the last call.
   bool take_kills_due() { return std::exchange(kills_due_, false); }
-  // Returns the launched tasks of stopping jobs whose kill is not in the registry yet.
+  // Returns the launched tasks of stopping jobs and aborted gangs whose kill is not in the registry
+  // yet.
   std::vector<TaskId> tasks_to_kill() const;
-  bool has_stopping() const { return stopping_ > 0; }
+  bool has_stopping() const { return stopping_ > 0 || !aborted_.empty(); }
   // Returns the launched tasks of instances that are not wanted, once the time is over in which
   // their clients may turn to others. They are returned again after `interval`.
   std::vector<TaskId> retired_tasks(Time now, Duration interval);
@@ -118,6 +121,8 @@ class JobInstances {
              WallTime wall);
   void add_waiting(const JobId&, std::uint32_t stage, JobProgress&, const JobRecord&, Time now,
                    WallTime wall);
+  void find_gangs(JobProgress&, const JobRecord&);
+  void review_gang(const JobId&, std::uint32_t number, const StageProgress&);
   AgentId agent_of(const JobTask&) const;  // None if the task has ended.
   Duration rest_after(Instance&, const JobTask&, const TaskSettings&, bool loading) const;
   void enter(const InstanceRef&, JobProgress&, Instance::State, Time since);
@@ -131,7 +136,8 @@ class JobInstances {
   JobNames names_;
   std::set<std::pair<Time, InstanceRef>> rests_;
   std::unordered_map<TaskId, InstanceRef> launching_;
-  std::set<std::pair<Time, InstanceRef>> retired_;  // When to kill their tasks.
+  std::set<std::pair<Time, InstanceRef>> retired_;     // When to kill their tasks.
+  std::set<std::pair<JobId, std::uint32_t>> aborted_;  // Gangs of which only some members run.
   std::size_t stopping_ = 0;
   bool news_ = false;
   bool kills_due_ = false;

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <tuple>
 #include <utility>
 
 #include "base/task/spec_rules.hpp"
+#include "jobs/gangs.hpp"
 
 namespace cluster::jobs {
 namespace {
@@ -22,6 +24,24 @@ constexpr std::size_t options_min = 20;
 constexpr std::size_t options_of_gang = 1'500;
 constexpr std::size_t examined_max = 2'000;
 constexpr std::uint32_t instances_at_once = 100;
+
+// Adds the other members of the gangs of which the evictions from `first` on end some, so that all
+// have their grace period at the same time. Returns their number.
+std::size_t add_gang_peers(const ClusterState& state, std::size_t first,
+                           std::vector<Eviction>& evictions) {
+  const std::size_t end = evictions.size();
+  std::set<TaskId> victims;
+  std::set<std::pair<JobId, std::uint32_t>> stages;
+  for (std::size_t i = first; i < end; ++i) victims.insert(evictions[i].task);
+  for (std::size_t i = first; i < end; ++i) {
+    const TaskRecord& task = *state.find(TaskKey{jobs_framework(), evictions[i].task});
+    if (!stages.emplace(task.job->job, task.job->stage).second) continue;
+    for (TaskId& peer : gang_peers_of(state, task)) {
+      if (!victims.contains(peer)) evictions.push_back({std::move(peer), evictions[i].why});
+    }
+  }
+  return evictions.size() - end;
+}
 
 }  // namespace
 
@@ -85,6 +105,7 @@ void RoomMaker::make(Time now, const StageKey& stage, const JobSpec& job, std::u
       stage, job, is_gang ? count : std::min(count, instances_at_once), agents, rooms, market);
   if (plans.empty() || (is_gang && plans.size() < count)) return pause(now, stage);
   const std::string task = "for a task of " + (job.name.empty() ? job.id.value() : job.name);
+  const std::size_t first = evictions.size();
   for (RoomPlan& plan : plans) {
     Kept& room = kept_[plan.agent];
     room.stage = stage;
@@ -105,6 +126,7 @@ void RoomMaker::make(Time now, const StageKey& stage, const JobSpec& job, std::u
     }
     market.allocator.set_kept(plan.agent, true);
   }
+  evictions_ += add_gang_peers(state_, first, evictions);
 }
 
 std::vector<RoomPlan> RoomMaker::find_plans(const StageKey& stage, const JobSpec& job,

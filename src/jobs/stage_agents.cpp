@@ -25,14 +25,14 @@ bool has_room_for(const StageSpec& stage, const Resources& free) {
          (network.ports.empty() || with_mapped_ports(stage.resources, network, free));
 }
 
-std::uint32_t StageAgents::capacity_of(const Resources& free) const {
+std::uint32_t capacity_for(const StageSpec& stage, const Resources& free) {
   std::int64_t capacity = UINT32_MAX;
-  for (const auto& [name, value] : stage_.resources.values()) {
+  for (const auto& [name, value] : stage.resources.values()) {
     const auto* amount = std::get_if<Scalar>(&value);
     if (amount == nullptr) return 1;  // Two tasks cannot have the same port.
     capacity = std::min(capacity, free.scalar(name).in_thousandths() / amount->in_thousandths());
   }
-  if (const std::size_t ports = stage_.settings.network.ports.size(); ports > 0) {
+  if (const std::size_t ports = stage.settings.network.ports.size(); ports > 0) {
     capacity = std::min(capacity, static_cast<std::int64_t>(count_ports(free) / ports));
   }
   return static_cast<std::uint32_t>(capacity);
@@ -51,9 +51,9 @@ Obstacle StageAgents::add(const AgentRecord& agent, const std::vector<AgentFeatu
   seats_.push_back({.agent = &agent,
                     .room = room,
                     .its_class = rules_.class_of(agent),
-                    .capacity = capacity_of(agent.total)});
+                    .capacity = capacity_for(stage_, agent.total)});
   if (room != nullptr && !rules_.empty()) {
-    rules_.add_room(seats_.back().its_class, capacity_of(room->free));
+    rules_.add_room(seats_.back().its_class, capacity_for(stage_, room->free));
   }
   return Obstacle::none;
 }

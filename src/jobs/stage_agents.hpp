@@ -45,6 +45,8 @@ using Executors = std::optional<std::map<AgentId, TaskId>>;
 
 // True if a task of the stage fits, with a port for each that it needs.
 bool has_room_for(const StageSpec&, const Resources& free);
+// Returns how many tasks of the stage fit into these resources.
+std::uint32_t capacity_for(const StageSpec&, const Resources&);
 
 class StageAgents {
  public:
@@ -134,8 +136,6 @@ class StageAgents {
   };
   using RankOf = std::optional<Rank> (StageAgents::*)(std::uint32_t seat) const;
 
-  // Returns how many tasks of the stage fit into these resources.
-  std::uint32_t capacity_of(const Resources&) const;
   Seat* find(const AgentId&);
   void rank_all();
   void rank_again(const Seat&);

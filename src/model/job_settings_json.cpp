@@ -22,6 +22,8 @@ std::optional<JobDependency> parse_job_dependency(std::string_view text) {
   const auto word = std::ranges::find(words, text.substr(colon + 1));
   if (word == words.end()) return std::nullopt;
   dependency.when = static_cast<StageCondition>(word - words.begin());
+  if (dependency.when == StageCondition::none_failed)
+    return std::nullopt;  // Jobs are never skipped.
   return dependency;
 }
 

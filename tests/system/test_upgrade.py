@@ -14,7 +14,7 @@ from harness import PROGRAM, SLOWNESS, Submitter, free_ports, kill_all, processe
 PREVIOUS = os.environ.get("CLUSTER_PREVIOUS", "")
 MEMBERS = (1, 2, 3)
 # The newest format of the cluster's state that each version reads.
-FORMAT = {PREVIOUS: 4, PROGRAM: 9}
+FORMAT = {PREVIOUS: 4, PROGRAM: 10}
 
 
 class Masters:
@@ -150,7 +150,7 @@ class UpgradeTest(unittest.TestCase):
             with open(masters.log(member), encoding="utf-8", errors="replace") as file:
                 said = file.read()
             self.assertEqual(code, 1, said[-2000:])
-            self.assertRegex(said, r"the cluster's state is of format 9, and this program reads up "
+            self.assertRegex(said, r"the cluster's state is of format 10, and this program reads up "
                                    r"to format 4: start version \S+ or a later one here")
             masters.start(member, PROGRAM)
             goes_on()

@@ -62,6 +62,16 @@ class Cache:
         done.touch()
         return environment
 
+    def conda(self, name: str, *packages: str) -> pathlib.Path:
+        """Returns an environment with packages of conda-forge."""
+        environment = self.path / name
+        done = environment / "complete"
+        if not done.exists():
+            shutil.rmtree(environment, ignore_errors=True)
+            self._run("micromamba", "create", "-q", "-y", "-p", str(environment), "-c", "conda-forge", *packages)
+            done.touch()
+        return environment
+
     def kernel(self) -> pathlib.Path:
         """Returns a Linux kernel for virtual machines. Its package is unpacked, not installed."""
         path = self.path / "vmlinuz"
