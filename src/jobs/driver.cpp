@@ -86,7 +86,7 @@ JobScheduler::JobScheduler(runtime::Host& host, const ClusterState& registry,
       registry_(registry),
       master_(master),
       logger_(host.logger().with_part("jobs")),
-      job_history_(std::min(tuning.job_history, registry::job_history_max)),
+      job_history_(std::min(tuning.job_history, job_history_max)),
       core_(registry, host.now(), host.wall_now(), logger_, tuning),
       limits_(registry),
       bookings_(registry, logger_),
@@ -167,10 +167,10 @@ void JobScheduler::end_late_jobs() {
 void JobScheduler::store_job_history() {
   if (job_history_ == 0 || registry_.format() < registry::format_of_job_history) return;
   const std::string value = std::to_string(std::exchange(job_history_, 0));
-  const DocumentRecord* known = registry_.documents().get(registry::job_history_document);
+  const DocumentRecord* known = registry_.documents().get(job_history_document);
   if (known != nullptr && known->value.view() == value) return;
   SetDocument set;
-  set.name = registry::job_history_document;
+  set.name = job_history_document;
   set.value = Bytes(ByteView(value));
   set.replaces = known == nullptr ? 0 : known->revision;
   set.at = host_.wall_now();

@@ -299,7 +299,7 @@ void add_master(CliCommand program) {
   command.number("--job-history", options->job_history,
                  "Keep this many ended jobs, and as many ended runs of schedules; 0: keep the "
                  "cluster's setting, which is 1000 at first",
-                 0, registry::job_history_max);
+                 0, job_history_max);
   command.duration("--election-timeout", options->election_timeout,
                    "How long a leader may be silent before the other masters elect a new one",
                    {.least = election_timeout_min});

@@ -392,11 +392,11 @@ void RegistryApply::on(const StopJob& command) {
 
 void RegistryApply::trim_ended_jobs() {
   const bool has_history = state_.format_ >= registry::format_of_job_history;
-  registry::EndedJobs& ended = state_.ended_jobs_;
+  EndedJobs& ended = state_.ended_jobs_;
   std::size_t limit = state_.limits_.ended_jobs_kept;
-  static const std::string setting = registry::job_history_document;
+  static const std::string setting = job_history_document;
   if (const DocumentRecord* set = has_history ? tables_.documents.get(setting) : nullptr) {
-    limit = registry::parse_job_history(set->value.view()).value_or(limit);
+    limit = parse_job_history(set->value.view()).value_or(limit);
   }
   while (const auto oldest = has_history ? ended.excess(limit) : ended.excess_of_all(limit)) {
     const auto job = tables_.jobs.erase(oldest->second);

@@ -177,7 +177,7 @@ class ClusterState {
   std::set<std::pair<WallTime, AgentId>> unreachable_agents_;
   std::set<std::pair<WallTime, AgentId>> gone_agents_;
   std::set<std::pair<WallTime, FrameworkId>> removed_frameworks_;
-  registry::EndedJobs ended_jobs_;
+  EndedJobs ended_jobs_;
 
   // Recently requested resources, shared by later tasks that request the same.
   std::array<Shared<Resources>, 256> asked_;

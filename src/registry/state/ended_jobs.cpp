@@ -6,7 +6,7 @@
 #include "base/check.hpp"
 #include "model/schedule.hpp"
 
-namespace cluster::registry {
+namespace cluster {
 namespace {
 
 // Returns "report" for "report.20260131T020000Z", and nothing for an id of another form.
@@ -87,4 +87,4 @@ std::optional<EndedJobs::Entry> EndedJobs::excess_of_all(std::size_t limit) cons
   return std::nullopt;
 }
 
-}  // namespace cluster::registry
+}  // namespace cluster

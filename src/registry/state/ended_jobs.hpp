@@ -14,7 +14,7 @@
 
 #include "cluster/types.hpp"
 
-namespace cluster::registry {
+namespace cluster {
 
 // This document replaces `RegistryLimits::ended_jobs_kept` with a decimal number.
 inline constexpr const char* job_history_document = "settings/job-history";
@@ -50,4 +50,4 @@ class EndedJobs {
   std::map<std::string, Schedule> schedules_;
 };
 
-}  // namespace cluster::registry
+}  // namespace cluster

@@ -9,7 +9,7 @@ namespace {
 struct HistoryWorld : JobWorld {
   explicit HistoryWorld(std::uint32_t format) {
     apply(RaiseFormat{format, "test"});
-    store(registry::job_history_document, "2");
+    store(job_history_document, "2");
     for (const char* name : {"weekly", "often"}) store(document_of_schedule(name), "{}");
   }
   void store(const std::string& name, const char* value) {

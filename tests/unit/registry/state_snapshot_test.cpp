@@ -360,7 +360,7 @@ std::vector<ClusterCommand> commands_of_format_10() {
                    launch(key("spark", "rank-0"), "agent-gang", JobRef{JobId("train"), 0, 0, 1}),
                    launch(key("spark", "rank-1"), "agent-gang", JobRef{JobId("train"), 0, 1, 1}),
                    end_of(key("spark", "rank-1"), TaskState::failed),
-                   SetDocument{registry::job_history_document, Bytes("500"), 0, {}, wall(10'902)}});
+                   SetDocument{job_history_document, Bytes("500"), 0, {}, wall(10'902)}});
   // A stage that runs again because its outputs are lost.
   StageSpec make = stage("make", 1);
   make.settings.outputs = {"file"};
