@@ -151,7 +151,7 @@ TEST_CASE("a clone gets nothing, also from the next leader", "[sim][partition]")
   CHECK(run.running() == run.first);
 }
 
-TEST_CASE("restored masters use no attempt twice; the checker finds it if they do",
+TEST_CASE("restored masters use no attempt twice, and the checker finds it if they do",
           "[sim][partition]") {
   const std::uint32_t format = GENERATE(9u, 10u);
   BusyCluster run({.agents = 1, .format = format});
