@@ -84,7 +84,8 @@ enum {
   CLUSTER_E_FAILED = 21,
   CLUSTER_E_CANCELLED = 22,
   CLUSTER_E_DISK_FULL = 23,
-  CLUSTER_E_READ_ONLY = 24
+  CLUSTER_E_READ_ONLY = 24,
+  CLUSTER_E_CONFLICT = 25
 };
 
 /* Returns a name such as "timed out" for CLUSTER_E_TIMED_OUT, or "unknown error". */

@@ -41,6 +41,7 @@
 
 namespace cluster {
 
+class Client;
 class Gateway;
 class AgentGateway;
 
@@ -122,6 +123,10 @@ class Node {
   // see `has_registry`.
   Registry& registry();
   bool has_registry() const;
+
+  // Returns a client of this node's cluster (cluster/client.hpp), with the node's permissions. Its
+  // calls wait for the cluster to form, for at most a minute, and fail with `closed` after `close`.
+  Client client();
 
   // Joins the distribution of the program's own work among its copies (cluster/work.hpp). If
   // `member` is empty, the node's address is used as the name. Destroy the result before this node.

@@ -48,8 +48,9 @@ enum class Errc : std::uint16_t {
   cancelled = 22,        // The caller cancelled it.
   disk_full = 23,        // Like `storage`: no space is left, or a limit is reached.
   read_only = 24,        // Like `storage`: the file system is read-only.
+  conflict = 25,         // The object does not have the expected revision; read it again.
 };
-inline constexpr Errc errc_last = Errc::read_only;
+inline constexpr Errc errc_last = Errc::conflict;
 
 // True for errors that stop a replica until an operator has repaired its disk.
 constexpr bool is_of_disk(Errc code) {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/result.hpp"
 
 namespace cluster::backups {

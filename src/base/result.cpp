@@ -30,6 +30,7 @@ std::string_view to_string(Errc code) {
     case Errc::insufficient: return "not enough resources";
     case Errc::disk_full: return "disk full";
     case Errc::read_only: return "read-only file system";
+    case Errc::conflict: return "conflict";
     case Errc::cancelled: return "cancelled";
     case Errc::failed: return "failed";
   }

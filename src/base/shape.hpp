@@ -27,7 +27,7 @@
 #include <vector>
 
 #include "base/compiled_variant.hpp"
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/types.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster {

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 

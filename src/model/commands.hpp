@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/fields.hpp"
 #include "base/type_list.hpp"
 #include "cluster/allocator.hpp"
+#include "cluster/fields.hpp"
 #include "model/records.hpp"
 
 namespace cluster {

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/types.hpp"
 #include "model/reservations.hpp"
 

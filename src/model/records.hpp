@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "base/bytes/secret_box.hpp"
-#include "base/fields.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_class_words.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"

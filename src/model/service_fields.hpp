@@ -1,7 +1,7 @@
 // The words for the enums of services (service.hpp) in JSON and in job files.
 #pragma once
 
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 #include "model/service.hpp"
 
 namespace cluster {

@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/fields.hpp"
 #include "base/task/task_needs.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task_settings.hpp"
 #include "model/job.hpp"

@@ -301,7 +301,7 @@ void Node::Impl::close() {
   if (state) state->keys().stop();
   runtime::run_on_node(outer, [&] { late.reset(); });  // There are no callers any more.
   state.reset();
-  node::InnerHost::retire(outer, *std::exchange(inner, std::nullopt));
+  runtime::InnerHost::retire(outer, *std::exchange(inner, std::nullopt));
 }
 
 void Node::Impl::close_gateways() {

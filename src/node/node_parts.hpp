@@ -10,11 +10,11 @@
 #include "cluster/node.hpp"
 #include "node/admin_socket.hpp"
 #include "node/deferred_log.hpp"
-#include "node/inner_host.hpp"
 #include "node/master_node.hpp"
 #include "proxy/service_proxy.hpp"
 #include "registry/driver.hpp"
 #include "runtime/host.hpp"
+#include "runtime/inner_host.hpp"
 
 namespace cluster {
 
@@ -23,7 +23,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   Impl(Runtime& its_runtime, NodeOptions its_options)
       : outer(its_runtime.host()),
         options(std::move(its_options)),
-        inner(node::InnerHost::make_runtime(outer)) {}
+        inner(runtime::InnerHost::make_runtime(outer)) {}
   ~Impl() { close(); }
   Impl(const Impl&) = delete;
   Impl& operator=(const Impl&) = delete;

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "base/compiled_variant.hpp"
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 
 namespace cluster::wire {
 

@@ -1,5 +1,5 @@
-// Encodes structs with Cap'n Proto from the lists of their fields (base/fields.hpp), without code
-// for each type. A member is encoded as the field of the same name: `size_max` as `sizeMax`.
+// Encodes structs with Cap'n Proto from the lists of their fields (cluster/fields.hpp), without
+// code for each type. A member is encoded as the field of the same name: `size_max` as `sizeMax`.
 //
 //   void write(schema::admin::GetTasks::Builder out, const GetTasks& value) {
 //     write_fields(out, value);

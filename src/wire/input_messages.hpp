@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/types.hpp"
 #include "wire/admin_body.hpp"
 

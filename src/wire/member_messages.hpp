@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/log.hpp"
 #include "cluster/members.hpp"
 #include "cluster/metrics.hpp"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/types.hpp"
 #include "cluster/usage.hpp"
 #include "wire/admin_body.hpp"

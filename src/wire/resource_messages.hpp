@@ -9,8 +9,8 @@
 #include <variant>
 #include <vector>
 
-#include "base/fields.hpp"
 #include "base/task/task_needs.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/types.hpp"
 #include "model/booking.hpp"

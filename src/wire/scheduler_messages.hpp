@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "base/compiled_variant.hpp"
-#include "base/fields.hpp"
 #include "cluster/allocator.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task.hpp"

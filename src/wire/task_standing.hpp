@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 
 namespace cluster::wire {
 

@@ -14,7 +14,7 @@ namespace cluster::app {
 namespace {
 
 struct AuditOptions {
-  ClientOptions client;
+  ConnectOptions client;
   bool json = false;
   bool json_lines = false;
   std::uint32_t limit = 1000;
@@ -25,7 +25,7 @@ struct AuditOptions {
 };
 
 int cmd_audit(const AuditOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   const bool has_filter =
       options.since > Duration{} || options.after > 0 || options.refused || !options.who.empty();

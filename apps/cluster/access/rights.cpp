@@ -16,7 +16,7 @@ namespace cluster::app {
 namespace {
 
 struct RightsOptions {
-  ClientOptions client;
+  ConnectOptions client;
   bool json = false;
   std::string principal;
   std::vector<std::string> rights;
@@ -48,7 +48,7 @@ std::string joined(const std::vector<std::string>& names) {
 }
 
 // Says why the caller may not see everybody's grants; empty if they may.
-std::string refusal_of_list(Client& client) {
+std::string refusal_of_list(CliClient& client) {
   const auto answer =
       client.ask<wire::AccessAnswer>(wire::CheckAccess{.right = Right::permissions});
   return answer ? answer->refusal : "";
@@ -70,7 +70,7 @@ Result<void> take(GrantRecord& grant, const std::vector<std::string>& rights) {
 }
 
 int cmd_rights(const RightsOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto access = (*client)->ask<wire::AccessRows>(wire::GetAccess{});
   if (!access) return fail(access.error());
@@ -91,7 +91,7 @@ int cmd_grant(const RightsOptions& options) {
   if (std::string problem = problem_of(grant); !problem.empty()) {
     return fail(Error{Errc::invalid_argument, std::move(problem)});
   }
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto access = (*client)->ask<wire::AccessRows>(wire::GetAccess{});
   if (!access) return fail(access.error());
@@ -111,7 +111,7 @@ int cmd_grant(const RightsOptions& options) {
 }
 
 int cmd_revoke(const RightsOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto access = (*client)->ask<wire::AccessRows>(wire::GetAccess{});
   if (!access) return fail(access.error());
@@ -148,7 +148,7 @@ int cmd_can_i(const RightsOptions& options) {
     return fail(Error{Errc::invalid_argument,
                       fmt::format("there is no right '{}'; choose from {}", name, joined(known))});
   }
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   wire::CheckAccess check{.right = *right, .object = {.role = options.role, .job = options.job}};
   if (!options.users.empty()) check.object.user = options.users.front();

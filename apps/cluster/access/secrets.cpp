@@ -20,7 +20,7 @@ namespace cluster::app {
 namespace {
 
 struct SecretOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string name;
   std::string file = "-";  // Has the value. "-": standard input.
   bool json = false;
@@ -55,7 +55,7 @@ Result<std::string> read_value(const SecretOptions& options) {
 }
 
 // Returns the ids of the living jobs whose tasks get this secret: "web.3, sums-1f0c9a3b".
-std::string users_of(Client& client, const std::string& secret) {
+std::string users_of(CliClient& client, const std::string& secret) {
   const auto jobs = client.ask<wire::JobRows>(wire::GetJobs{});
   if (!jobs) return {};
   std::string users;
@@ -75,7 +75,7 @@ std::string users_of(Client& client, const std::string& secret) {
 int cmd_set_secret(const SecretOptions& options) {
   const std::string problem = rules::problem_of_secret_name("the secret's name", options.name);
   if (!problem.empty()) return fail(Error{Errc::invalid_argument, problem});
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   if (auto checked = check_privacy((*client)->found(), "the value"); !checked)
     return fail(checked.error());
@@ -90,7 +90,7 @@ int cmd_set_secret(const SecretOptions& options) {
 }
 
 int cmd_secrets(const SecretOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto secrets = (*client)->ask<wire::SecretRows>(wire::GetSecrets{});
   if (!secrets) return fail(secrets.error());
@@ -99,7 +99,7 @@ int cmd_secrets(const SecretOptions& options) {
 }
 
 int cmd_remove_secret(const SecretOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto done = (*client)->ask<wire::Done>(wire::RemoveSecretRequest{options.name});
   if (!done) return fail(done.error());
@@ -111,7 +111,7 @@ int cmd_remove_secret(const SecretOptions& options) {
 }
 
 int cmd_reseal_secrets(const SecretOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto secrets = (*client)->ask<wire::SecretRows>(wire::GetSecrets{});
   if (!secrets) return fail(secrets.error());

@@ -15,7 +15,7 @@ namespace cluster::app {
 namespace {
 
 struct TokensOptions {
-  ClientOptions client;
+  ConnectOptions client;
   bool json = false;
   std::string name;  // The principal of a new token; empty: the caller. Or the id of one to remove.
   std::vector<std::string> groups;
@@ -24,7 +24,7 @@ struct TokensOptions {
 };
 
 int cmd_tokens(const TokensOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto access = (*client)->ask<wire::AccessRows>(wire::GetAccess{});
   if (!access) return fail(access.error());
@@ -33,7 +33,7 @@ int cmd_tokens(const TokensOptions& options) {
 }
 
 int cmd_make_token(const TokensOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   std::string principal = options.name;
   if (principal.empty()) {
@@ -60,7 +60,7 @@ int cmd_make_token(const TokensOptions& options) {
 }
 
 int cmd_remove_token(const TokensOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto done = (*client)->ask<wire::Done>(wire::RemoveTokenRequest{options.name});
   if (!done) return fail(done.error());

@@ -10,7 +10,7 @@
 
 namespace cluster::app {
 
-Result<AgentRecord> find_agent(Client& client, const std::string& name) {
+Result<AgentRecord> find_agent(CliClient& client, const std::string& name) {
   auto agents = client.ask<wire::AgentRows>(wire::GetAgents{});
   if (!agents) return std::move(agents).error();
   std::vector<std::string> known;

@@ -9,6 +9,6 @@
 namespace cluster::app {
 
 // `name` is its id, its address, or its host name if that is unique. The error names a similar id.
-Result<AgentRecord> find_agent(Client&, const std::string& name);
+Result<AgentRecord> find_agent(CliClient&, const std::string& name);
 
 }  // namespace cluster::app

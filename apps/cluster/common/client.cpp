@@ -43,7 +43,7 @@ Result<Security> security_for(const SecurityOptions& options) {
 }
 
 // Returns the token that the options or the environment name, directly or by its file.
-Result<std::string> token_of(const ClientOptions& options) {
+Result<std::string> token_of(const ConnectOptions& options) {
   std::string named = options.token;
   if (named.empty()) {
     named = variable("CLUSTER_TOKEN");
@@ -86,7 +86,7 @@ std::string restart_hint(const std::string& directory) {
 
 }  // namespace
 
-void add_client(CliCommand command, ClientOptions& options) {
+void add_client(CliCommand command, ConnectOptions& options) {
   const CliOption masters =
       command
           .option("-m,--master,--masters", options.masters,
@@ -146,7 +146,7 @@ Result<void> check_privacy(const FoundCluster& cluster, const std::string& what)
   return {};
 }
 
-Result<FoundCluster> find_cluster(const ClientOptions& options) {
+Result<FoundCluster> find_cluster(const ConnectOptions& options) {
   if (!options.socket.empty()) return cluster_at(options.socket);
   if (!options.masters.empty()) {
     return named_cluster("--master", options.masters, options.security);
@@ -181,7 +181,7 @@ Result<FoundCluster> find_cluster(const ClientOptions& options) {
                       .directory = directory};
 }
 
-Result<std::unique_ptr<Client>> Client::open(const ClientOptions& options) {
+Result<std::unique_ptr<CliClient>> CliClient::open(const ConnectOptions& options) {
   auto cluster = find_cluster(options);
   if (!cluster) return std::move(cluster).error();
   auto token = token_of(options);
@@ -190,23 +190,23 @@ Result<std::unique_ptr<Client>> Client::open(const ClientOptions& options) {
   if (!cluster->token.empty()) {
     if (auto checked = check_privacy(*cluster, "the token"); !checked) return checked.error();
   }
-  return std::make_unique<Client>(*std::move(cluster), options.timeout);
+  return std::make_unique<CliClient>(*std::move(cluster), options.timeout);
 }
 
-Client::Client(FoundCluster cluster, Duration timeout)
+CliClient::CliClient(FoundCluster cluster, Duration timeout)
     : cluster_(std::move(cluster)),
       timeout_(timeout),
       runtime_(Runtime::threads({.security = cluster_.security, .deliver_on_node_thread = true})),
       admin_(runtime_.host(), cluster_.masters, cluster_.gate, cluster_.token) {}
 
-Result<wire::AdminBody> Client::ask_any(wire::AdminBody request, Duration timeout) {
+Result<wire::AdminBody> CliClient::ask_any(wire::AdminBody request, Duration timeout) {
   Duration quiet{};
   if (auto* get_job = request.get_if<wire::GetJob>()) quiet = get_job->wait;
   if (auto* services = request.get_if<wire::GetServices>()) quiet = services->wait;
-  return wait(admin_.ask(std::move(request), timeout), timeout, quiet);
+  return await_leader(admin_.ask(std::move(request), timeout), timeout, quiet);
 }
 
-void Client::set_notice(Duration timeout, Duration quiet) {
+void CliClient::set_notice(Duration timeout, Duration quiet) {
   runtime::run_on_node(host(), [&] {
     notice_ = host().make_alarm([this, timeout] {
       if (std::exchange(has_said_, true)) return;
@@ -220,11 +220,11 @@ void Client::set_notice(Duration timeout, Duration quiet) {
   });
 }
 
-void Client::end_notice() {
+void CliClient::end_notice() {
   runtime::run_on_node(host(), [this] { notice_.reset(); });
 }
 
-Result<wire::AdminBody> ask_any_when_able(Client& client, const wire::AdminBody& request) {
+Result<wire::AdminBody> ask_any_when_able(CliClient& client, const wire::AdminBody& request) {
   const auto deadline = std::chrono::steady_clock::now() + client.timeout();
   while (true) {
     auto answer = client.ask_any(request);
@@ -237,14 +237,14 @@ Result<wire::AdminBody> ask_any_when_able(Client& client, const wire::AdminBody&
 }
 
 std::optional<NodeStatus> ask_node(const std::string& directory, Duration timeout) {
-  Client client(cluster_at(directory), timeout);
+  CliClient client(cluster_at(directory), timeout);
   auto answer = admin::expect<wire::NodeAnswer>(
       client.admin().ask_at(client.masters().front(), wire::GetNode{}, timeout).get());
   if (!answer) return std::nullopt;
   return std::move(answer->status);
 }
 
-std::vector<Result<wire::MasterStatus>> ask_all_masters(Client& client, Duration timeout) {
+std::vector<Result<wire::MasterStatus>> ask_all_masters(CliClient& client, Duration timeout) {
   std::vector<Op<wire::AdminBody>> asked;
   for (const Endpoint& master : client.masters()) {
     asked.push_back(client.admin().ask_at(master, wire::GetStatus{}, timeout));
@@ -254,7 +254,7 @@ std::vector<Result<wire::MasterStatus>> ask_all_masters(Client& client, Duration
   return answers;
 }
 
-std::vector<Result<wire::MasterStatus>> ask_all_members(std::unique_ptr<Client>& client,
+std::vector<Result<wire::MasterStatus>> ask_all_members(std::unique_ptr<CliClient>& client,
                                                         Duration timeout) {
   auto answers = ask_all_masters(*client, timeout);
   std::set<Endpoint> asked(client->masters().begin(), client->masters().end());
@@ -265,7 +265,7 @@ std::vector<Result<wire::MasterStatus>> ask_all_members(std::unique_ptr<Client>&
     if (asked == std::set<Endpoint>(all.begin(), all.end())) break;
     FoundCluster found = client->found();
     found.masters = std::move(all);
-    client = std::make_unique<Client>(std::move(found), client->timeout());
+    client = std::make_unique<CliClient>(std::move(found), client->timeout());
     return ask_all_masters(*client, timeout);
   }
   return answers;

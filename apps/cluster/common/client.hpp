@@ -8,6 +8,7 @@
 
 #include "admin/client.hpp"
 #include "cli.hpp"
+#include "cluster/client.hpp"
 #include "cluster/result.hpp"
 #include "cluster/runtime.hpp"
 #include "cluster/tls.hpp"
@@ -17,7 +18,7 @@
 namespace cluster::app {
 
 // How a command finds its cluster.
-struct ClientOptions {
+struct ConnectOptions {
   SecurityOptions security;
   std::string masters;  // HOST:PORT,... or unix:PATH. Default: CLUSTER_MASTERS.
   std::string socket;   // A node's directory, or the socket in it.
@@ -28,10 +29,10 @@ struct ClientOptions {
 };
 
 // Adds the options by which a command finds its cluster.
-void add_client(CliCommand, ClientOptions&);
+void add_client(CliCommand, ConnectOptions&);
 
 struct ListOptions {
-  ClientOptions client;
+  ConnectOptions client;
   bool json = false;
 };
 
@@ -59,18 +60,23 @@ FoundCluster cluster_at(const std::string& where);
 // CLUSTER_MASTERS, or the cluster that `up` started in CLUSTER_DIR or the default directory. The
 // certificates are those that the options name, else those of CLUSTER_CERTS, else those of the
 // cluster that `up` started. The error `not_found` explains how to name a cluster.
-Result<FoundCluster> find_cluster(const ClientOptions&);
+Result<FoundCluster> find_cluster(const ConnectOptions&);
 
-class Client {
+// A base class, because the runtime must outlive the `Client`.
+struct OwnedRuntime {
+  Runtime runtime_;
+};
+
+class CliClient : private OwnedRuntime, public Client {
  public:
   // Does not connect yet.
-  static Result<std::unique_ptr<Client>> open(const ClientOptions&);
-  Client(FoundCluster, Duration timeout);
+  static Result<std::unique_ptr<CliClient>> open(const ConnectOptions&);
+  CliClient(FoundCluster, Duration timeout);
 
   // Waits for the operation. If it takes a second longer than `quiet`, a line on standard error
   // says once what the command waits for.
   template <class T>
-  Result<T> wait(Op<T> op, Duration timeout, Duration quiet = {}) {
+  Result<T> await_leader(Op<T> op, Duration timeout, Duration quiet = {}) {
     set_notice(timeout, quiet);
     auto result = op.get();
     end_notice();
@@ -99,7 +105,6 @@ class Client {
 
   FoundCluster cluster_;
   Duration timeout_;
-  Runtime runtime_;
   bool has_said_ = false;  // Used only on the node thread.
   std::unique_ptr<runtime::Alarm> notice_;
   cluster::admin::Client admin_;
@@ -107,9 +112,9 @@ class Client {
 
 // Sends a request that masters support only some seconds after all of them run this version.
 // Repeats it until they do, or until the client's timeout.
-Result<wire::AdminBody> ask_any_when_able(Client&, const wire::AdminBody& request);
+Result<wire::AdminBody> ask_any_when_able(CliClient&, const wire::AdminBody& request);
 template <class Answer>
-Result<Answer> ask_when_able(Client& client, const wire::AdminBody& request) {
+Result<Answer> ask_when_able(CliClient& client, const wire::AdminBody& request) {
   return cluster::admin::expect<Answer>(ask_any_when_able(client, request));
 }
 
@@ -117,10 +122,11 @@ Result<Answer> ask_when_able(Client& client, const wire::AdminBody& request) {
 std::optional<NodeStatus> ask_node(const std::string& directory, Duration timeout);
 
 // Asks each of these masters for its status. Those that do not answer are `unreachable`.
-std::vector<Result<wire::MasterStatus>> ask_all_masters(Client&, Duration timeout);
+std::vector<Result<wire::MasterStatus>> ask_all_masters(CliClient&, Duration timeout);
 // Asks all members of the cluster to which any of the named masters belongs. If there are other
 // members than the client knows, the client is replaced by one that knows them all.
-std::vector<Result<wire::MasterStatus>> ask_all_members(std::unique_ptr<Client>&, Duration timeout);
+std::vector<Result<wire::MasterStatus>> ask_all_members(std::unique_ptr<CliClient>&,
+                                                        Duration timeout);
 // Returns the status of the leader with the highest term, or null if no answer comes from a leader.
 const wire::MasterStatus* leader_of(const std::vector<Result<wire::MasterStatus>>&);
 // Explain why no master leads: too few of them answer, or an election is in progress.

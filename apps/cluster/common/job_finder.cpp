@@ -8,7 +8,7 @@
 
 namespace cluster::app {
 
-Result<std::vector<JobRecord>> find_jobs(Client& client, const std::string& wanted) {
+Result<std::vector<JobRecord>> find_jobs(CliClient& client, const std::string& wanted) {
   auto jobs = client.ask<wire::JobRows>(wire::GetJobs{});
   if (!jobs) return std::move(jobs).error();
   std::vector<JobRecord> found;
@@ -27,7 +27,7 @@ Result<std::vector<JobRecord>> find_jobs(Client& client, const std::string& want
                                                    : "; did you mean '" + meant + "'?")};
 }
 
-Result<JobRecord> find_whole_job(Client& client, const std::string& wanted) {
+Result<JobRecord> find_whole_job(CliClient& client, const std::string& wanted) {
   const auto jobs = find_jobs(client, wanted);
   if (!jobs) return jobs.error();
   auto answer = client.ask<wire::JobAnswer>(wire::GetJob{.job = jobs->back().spec.id});
@@ -35,7 +35,7 @@ Result<JobRecord> find_whole_job(Client& client, const std::string& wanted) {
   return std::move(answer->job);
 }
 
-Result<JobRecord> find_job_to_read(Client& client, const std::string& wanted) {
+Result<JobRecord> find_job_to_read(CliClient& client, const std::string& wanted) {
   auto job = find_whole_job(client, wanted);
   if (!job) return job;
   const auto access = client.ask<wire::AccessAnswer>(
@@ -59,7 +59,7 @@ Result<std::size_t> find_stage(const JobSpec& job, const std::string& name) {
                    (meant.empty() ? "it has " + all : "did you mean '" + meant + "'?")};
 }
 
-Result<void> find_jobs_before(Client& client, JobSettings& settings) {
+Result<void> find_jobs_before(CliClient& client, JobSettings& settings) {
   for (std::string& entry : settings.after_jobs) {
     const std::size_t end = std::min(entry.find(':'), entry.size());
     const auto found = find_jobs(client, entry.substr(0, end));

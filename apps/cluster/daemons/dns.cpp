@@ -11,7 +11,7 @@ namespace cluster::app {
 namespace {
 
 struct DnsOptions {
-  ClientOptions client;
+  ConnectOptions client;
   DnsSettings dns{.listen = "127.0.0.1:8600"};
 };
 
@@ -19,7 +19,7 @@ int cmd_dns(const DnsOptions& options) {
   SignalWait signals;  // Before any thread starts.
   StderrSink sink;
   // The client is only used to find the cluster and to check the options.
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto service = DnsService::start(options.dns, (*client)->found(), sink);
   if (!service) return fail(service.error());

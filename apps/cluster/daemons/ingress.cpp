@@ -16,7 +16,7 @@ namespace cluster::app {
 namespace {
 
 struct IngressCommandOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string http = ":80";
   std::string https;
   std::string certificates;
@@ -77,7 +77,7 @@ int cmd_ingress(const IngressCommandOptions& options) {
   const auto settings = settings_of(options);
   if (!settings) return fail(settings.error());
   // This client is only used to find the cluster and to check the options.
-  auto found = Client::open(options.client);
+  auto found = CliClient::open(options.client);
   if (!found) return fail(found.error());
   const FoundCluster cluster = (*found)->found();
   found->reset();

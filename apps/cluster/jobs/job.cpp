@@ -21,7 +21,7 @@ namespace cluster::app {
 namespace {
 
 struct JobOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string job;  // Its id or its name.
   bool json = false;
   bool file = false;  // Prints the job file.
@@ -37,7 +37,7 @@ Json json_of_stage(const StageSpec& stage) {
 }
 
 // Returns how the service is deployed and scaled. A service that was removed has default settings.
-ServiceSettings settings_of(Client& client, const JobSpec& job) {
+ServiceSettings settings_of(CliClient& client, const JobSpec& job) {
   if (job.service.empty()) return {};
   const auto answer = client.ask<wire::ServiceRows>(wire::GetServices{.name = job.service});
   if (!answer || answer->rows.empty()) return {};
@@ -77,7 +77,7 @@ Listing stages_of(const JobRecord& job) {
 }
 
 // Lists the tasks that failed for good. Why they did is known as long as their history is kept.
-Listing failures_of(Client& client, const JobRecord& job, std::uint64_t most) {
+Listing failures_of(CliClient& client, const JobRecord& job, std::uint64_t most) {
   Listing list(std::vector<Column>{
       {"task", "FAILED TASK"}, {"attempts", "ATTEMPTS"}, {"exit", "EXIT"}, {"why", "WHY"}});
   if (count_tasks(job).failed == 0) return list;
@@ -106,7 +106,7 @@ Listing failures_of(Client& client, const JobRecord& job, std::uint64_t most) {
   return list;
 }
 
-void print_progress(Client& client, const JobRecord& job) {
+void print_progress(CliClient& client, const JobRecord& job) {
   for (const JobId& other : job.waits_for) std::printf("It waits for %s\n", other.value().c_str());
   std::printf("\n");
   stages_of(job).print(false);
@@ -125,7 +125,7 @@ void print_progress(Client& client, const JobRecord& job) {
                             .c_str());
 }
 
-void print_job(Client& client, const JobRecord& job) {
+void print_job(CliClient& client, const JobRecord& job) {
   std::printf("%s (%s) is %s: %s\n", job.spec.id.value().c_str(),
               job.spec.kind == JobKind::service ? "service" : "batch",
               std::string(to_string(job.state)).c_str(), progress_text(job).c_str());
@@ -142,7 +142,7 @@ void print_job(Client& client, const JobRecord& job) {
 }
 
 int cmd_job(const JobOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   const auto found = find_whole_job(**client, options.job);
   if (!found && options.file && found.error().code == Errc::not_found) {

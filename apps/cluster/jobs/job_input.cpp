@@ -17,7 +17,7 @@ constexpr Duration last_output_max = std::chrono::seconds(10);
 
 }  // namespace
 
-JobInput::JobInput(Client& client, JobId job, bool has_terminal, std::function<void()> stop_job)
+JobInput::JobInput(CliClient& client, JobId job, bool has_terminal, std::function<void()> stop_job)
     : client_(client),
       job_(std::move(job)),
       has_terminal_(has_terminal),

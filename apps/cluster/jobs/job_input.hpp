@@ -23,7 +23,7 @@ class JobInput {
  public:
   // `stop_job` is called on another thread if the job cannot go on. It may be called until `close`
   // returns. `client` must outlive this.
-  JobInput(Client& client, JobId job, bool has_terminal, std::function<void()> stop_job);
+  JobInput(CliClient& client, JobId job, bool has_terminal, std::function<void()> stop_job);
   JobInput(const JobInput&) = delete;
   ~JobInput() { close(); }
 
@@ -47,7 +47,7 @@ class JobInput {
   void serve(std::unique_ptr<ExecRun> run, wire::WindowSize size);
   void stop(const std::string& why);
 
-  Client& client_;
+  CliClient& client_;
   const JobId job_;
   const bool has_terminal_;
   const std::function<void()> stop_job_;

@@ -9,7 +9,7 @@
 
 namespace cluster::app {
 
-JobResult result_of(Client& client, const JobRecord& job) {
+JobResult result_of(CliClient& client, const JobRecord& job) {
   JobResult result{.code = exit_code_of(job)};
   const auto task = failed_task_of(job);
   if (!task) return result;
@@ -27,7 +27,7 @@ JobResult result_of(Client& client, const JobRecord& job) {
   return result;
 }
 
-int follow_job(Client& client, const JobId& id) {
+int follow_job(CliClient& client, const JobId& id) {
   std::uint64_t revision = 0;
   std::string said;
   while (true) {

@@ -17,10 +17,10 @@ struct JobResult {
 
 // Asks the master about the task that decided the result, because the master knows more about it
 // than the job's record.
-JobResult result_of(Client&, const JobRecord&);
+JobResult result_of(CliClient&, const JobRecord&);
 
 // Follows a service until every instance is launched, and a batch to its end, and prints the
 // progress on standard error. Returns the exit code.
-int follow_job(Client&, const JobId&);
+int follow_job(CliClient&, const JobId&);
 
 }  // namespace cluster::app

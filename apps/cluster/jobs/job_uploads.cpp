@@ -14,7 +14,7 @@ Result<std::vector<Bytes>> pack_files(JobSpec& job, const std::string& job_file)
       job, is_file ? std::filesystem::path(job_file).parent_path().string() : "");
 }
 
-Result<void> upload_files(Client& client, JobSpec& job, const std::string& name,
+Result<void> upload_files(CliClient& client, JobSpec& job, const std::string& name,
                           const std::string& job_file) {
   const auto chunks = pack_files(job, job_file);
   if (!chunks) return chunks.error();

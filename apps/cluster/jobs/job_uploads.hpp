@@ -14,7 +14,7 @@ namespace cluster::app {
 Result<std::vector<Bytes>> pack_files(JobSpec&, const std::string& job_file);
 
 // Also sends them. `name` is the job's id, or the name of its service or schedule.
-Result<void> upload_files(Client&, JobSpec&, const std::string& name,
+Result<void> upload_files(CliClient&, JobSpec&, const std::string& name,
                           const std::string& job_file = {});
 
 }  // namespace cluster::app

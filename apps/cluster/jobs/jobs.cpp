@@ -8,7 +8,7 @@ namespace cluster::app {
 namespace {
 
 int cmd_jobs(const ListOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto jobs = (*client)->ask<wire::JobRows>(wire::GetJobs{});
   if (!jobs) return fail(jobs.error());

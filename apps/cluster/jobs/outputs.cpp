@@ -16,14 +16,14 @@ namespace cluster::app {
 namespace {
 
 struct OutputsOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string job;        // Its id or its name.
   std::string stage;      // Empty: all.
   std::string directory;  // Empty: the job's id.
 };
 
 // Returns false if something is missing.
-bool download_stage(Client& client, const JobRecord& job, std::size_t stage,
+bool download_stage(CliClient& client, const JobRecord& job, std::size_t stage,
                     const std::string& directory) {
   const auto count =
       transfers::download_outputs(client.admin(), job, stage, directory, client.timeout());
@@ -42,7 +42,7 @@ bool download_stage(Client& client, const JobRecord& job, std::size_t stage,
 
 int cmd_outputs(const OutputsOptions& options) {
   std::signal(SIGPIPE, SIG_IGN);
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   const auto job = find_job_to_read(**client, options.job);
   if (!job) return fail(job.error());

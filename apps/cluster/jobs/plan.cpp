@@ -14,14 +14,14 @@ namespace cluster::app {
 namespace {
 
 struct WhyOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string name;
   std::string from;  // A client of the service `name`.
   bool json = false;
 };
 
 struct PlanOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string file;  // Empty: only `drain`.
   ParameterValues parameters;
   std::vector<std::string> drain;  // Ids of agents, or NAME=VALUE.
@@ -31,7 +31,7 @@ struct PlanOptions {
 void print_answer(const std::string& line) { std::printf("%s\n", for_terminal(line).c_str()); }
 
 int cmd_why(const WhyOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto answer = options.from.empty()
                     ? (*client)->ask<wire::Explanation>(wire::GetExplanation{options.name})
@@ -63,7 +63,7 @@ int cmd_plan(const PlanOptions& options) {
     file->job.settings = {};  // They say when a batch begins and ends, not where it runs.
     request.deploy = wire::DeployRequest{.job = std::move(file->job), .settings = file->service};
   }
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto answer = ask_when_able<wire::PlanAnswer>(**client, std::move(request));
   if (!answer) return fail(answer.error());

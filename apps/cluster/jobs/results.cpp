@@ -15,7 +15,7 @@ namespace cluster::app {
 namespace {
 
 struct ResultOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string job;    // Its id or its name.
   std::string stage;  // Empty: all.
   bool json = false;
@@ -57,7 +57,7 @@ void print_result(std::string text) {
 }
 
 int cmd_result(const ResultOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   const auto found = find_job_to_read(**client, options.job);
   if (!found) return fail(found.error());

@@ -13,14 +13,14 @@ namespace cluster::app {
 namespace {
 
 struct RetryOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string job;    // Its id or its name.
   std::string stage;  // Runs again completely. Empty: none does.
   bool wait = false;
 };
 
 int cmd_retry(const RetryOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   const auto jobs = find_jobs(**client, options.job);
   if (!jobs) return fail(jobs.error());

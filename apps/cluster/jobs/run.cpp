@@ -29,7 +29,7 @@ namespace cluster::app {
 namespace {
 
 struct RunOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::vector<std::string> command;
   std::string name;
   std::string resources;
@@ -147,7 +147,7 @@ void explain(const RunOptions& options, const JobRecord& job, const JobResult& r
 
 // Follows the job until it has ended, this program is to leave it, or nothing can be read any more.
 // Returns the signal that stopped it, or 0.
-int follow_job(RunSession& session, Client& client, JobInput* input, SignalWait& signals) {
+int follow_job(RunSession& session, CliClient& client, JobInput* input, SignalWait& signals) {
   int first_signal = 0;
   while (int signal = signals.wait()) {
     if (first_signal != 0)
@@ -167,7 +167,7 @@ int schedule_command(const RunOptions& options, JobSpec job) {
     return fail(Error{Errc::invalid_argument,
                       "a scheduled run has no input; leave out --interactive and --tty"});
   }
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   // Different commands often begin with the same program.
   if (options.name.empty() && scheduled_job_toml(**client, job.name, nullptr)) {
@@ -187,7 +187,7 @@ int cmd_run(const RunOptions& options) {
   if (!job) return fail(job.error());
   if (!options.schedule.times.empty()) return schedule_command(options, *std::move(job));
   SignalWait signals;
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   if (auto found = find_jobs_before(**client, job->settings); !found) return fail(found.error());
   if (auto sent = upload_files(**client, *job, job->id.value()); !sent) return fail(sent.error());

@@ -22,7 +22,7 @@ constexpr Duration agent_patience = std::chrono::minutes(2);
 
 }  // namespace
 
-RunSession::RunSession(Client& client, const JobSpec& job, Hooks hooks)
+RunSession::RunSession(CliClient& client, const JobSpec& job, Hooks hooks)
     : client_(client),
       job_(job.id),
       many_(job.stages.front().instances > 1),

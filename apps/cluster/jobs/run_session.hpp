@@ -25,7 +25,7 @@ class RunSession {
   };
 
   // Prints the output of the job's first stage. Only a command for failures may follow it.
-  RunSession(Client& client, const JobSpec& job, Hooks hooks);
+  RunSession(CliClient& client, const JobSpec& job, Hooks hooks);
 
   const JobRecord& job() const { return record_; }
   const std::string& problem() const { return problem_; }
@@ -52,7 +52,7 @@ class RunSession {
   void ask_why();
   void tell_loss(const std::string& why);
 
-  Client& client_;
+  CliClient& client_;
   const JobId job_;
   const bool many_;
   const Hooks hooks_;

@@ -21,7 +21,7 @@ namespace cluster::app {
 namespace {
 
 struct SchedulesOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string name;
   bool json = false;
 };
@@ -33,7 +33,7 @@ struct TestScheduleOptions {
 };
 
 int cmd_schedules(const SchedulesOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto schedules = ask_when_able<wire::ScheduleRows>(**client, wire::GetSchedules{});
   if (!schedules) return fail(schedules.error());
@@ -42,7 +42,7 @@ int cmd_schedules(const SchedulesOptions& options) {
 }
 
 int cmd_change_schedule(const SchedulesOptions& options, wire::ScheduleAction action) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto done = ask_when_able<wire::Done>(
       **client, wire::ChangeScheduleRequest{.name = options.name, .action = action});
@@ -141,7 +141,7 @@ std::string next_run_text(const ScheduleSettings& settings) {
                      age_text(std::chrono::duration_cast<Duration>(*next - now)));
 }
 
-int submit_schedule(Client& client, const JobFile& file, bool waits) {
+int submit_schedule(CliClient& client, const JobFile& file, bool waits) {
   const std::string& name = file.job.name;
   if (waits) {
     return fail(Error{Errc::invalid_argument,
@@ -170,7 +170,7 @@ int submit_schedule(Client& client, const JobFile& file, bool waits) {
   return 0;
 }
 
-std::optional<std::string> scheduled_job_toml(Client& client, const std::string& schedule,
+std::optional<std::string> scheduled_job_toml(CliClient& client, const std::string& schedule,
                                               const JobSpec* job) {
   const auto found = client.ask<wire::ScheduleRows>(wire::GetSchedules{.name = schedule});
   if (!found || found->rows.empty()) return std::nullopt;

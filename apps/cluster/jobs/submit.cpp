@@ -19,7 +19,7 @@ namespace cluster::app {
 namespace {
 
 struct SubmitOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string file;
   ParameterValues parameters;
   std::vector<std::string> after_jobs;
@@ -75,7 +75,7 @@ int cmd_submit(const SubmitOptions& options) {
     }
     return 0;
   }
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   if (auto sent =
           upload_files(**client, *job, is_scheduled ? job->name : job->id.value(), options.file);

@@ -23,7 +23,7 @@ constexpr std::size_t page_bytes = 4u << 20;
 
 Result<std::unique_ptr<KeySession>> KeySession::open(const KeyOptions& options,
                                                      std::uint32_t clock_drift_permille_max) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return std::move(client).error();
   const FoundCluster& found = (*client)->found();
   auto keys = Registry::connect((*client)->runtime(),
@@ -36,7 +36,7 @@ Result<std::unique_ptr<KeySession>> KeySession::open(const KeyOptions& options,
   return std::unique_ptr<KeySession>(new KeySession(*std::move(client), *std::move(keys), options));
 }
 
-KeySession::KeySession(std::unique_ptr<Client> client, Registry keys, const KeyOptions& options)
+KeySession::KeySession(std::unique_ptr<CliClient> client, Registry keys, const KeyOptions& options)
     : client_(std::move(client)),
       keys_(std::move(keys)),
       call_{.space = options.space},

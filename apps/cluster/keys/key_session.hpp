@@ -12,7 +12,7 @@ namespace cluster::app {
 
 // The options that all commands for users' keys share.
 struct KeyOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string space;  // The namespace.
   bool json = false;
 };
@@ -30,11 +30,11 @@ class KeySession {
   const KeyCallOptions& call() const { return call_; }  // Selects the command's namespace.
   template <class T>
   Result<T> wait(Op<T> op) {
-    return client_->wait(std::move(op), timeout_);
+    return client_->await_leader(std::move(op), timeout_);
   }
   // Waits for an operation without a time limit, as long as a master answers.
   Result<WatchBatch> wait_for_news(Op<WatchBatch> op) {
-    return client_->wait(std::move(op), {}, std::chrono::seconds(10));
+    return client_->await_leader(std::move(op), {}, std::chrono::seconds(10));
   }
 
   // Returns all keys of the range at one revision, with as many requests as needed. `limit` 0: no
@@ -43,9 +43,9 @@ class KeySession {
   Result<TransactionResult> change(Transaction);
 
  private:
-  KeySession(std::unique_ptr<Client> client, Registry keys, const KeyOptions& options);
+  KeySession(std::unique_ptr<CliClient> client, Registry keys, const KeyOptions& options);
 
-  std::unique_ptr<Client> client_;
+  std::unique_ptr<CliClient> client_;
   // Declared last, so that it is destroyed before the objects that it uses.
   std::optional<Registry> keys_;
   const KeyCallOptions call_;

@@ -100,8 +100,8 @@ std::string ClusterStarter::elapsed() const {
 Result<void> ClusterStarter::bring_up(const LeaderNews& news) {
   if (auto started = start(); !started) return started;
   const Duration timeout = std::chrono::duration_cast<Duration>(until_ - started_at_);
-  Client client({.masters = cluster_.master_endpoints(), .security = cluster_.owner_security()},
-                std::min<Duration>(timeout, std::chrono::seconds(3)));
+  CliClient client({.masters = cluster_.master_endpoints(), .security = cluster_.owner_security()},
+                   std::min<Duration>(timeout, std::chrono::seconds(3)));
   if (auto led = wait_for_leader(client); !led) return led;
   if (auto told = tell_leader(client, news); !told) return told;
   if (auto joined = wait_for_agents(client); !joined) return joined;
@@ -134,7 +134,7 @@ Result<void> ClusterStarter::start() {
   return save_local_cluster(cluster_);
 }
 
-Result<void> ClusterStarter::wait_for_leader(Client& client) {
+Result<void> ClusterStarter::wait_for_leader(CliClient& client) {
   say("waiting for a leader");
   while (true) {
     auto answers = ask_all_masters(client, answer_max);
@@ -166,7 +166,7 @@ bool ClusterStarter::wants_first_to_lead(NodeId leader) {
   return is_whole_start && leader != first_master() && ++transfers_ <= transfers_max;
 }
 
-Result<void> ClusterStarter::tell_leader(Client& client, const LeaderNews& news) {
+Result<void> ClusterStarter::tell_leader(CliClient& client, const LeaderNews& news) {
   // The directories of masters that did not run already have the new addresses. The others learn
   // them here, through the log's list of members.
   std::vector<MemberEdit> edits;
@@ -181,7 +181,7 @@ Result<void> ClusterStarter::tell_leader(Client& client, const LeaderNews& news)
   return {};
 }
 
-Result<void> ClusterStarter::give_up_other_agents(Client& client) {
+Result<void> ClusterStarter::give_up_other_agents(CliClient& client) {
   auto give_up_agents = [&]() -> Result<void> {
     auto known = client.ask<wire::AgentRows>(wire::GetAgents{});
     if (!known) return std::move(known).error();
@@ -212,7 +212,7 @@ Result<void> ClusterStarter::ask_until_done(const std::function<Result<void>()>&
   }
 }
 
-Result<void> ClusterStarter::wait_for_agents(Client& client) {
+Result<void> ClusterStarter::wait_for_agents(CliClient& client) {
   if (cluster_.agents.empty()) return {};
   say("waiting for " + count_of(cluster_.agents.size(), "agent"));
   std::size_t said = 0;

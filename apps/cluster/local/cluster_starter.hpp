@@ -38,13 +38,13 @@ class ClusterStarter {
   };
 
   Result<void> start();
-  Result<void> wait_for_leader(Client&);
+  Result<void> wait_for_leader(CliClient&);
   NodeId first_master() const;
   bool wants_first_to_lead(NodeId leader);
-  Result<void> tell_leader(Client&, const LeaderNews&);
+  Result<void> tell_leader(CliClient&, const LeaderNews&);
   Result<void> ask_until_done(const std::function<Result<void>()>& ask, const std::string& what);
-  Result<void> give_up_other_agents(Client&);
-  Result<void> wait_for_agents(Client&);
+  Result<void> give_up_other_agents(CliClient&);
+  Result<void> wait_for_agents(CliClient&);
   Result<void> pause(const std::string& what_is_missing);
   Error describe_end(const Started&) const;
   std::string reasons_of_masters() const;

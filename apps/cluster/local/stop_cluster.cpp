@@ -62,8 +62,8 @@ void stop_agents(const LocalCluster& cluster, Duration timeout, Stopped& stopped
     endpoints.push_back(agent.endpoint);
   }
   if (agents.empty()) return;
-  Client client({.masters = cluster.master_endpoints(), .security = cluster.owner_security()},
-                timeout);
+  CliClient client({.masters = cluster.master_endpoints(), .security = cluster.owner_security()},
+                   timeout);
   auto until = Clock::now() + timeout;
   for (std::size_t i = 0; i < agents.size(); ++i) {
     // An agent that was just started does not listen yet.

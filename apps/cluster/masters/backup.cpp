@@ -23,7 +23,7 @@ namespace cluster::app {
 namespace {
 
 struct BackupOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string file;
   std::string stopped;  // The directory of a stopped master, used instead of a running cluster.
   bool json = false;
@@ -50,7 +50,7 @@ WallTime wall_now() {
 // Reads the backup of one master in pieces.
 class LiveBackup {
  public:
-  LiveBackup(Client& client, Endpoint master) : client_(client), master_(std::move(master)) {}
+  LiveBackup(CliClient& client, Endpoint master) : client_(client), master_(std::move(master)) {}
 
   Result<BackupHead> write(SnapshotWriter& to) {
     auto begun = ask<wire::BackupBegun>(wire::BeginBackup{});
@@ -106,7 +106,7 @@ class LiveBackup {
     return {};
   }
 
-  Client& client_;
+  CliClient& client_;
   Endpoint master_;
 };
 
@@ -117,7 +117,7 @@ bool may_go_better_again(const Error& error) {
 // Takes the backup from the first master that delivers all of it.
 Result<BackupHead> back_up_cluster(const BackupOptions& options,
                                    std::unique_ptr<StreamFile>& file) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return std::move(client).error();
   Error last{Errc::unreachable, "no master is known"};
   for (const Endpoint& master : (*client)->masters()) {

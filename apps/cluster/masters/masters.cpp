@@ -7,7 +7,7 @@ namespace cluster::app {
 namespace {
 
 int cmd_masters(const ListOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto answers =
       ask_all_members(*client, std::min<Duration>(options.client.timeout, std::chrono::seconds(3)));

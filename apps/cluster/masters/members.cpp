@@ -20,7 +20,7 @@ namespace cluster::app {
 namespace {
 
 struct AddMemberOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string endpoint;
   bool witness = false;
   bool json = false;
@@ -28,7 +28,7 @@ struct AddMemberOptions {
 
 // The change that `members promote`, `remove`, `replace` or `move` requests.
 struct ChangeMembersOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::vector<std::uint64_t> promote;
   std::vector<std::uint64_t> remove;
   std::uint64_t move = 0;  // The member that moves to `endpoint`.
@@ -37,7 +37,7 @@ struct ChangeMembersOptions {
 };
 
 struct TransferOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::uint64_t to = 0;
 };
 
@@ -45,7 +45,7 @@ constexpr Duration look_patience = std::chrono::seconds(3);
 constexpr auto promote_again_after = std::chrono::milliseconds(200);
 
 // Returns the leader's endpoint, else that of any master that answers.
-Result<Endpoint> find_master(std::unique_ptr<Client>& client) {
+Result<Endpoint> find_master(std::unique_ptr<CliClient>& client) {
   auto answers = ask_all_members(client, std::min(client->timeout(), look_patience));
   const wire::MasterStatus* leader = leader_of(answers);
   for (std::size_t i = 0; i < answers.size(); ++i) {
@@ -55,7 +55,7 @@ Result<Endpoint> find_master(std::unique_ptr<Client>& client) {
 }
 
 template <class Answer>
-Result<Answer> ask_once(std::unique_ptr<Client>& client, wire::AdminBody request) {
+Result<Answer> ask_once(std::unique_ptr<CliClient>& client, wire::AdminBody request) {
   auto master = find_master(client);
   if (!master) return std::move(master).error();
   return admin::expect<Answer>(
@@ -125,7 +125,8 @@ bool are_learners(const wire::MembersAnswer& answer, const std::vector<std::uint
   });
 }
 
-Result<wire::MembersAnswer> change(std::unique_ptr<Client>& client, std::vector<MemberEdit> edits,
+Result<wire::MembersAnswer> change(std::unique_ptr<CliClient>& client,
+                                   std::vector<MemberEdit> edits,
                                    const ChangeMembersOptions& options) {
   auto deadline = std::chrono::steady_clock::now() + options.wait;
   bool has_said = false;
@@ -150,7 +151,7 @@ Result<wire::MembersAnswer> change(std::unique_ptr<Client>& client, std::vector<
 }
 
 int cmd_members(const ListOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto answer = ask_once<wire::MembersAnswer>(*client, wire::GetMembers{});
   if (!answer) return fail(answer.error());
@@ -165,7 +166,7 @@ int cmd_add_member(const AddMemberOptions& options) {
     endpoint = Error{Errc::invalid_argument, options.endpoint + ": a master's port cannot be 0"};
   }
   if (!endpoint) return fail(endpoint.error());
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   MemberRole role = options.witness ? MemberRole::witness : MemberRole::learner;
   auto answer = ask_once<wire::JoinTokenAnswer>(
@@ -201,7 +202,7 @@ int cmd_change_members(const ChangeMembersOptions& options) {
     if (!parsed) return fail(parsed.error());
     endpoint = *std::move(parsed);
   }
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto answer = change(*client, edits_of(options, endpoint), options);
   if (!answer) return fail(answer.error());
@@ -219,7 +220,7 @@ int cmd_change_members(const ChangeMembersOptions& options) {
 }
 
 int cmd_transfer(const TransferOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto answer = ask_once<wire::LeaderAnswer>(
       *client, wire::TransferLeadershipRequest{.to = NodeId(options.to)});

@@ -20,7 +20,7 @@ namespace cluster::app {
 namespace {
 
 struct AgentsOptions {
-  ClientOptions client;
+  ConnectOptions client;
   bool json = false;
   bool features = false;  // Lists what the agents support instead.
 };
@@ -29,7 +29,7 @@ enum class AgentAction { drain, deactivate, reactivate, gone, maintain };
 
 // Selects an agent by its id, or by its host name if that is unique.
 struct ChangeAgentOptions {
-  ClientOptions client;
+  ConnectOptions client;
   AgentAction action = AgentAction::drain;
   std::string agent;
   Duration wait{};       // How long to wait until the agent is drained.
@@ -61,7 +61,7 @@ wire::ChangeAgentRequest request_of(const ChangeAgentOptions& options, const Age
                                                  .ends = in(options.begins_in + options.lasts)})};
 }
 
-Result<AgentRecord> wait_until_drained(Client& client, const AgentId& agent, Duration wait) {
+Result<AgentRecord> wait_until_drained(CliClient& client, const AgentId& agent, Duration wait) {
   const auto deadline = std::chrono::steady_clock::now() + wait;
   while (true) {
     auto now = find_agent(client, agent.value());
@@ -86,7 +86,7 @@ Result<AgentRecord> wait_until_drained(Client& client, const AgentId& agent, Dur
 }
 
 // Waits until later tasks have copied the outputs on the agent. Returns those that they have not.
-Result<std::string> await_copies(Client& client, const AgentId& agent,
+Result<std::string> await_copies(CliClient& client, const AgentId& agent,
                                  std::chrono::steady_clock::time_point deadline) {
   for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
     auto needed = transfers::needed_outputs(client.admin(), client.timeout());
@@ -108,7 +108,7 @@ int cmd_change_agent(const ChangeAgentOptions& options) {
       options.lasts <= Duration::zero()) {
     return fail(Error{Errc::invalid_argument, "say how long it takes: --for 2h"});
   }
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto agent = find_agent(**client, options.agent);
   if (!agent) return fail(agent.error());
@@ -132,7 +132,7 @@ int cmd_change_agent(const ChangeAgentOptions& options) {
 }
 
 int cmd_agents(const AgentsOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto agents = (*client)->ask<wire::AgentRows>(wire::GetAgents{});
   if (!agents) return fail(agents.error());

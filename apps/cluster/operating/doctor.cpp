@@ -27,7 +27,7 @@ namespace cluster::app {
 namespace {
 
 struct DoctorOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::vector<std::string> directories;  // Directories of nodes on this machine, running or not.
   bool json = false;
 };
@@ -88,7 +88,7 @@ bool misses_quorum(const wire::MasterStatus& member, const std::vector<MemberInf
   return !is_majority(reachable, voters);
 }
 
-void ask_for_outputs(Client& client, const wire::AgentRows& agents, Evidence& seen) {
+void ask_for_outputs(CliClient& client, const wire::AgentRows& agents, Evidence& seen) {
   const auto serves = [](const wire::AgentRow& row) {
     return row.record.state == AgentRecord::State::registered &&
            row.record.service == AgentRecord::Service::active;
@@ -103,7 +103,7 @@ void ask_for_outputs(Client& client, const wire::AgentRows& agents, Evidence& se
 }
 
 // A healthy member is behind for a moment after each entry or election, so it is asked repeatedly.
-void compare_with_leader(Client& client, const wire::MasterStatus& leader,
+void compare_with_leader(CliClient& client, const wire::MasterStatus& leader,
                          wire::MasterStatus status, SeenMember& member) {
   const auto deadline = std::chrono::steady_clock::now() + answer_patience;
   while (true) {
@@ -123,7 +123,7 @@ void compare_with_leader(Client& client, const wire::MasterStatus& leader,
 }
 
 // Collects what the members report about themselves and each other.
-void ask_cluster(std::unique_ptr<Client> client, Evidence& seen) {
+void ask_cluster(std::unique_ptr<CliClient> client, Evidence& seen) {
   auto answers = ask_all_members(client, answer_patience);
   const wire::MasterStatus* leader = leader_of(answers);
   if (leader != nullptr) seen.leader = leader->self;
@@ -232,7 +232,8 @@ Evidence gather(const DoctorOptions& options) {
       seen.unreachable = std::move(named).error();
     }
   }
-  if (found) ask_cluster(std::make_unique<Client>(*std::move(found), options.client.timeout), seen);
+  if (found)
+    ask_cluster(std::make_unique<CliClient>(*std::move(found), options.client.timeout), seen);
   if (seen.members.empty()) take_members_from_directories(seen);
   return seen;
 }

@@ -19,7 +19,7 @@ namespace cluster::app {
 namespace {
 
 struct EventsOptions {
-  ClientOptions client;
+  ConnectOptions client;
   bool follow = false;
   bool all = false;  // With `follow`: begin with all rows.
   std::string from;  // A cursor.
@@ -100,7 +100,7 @@ std::optional<int> write_out(const std::string& text) {
 }
 
 int cmd_events(const EventsOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   EventPrinter printer(options.json);
   std::string cursor = options.from;
@@ -111,8 +111,8 @@ int cmd_events(const EventsOptions& options) {
     const Duration wait = options.follow && !is_first ? events_wait : Duration();
     const Duration timeout = (*client)->timeout() + wait;
     auto asked = (*client)->admin().ask(wire::GetChanges{.cursor = cursor, .wait = wait}, timeout);
-    auto answer =
-        admin::expect<wire::ChangesAnswer>((*client)->wait(std::move(asked), timeout, wait));
+    auto answer = admin::expect<wire::ChangesAnswer>(
+        (*client)->await_leader(std::move(asked), timeout, wait));
     if (!answer && !is_first && answer.error().code == Errc::no_leader) continue;
     if (!answer) return fail(answer.error());
     cursor = answer->cursor;

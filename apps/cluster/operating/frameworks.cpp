@@ -13,12 +13,12 @@ namespace cluster::app {
 namespace {
 
 struct RemoveFrameworkOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string framework;
 };
 
 int cmd_frameworks(const ListOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto frameworks = (*client)->ask<wire::FrameworkRows>(wire::GetFrameworks{});
   if (!frameworks) return fail(frameworks.error());
@@ -27,7 +27,7 @@ int cmd_frameworks(const ListOptions& options) {
 }
 
 int cmd_remove_framework(const RemoveFrameworkOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto done =
       (*client)->ask<wire::Done>(wire::RemoveFrameworkRequest{FrameworkId(options.framework)});

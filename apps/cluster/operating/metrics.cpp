@@ -12,7 +12,7 @@ namespace cluster::app {
 namespace {
 
 struct MetricsOptions {
-  ClientOptions client;
+  ConnectOptions client;
 };
 
 struct Asked {
@@ -21,7 +21,7 @@ struct Asked {
 };
 
 int cmd_metrics(const MetricsOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   Duration patience = std::min<Duration>(options.client.timeout, std::chrono::seconds(3));
 

@@ -20,7 +20,7 @@ namespace cluster::app {
 namespace {
 
 struct QuotaOptions {
-  ClientOptions client;
+  ConnectOptions client;
   bool json = false;
   std::string role;  // Only for `show`, it may be empty: all roles.
   std::optional<std::string> guarantee;
@@ -31,7 +31,7 @@ struct QuotaOptions {
 };
 
 // Returns the role and those within it; with an empty name, all roles.
-Result<wire::RoleRows> rows_within(Client& client, const std::string& role) {
+Result<wire::RoleRows> rows_within(CliClient& client, const std::string& role) {
   auto roles = client.ask<wire::RoleRows>(wire::GetRoles{});
   if (!roles) return roles;
   std::erase_if(roles->rows, [&](const wire::RoleRow& row) {
@@ -41,7 +41,7 @@ Result<wire::RoleRows> rows_within(Client& client, const std::string& role) {
 }
 
 int cmd_show_quota(const QuotaOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   const auto roles = rows_within(**client, options.role);
   if (!roles) return fail(roles.error());
@@ -105,7 +105,7 @@ int cmd_set_quota(const QuotaOptions& options) {
   if (!limit) return fail(limit.error());
   request.guarantee = *std::move(guarantee);
   request.limit = *std::move(limit);
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   const auto done = ask_when_able<wire::Done>(**client, request);
   if (!done) return fail(done.error());
@@ -116,7 +116,7 @@ int cmd_set_quota(const QuotaOptions& options) {
 }
 
 int cmd_remove_quota(const QuotaOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   const auto done = ask_when_able<wire::Done>(
       **client,

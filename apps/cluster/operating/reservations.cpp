@@ -17,7 +17,7 @@ namespace cluster::app {
 namespace {
 
 struct ReserveOptions {
-  ClientOptions client;
+  ConnectOptions client;
   BookingRecord booking;
   std::string from;
   std::string until;
@@ -26,7 +26,7 @@ struct ReserveOptions {
 };
 
 struct ReservationsOptions {
-  ClientOptions client;
+  ConnectOptions client;
   bool json = false;
   std::string role;
   std::string remove;
@@ -54,7 +54,7 @@ int cmd_reserve(const ReserveOptions& options) {
     const std::size_t sign = text.find('=');
     booking.attributes[text.substr(0, sign)] = text.substr(sign + 1);
   }
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   const auto done =
       ask_when_able<wire::Done>(**client, wire::ChangeBookingRequest{.booking = booking});
@@ -67,7 +67,7 @@ int cmd_reserve(const ReserveOptions& options) {
 }
 
 int cmd_reservations(const ReservationsOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   if (!options.remove.empty()) {
     const wire::ChangeBookingRequest removal{.booking = {.name = options.remove},

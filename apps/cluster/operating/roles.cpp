@@ -12,7 +12,7 @@ namespace cluster::app {
 namespace {
 
 struct RolesOptions {
-  ClientOptions client;
+  ConnectOptions client;
   bool json = false;
   std::string role;  // Empty: list all roles.
   std::optional<double> weight;
@@ -23,7 +23,7 @@ int cmd_roles(const RolesOptions& options) {
     return fail(Error{Errc::invalid_argument,
                       "a role is changed by its name and what is to change: batch --weight 2"});
   }
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   if (options.weight) {
     const Scalar weight = Scalar::from_double(*options.weight);

@@ -19,7 +19,7 @@ namespace cluster::app {
 namespace {
 
 struct StatusOptions {
-  ClientOptions client;
+  ConnectOptions client;
   bool json = false;
   Duration wait{};  // How long to wait for a leader.
 };
@@ -40,7 +40,7 @@ constexpr Duration election_patience = std::chrono::seconds(5);
 
 // Asks for the leader's status for up to `wait`. If a majority of the masters answers, it also
 // waits for the duration of an election.
-Result<Summary> find_leader(std::unique_ptr<Client>& client, Duration wait) {
+Result<Summary> find_leader(std::unique_ptr<CliClient>& client, Duration wait) {
   auto began = Clock::now();
   Duration election = std::max(wait, std::min(election_patience, client->timeout()));
   bool said = false;
@@ -65,7 +65,7 @@ Result<Summary> find_leader(std::unique_ptr<Client>& client, Duration wait) {
   }
 }
 
-Result<Summary> summarise(std::unique_ptr<Client>& client, Duration wait) {
+Result<Summary> summarise(std::unique_ptr<CliClient>& client, Duration wait) {
   auto summary = find_leader(client, wait);
   if (!summary) return summary;
   auto agents = client->ask<wire::AgentRows>(wire::GetAgents{});
@@ -142,7 +142,7 @@ std::string summary_json(const Summary& summary) {
 }
 
 // Prints why the node whose socket is used does not serve.
-void explain(Client& client) {
+void explain(CliClient& client) {
   const auto& gate = client.found().gate;
   if (!gate) return;
   auto answer = admin::expect<wire::NodeAnswer>(
@@ -154,7 +154,7 @@ void explain(Client& client) {
 }
 
 int cmd_status(const StatusOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto summary = summarise(*client, options.wait);
   if (!summary) {

@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint32_t ended_tasks_max = 20'000;  // The masters keep as many.
 
 int cmd_demand(const ListOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   const auto agents = (*client)->ask<wire::AgentRows>(wire::GetAgents{});
   if (!agents) return fail(agents.error());

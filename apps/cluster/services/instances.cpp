@@ -12,7 +12,7 @@ namespace cluster::app {
 namespace {
 
 struct InstancesOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string service;  // Empty: all.
   bool json = false;
   bool follow = false;
@@ -29,7 +29,7 @@ bool print(const wire::InstanceRows& instances, bool as_json) {
 }
 
 int cmd_instances(const InstancesOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   std::string cursor;
   while (true) {
@@ -40,7 +40,7 @@ int cmd_instances(const InstancesOptions& options) {
     auto asked = (*client)->admin().ask(
         wire::GetInstances{.service = options.service, .cursor = cursor, .wait = wait}, timeout);
     auto answer =
-        admin::expect<wire::InstanceRows>((*client)->wait(std::move(asked), timeout, wait));
+        admin::expect<wire::InstanceRows>((*client)->await_leader(std::move(asked), timeout, wait));
     if (!answer && !is_first && answer.error().code == Errc::no_leader) continue;
     if (!answer) return fail(answer.error());
     if (answer->cursor == cursor) continue;

@@ -17,7 +17,7 @@ namespace cluster::app {
 namespace {
 
 struct ScalingOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string name;
   bool json = false;
 };
@@ -86,7 +86,7 @@ int cmd_scaling(const ScalingOptions& options) {
     complain("service is required (see `cluster scaling --help`)");
     return 2;
   }
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto answer = (*client)->ask<wire::ServiceRows>(wire::GetServices{.name = options.name});
   if (!answer) return fail(answer.error());

@@ -29,7 +29,7 @@ std::string client_name_of(const JobSpec& job) {
   return job.name.empty() ? job.id.value() : job.name;
 }
 
-Result<ServiceClient> find_service_client(Client& client, const std::string& name) {
+Result<ServiceClient> find_service_client(CliClient& client, const std::string& name) {
   auto tasks = client.ask<wire::TaskRows>(wire::GetTasks{.ended = false, .limit = 100'000});
   if (!tasks) return std::move(tasks).error();
   ServiceClient found;
@@ -55,7 +55,7 @@ Result<ServiceClient> find_service_client(Client& client, const std::string& nam
 }
 
 // Returns what the masters know about the ways to a service.
-Result<operators::ReachFacts> find_reach(Client& client, const std::string& name) {
+Result<operators::ReachFacts> find_reach(CliClient& client, const std::string& name) {
   auto services = client.ask<wire::ServiceRows>(wire::GetServices{.name = name});
   if (!services) return std::move(services).error();
   operators::ReachFacts facts{.service = name};
@@ -83,7 +83,7 @@ Result<operators::ReachFacts> find_reach(Client& client, const std::string& name
 }
 
 // Adds what agents know. `where`: only these; empty: all.
-void add_names(Client& client, const std::set<AgentId>& where, operators::ReachFacts& facts) {
+void add_names(CliClient& client, const std::set<AgentId>& where, operators::ReachFacts& facts) {
   auto rows = client.ask<wire::AgentRows>(wire::GetAgents{});
   if (!rows) return;
   std::vector<AgentRecord> agents;
@@ -110,14 +110,14 @@ void add_names(Client& client, const std::set<AgentId>& where, operators::ReachF
 
 }  // namespace
 
-std::vector<std::string> ask_reach(Client& client, const std::string& service) {
+std::vector<std::string> ask_reach(CliClient& client, const std::string& service) {
   auto facts = find_reach(client, service);
   if (!facts) return {};
   add_names(client, {}, *facts);
   return operators::describe_reach(*facts);
 }
 
-Result<wire::Explanation> explain_reach(Client& client, const std::string& from,
+Result<wire::Explanation> explain_reach(CliClient& client, const std::string& from,
                                         const std::string& service) {
   auto facts = find_reach(client, service);
   if (!facts) return std::move(facts).error();

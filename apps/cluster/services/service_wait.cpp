@@ -76,7 +76,7 @@ ServiceProgress of_instances(const wire::ServiceRow& row, const ServiceWish& wis
 }
 
 // Says what keeps the instances of a service from becoming ready.
-void print_reasons(Client& client, const std::string& name) {
+void print_reasons(CliClient& client, const std::string& name) {
   const auto answer = client.ask<wire::Explanation>(wire::GetExplanation{name});
   if (!answer) return;  // Masters of earlier versions cannot explain it.
   for (const std::string& reason : answer->reasons) {
@@ -87,7 +87,7 @@ void print_reasons(Client& client, const std::string& name) {
 // Prints each new state once, and the reasons if there is no progress for some seconds.
 class ProgressLines {
  public:
-  ProgressLines(Client& client, std::string name) : client_(client), name_(std::move(name)) {}
+  ProgressLines(CliClient& client, std::string name) : client_(client), name_(std::move(name)) {}
 
   void show(const std::string& text, bool has_failed) {
     const auto now = std::chrono::steady_clock::now();
@@ -103,7 +103,7 @@ class ProgressLines {
   }
 
  private:
-  Client& client_;
+  CliClient& client_;
   const std::string name_;
   std::string said_;
   std::chrono::steady_clock::time_point said_at_ = std::chrono::steady_clock::now();
@@ -119,7 +119,7 @@ ServiceProgress progress_of(const wire::ServiceRow& row, const ServiceWish& wish
   return wish.version ? of_deployment(row, wish) : of_instances(row, wish);
 }
 
-Result<wire::Deployed> ask_for_version(Client& client, const std::string& service,
+Result<wire::Deployed> ask_for_version(CliClient& client, const std::string& service,
                                        const wire::AdminBody& request) {
   const std::optional<ServiceRecord> before = record_of(client, service);
   auto response = ask_any_when_able(client, request);
@@ -154,13 +154,13 @@ ServiceWish wish_after_deploy(const std::optional<ServiceRecord>& before,
   return {.version = now.deployment->to};
 }
 
-std::optional<ServiceRecord> record_of(Client& client, const std::string& service) {
+std::optional<ServiceRecord> record_of(CliClient& client, const std::string& service) {
   auto answer = client.ask<wire::ServiceRows>(wire::GetServices{.name = service});
   if (!answer || answer->rows.empty()) return std::nullopt;
   return std::move(answer->rows.front().record);
 }
 
-int wait_for(Client& client, const std::string& service, const ServiceWish& wish) {
+int wait_for(CliClient& client, const std::string& service, const ServiceWish& wish) {
   ProgressLines lines(client, service);
   std::uint64_t revision = 0;
   while (true) {
@@ -176,7 +176,7 @@ int wait_for(Client& client, const std::string& service, const ServiceWish& wish
   }
 }
 
-int wait_for_instances(Client& client, const JobId& id, std::uint32_t instances) {
+int wait_for_instances(CliClient& client, const JobId& id, std::uint32_t instances) {
   ProgressLines lines(client, id.value());
   std::uint64_t revision = 0;
   while (true) {

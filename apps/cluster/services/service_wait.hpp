@@ -28,20 +28,21 @@ struct ServiceProgress {
 ServiceProgress progress_of(const wire::ServiceRow&, const ServiceWish&);
 
 // Sends a request with `wants_version`, and returns what it has begun.
-Result<wire::Deployed> ask_for_version(Client&, const std::string& service, const wire::AdminBody&);
+Result<wire::Deployed> ask_for_version(CliClient&, const std::string& service,
+                                       const wire::AdminBody&);
 ServiceWish wish_of(const wire::Deployed&);
 
 // For older masters, which return no version: infers whether a request has begun a deployment.
 // `before` is the service before the command; none: there was no such service.
 ServiceWish wish_after_deploy(const std::optional<ServiceRecord>& before, const ServiceRecord& now);
 
-std::optional<ServiceRecord> record_of(Client&, const std::string& service);
+std::optional<ServiceRecord> record_of(CliClient&, const std::string& service);
 
 // Shows the progress until it is done, failed, or waits for an operator. Returns the exit code: 0
 // if the service has what was asked for. There is no time limit.
-int wait_for(Client&, const std::string& service, const ServiceWish&);
+int wait_for(CliClient&, const std::string& service, const ServiceWish&);
 
 // The same for the instances of a job that belongs to no service.
-int wait_for_instances(Client&, const JobId&, std::uint32_t instances);
+int wait_for_instances(CliClient&, const JobId&, std::uint32_t instances);
 
 }  // namespace cluster::app

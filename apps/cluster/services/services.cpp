@@ -19,7 +19,7 @@ namespace cluster::app {
 namespace {
 
 struct DeployOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string file;
   ParameterValues parameters;
   bool is_forced = false;
@@ -28,7 +28,7 @@ struct DeployOptions {
 
 // The commands that change a service: scale, rollback, pause, resume, promote, cancel, restart.
 struct ChangeServiceOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string name;
   std::string action;
   std::uint32_t number = 0;
@@ -37,13 +37,13 @@ struct ChangeServiceOptions {
 };
 
 struct ServicesOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string name;  // Empty: all services.
   bool json = false;
 };
 
 // Services of `cluster submit` are jobs without versions. Says so if one has this name.
-Error with_hint(Client& client, const std::string& name, Error error) {
+Error with_hint(CliClient& client, const std::string& name, Error error) {
   if (error.code != Errc::not_found) return error;
   const auto jobs = find_jobs(client, name);
   if (!jobs) return error;
@@ -62,7 +62,7 @@ Error with_hint(Client& client, const std::string& name, Error error) {
 int cmd_deploy(const DeployOptions& options) {
   auto file = read_job_file(options.file, JobUse::deploy, options.parameters);
   if (!file) return fail(file.error());
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   if (auto sent = upload_files(**client, file->job, file->job.name, options.file); !sent)
     return fail(sent.error());
@@ -88,7 +88,7 @@ int cmd_change_service(const ChangeServiceOptions& options) {
       {"pause", wire::ServiceAction::pause},     {"resume", wire::ServiceAction::resume},
       {"promote", wire::ServiceAction::promote}, {"cancel", wire::ServiceAction::cancel},
       {"restart", wire::ServiceAction::restart}};
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto done = ask_for_version(**client, options.name,
                               wire::ChangeServiceRequest{.name = options.name,
@@ -113,7 +113,7 @@ int cmd_change_service(const ChangeServiceOptions& options) {
 }
 
 Result<wire::ServiceRows> rows_of(const ServicesOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return std::move(client).error();
   auto answer = (*client)->ask<wire::ServiceRows>(wire::GetServices{.name = options.name});
   if (!answer || options.name.empty() || !answer->rows.empty()) return answer;

@@ -20,7 +20,8 @@ struct AnswerOfAgent {
 
 // Asks these agents at the same time.
 template <class Answer>
-std::vector<AnswerOfAgent<Result<Answer>>> ask_each(Client& client, std::vector<AgentRecord> agents,
+std::vector<AnswerOfAgent<Result<Answer>>> ask_each(CliClient& client,
+                                                    std::vector<AgentRecord> agents,
                                                     const wire::AdminBody& question,
                                                     Duration patience) {
   std::vector<Op<wire::AdminBody>> asked;
@@ -36,7 +37,7 @@ std::vector<AnswerOfAgent<Result<Answer>>> ask_each(Client& client, std::vector<
 
 // The agents are asked at the same time. Those that do not answer are named on standard error.
 template <class Answer>
-Result<std::vector<AnswerOfAgent<Answer>>> ask_agents(Client& client,
+Result<std::vector<AnswerOfAgent<Answer>>> ask_agents(CliClient& client,
                                                       const wire::AdminBody& question,
                                                       Duration patience) {
   auto agents = client.ask<wire::AgentRows>(wire::GetAgents{});

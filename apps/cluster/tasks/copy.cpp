@@ -19,7 +19,7 @@ namespace cluster::app {
 namespace {
 
 struct CopyOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string from;  // One of the two is TASK:PATH.
   std::string to;
   std::string container;
@@ -42,7 +42,8 @@ void complain_of_file(const std::string& what) { complain(what); }
 // Connects a pipe to the command in the task, and lets `copy` use the other end. Returns the exit
 // code.
 template <class Copy>
-int copy_through_pipe(Client& client, const wire::TaskRow& row, wire::StartExec exec, Copy copy) {
+int copy_through_pipe(CliClient& client, const wire::TaskRow& row, wire::StartExec exec,
+                      Copy copy) {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) {
     return fail(Error{Errc::failed, std::string("cannot create a pipe: ") + std::strerror(errno)});
@@ -70,7 +71,7 @@ int cmd_copy(const CopyOptions& options) {
     return 2;
   }
   std::signal(SIGPIPE, SIG_IGN);
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto row = find_task(**client, from ? from->task : to->task,
                        from ? EndedTask::allowed : EndedTask::refused);

@@ -15,7 +15,7 @@ namespace cluster::app {
 namespace {
 
 struct ExecOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string task;
   std::string container;
   std::vector<std::string> command;
@@ -45,7 +45,7 @@ int cmd_exec(const ExecOptions& options) {
     return 2;
   }
   SignalWait signals;
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto row = find_task(**client, options.task);
   if (!row) return fail(row.error());

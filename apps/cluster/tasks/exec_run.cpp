@@ -43,7 +43,7 @@ int write_all_to(int file, ByteView data) {
 
 }  // namespace
 
-ExecRun::ExecRun(Client& client, Endpoint agent, wire::StartExec start, ExecFiles files,
+ExecRun::ExecRun(CliClient& client, Endpoint agent, wire::StartExec start, ExecFiles files,
                  std::function<void()> on_end)
     : client_(client),
       agent_(std::move(agent)),
@@ -52,7 +52,7 @@ ExecRun::ExecRun(Client& client, Endpoint agent, wire::StartExec start, ExecFile
       on_end_(std::move(on_end)),
       stop_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
 
-Result<std::unique_ptr<ExecRun>> ExecRun::start(Client& client, const wire::TaskRow& row,
+Result<std::unique_ptr<ExecRun>> ExecRun::start(CliClient& client, const wire::TaskRow& row,
                                                 wire::StartExec exec, ExecFiles files,
                                                 std::function<void()> on_end) {
   if (exec.session == 0) exec.session = system_random();

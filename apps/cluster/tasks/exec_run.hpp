@@ -39,7 +39,7 @@ class ExecRun {
   // Starts the command in the task of `row`. An attempt may be repeated with the same session.
   // `on_end` is called once, on another thread. `client` must outlive the result.
   static Result<std::unique_ptr<ExecRun>> start(
-      Client& client, const wire::TaskRow& row, wire::StartExec exec, ExecFiles files,
+      CliClient& client, const wire::TaskRow& row, wire::StartExec exec, ExecFiles files,
       std::function<void()> on_end = [] {});
   ExecRun(const ExecRun&) = delete;
   ~ExecRun();  // Ends the command if it still runs.
@@ -51,7 +51,7 @@ class ExecRun {
   ExecEnd wait();
 
  private:
-  ExecRun(Client& client, Endpoint agent, wire::StartExec start, ExecFiles files,
+  ExecRun(CliClient& client, Endpoint agent, wire::StartExec start, ExecFiles files,
           std::function<void()> on_end);
 
   // Returns true once the agent knows the command again, after an attempt that failed like this.
@@ -62,7 +62,7 @@ class ExecRun {
   void copy_parts();
   bool write_input(wire::WriteExec& part);
 
-  Client& client_;
+  CliClient& client_;
   const Endpoint agent_;
   const wire::StartExec start_;
   const ExecFiles files_;

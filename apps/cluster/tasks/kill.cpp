@@ -22,12 +22,12 @@ namespace cluster::app {
 namespace {
 
 struct KillOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::vector<std::string> targets;
   bool wait = false;
 };
 
-Result<void> wait_for_job(Client& client, const JobId& job) {
+Result<void> wait_for_job(CliClient& client, const JobId& job) {
   std::uint64_t revision = 0;
   while (true) {
     auto answer = client.ask<wire::JobAnswer>(
@@ -39,7 +39,7 @@ Result<void> wait_for_job(Client& client, const JobId& job) {
 }
 
 // Removes the service with this name. Returns no value if there is none.
-std::optional<int> remove_service(Client& client, const std::string& name, bool waits) {
+std::optional<int> remove_service(CliClient& client, const std::string& name, bool waits) {
   const auto is_there = [&](const wire::GetServices& get) -> Result<bool> {
     auto answer = client.ask<wire::ServiceRows>(get);
     if (!answer) return std::move(answer).error();
@@ -63,7 +63,7 @@ std::optional<int> remove_service(Client& client, const std::string& name, bool 
   return 0;
 }
 
-int stop_job(Client& client, const JobRecord& job, bool waits) {
+int stop_job(CliClient& client, const JobRecord& job, bool waits) {
   const std::string& id = job.spec.id.value();
   if (is_terminal(job.state)) {
     std::printf("job %s has ended already: %s\n", id.c_str(),
@@ -82,7 +82,7 @@ int stop_job(Client& client, const JobRecord& job, bool waits) {
 
 // Stops the job with this id, or the only living one with this name. Returns no value if there is
 // none.
-std::optional<int> stop_job_called(Client& client, const std::string& name, bool waits) {
+std::optional<int> stop_job_called(CliClient& client, const std::string& name, bool waits) {
   auto jobs = find_jobs(client, name);
   if (!jobs && jobs.error().code == Errc::not_found) return std::nullopt;
   if (!jobs) return fail(jobs.error());
@@ -98,7 +98,7 @@ std::optional<int> stop_job_called(Client& client, const std::string& name, bool
             fmt::format("several jobs are called '{}'; name one by its id: {}", name, ids)});
 }
 
-int kill_task(Client& client, const std::string& name) {
+int kill_task(CliClient& client, const std::string& name) {
   const TaskKey task = task_key_of(name);
   auto killed =
       client.ask<wire::Done>(wire::KillTaskRequest{.framework = task.framework, .task = task.task});
@@ -125,7 +125,7 @@ int kill_task(Client& client, const std::string& name) {
   return 0;
 }
 
-int kill(Client& client, const std::string& name, bool waits) {
+int kill(CliClient& client, const std::string& name, bool waits) {
   if (const auto code = remove_service(client, name, waits)) return *code;
   // Ids of jobs and tasks look alike. If a job has this id, it is the job that is meant.
   if (const auto code = stop_job_called(client, name, waits)) return *code;
@@ -133,7 +133,7 @@ int kill(Client& client, const std::string& name, bool waits) {
 }
 
 int cmd_kill(const KillOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   int code = 0;
   for (const std::string& target : options.targets) {

@@ -21,7 +21,7 @@ namespace cluster::app {
 namespace {
 
 struct ReadLogsOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string task;
   std::string container;  // Names one of the task's containers; empty: its own command.
   EndedTask ended = EndedTask::refused;
@@ -88,7 +88,7 @@ wire::ReadTaskLog beginning_of(const ReadLogsOptions& options) {
 
 int cmd_logs(const ReadLogsOptions& options) {
   SignalWait signals;
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto row = find_task(**client, options.task, options.ended);
   if (!row) return fail(row.error());

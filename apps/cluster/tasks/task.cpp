@@ -19,7 +19,7 @@ namespace cluster::app {
 namespace {
 
 struct TaskOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string task;  // "FRAMEWORK/TASK" or "TASK".
   bool json = false;
 };
@@ -85,7 +85,7 @@ void print_spans(const wire::TaskAnswer& answer) {
 }
 
 int cmd_task(const TaskOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto answer = (*client)->ask<wire::TaskAnswer>(wire::GetTask{task_key_of(options.task)});
   if (!answer && answer.error().code == Errc::not_found) {

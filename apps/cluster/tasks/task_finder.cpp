@@ -47,7 +47,8 @@ Result<wire::TaskRow> find_task_of_job(const std::vector<wire::TaskRow>& rows,
 }
 
 // Finds "db.0", an instance of an ordered service.
-const wire::TaskRow* find_task_of_instance(Client& client, const std::vector<wire::TaskRow>& rows,
+const wire::TaskRow* find_task_of_instance(CliClient& client,
+                                           const std::vector<wire::TaskRow>& rows,
                                            const std::string& name) {
   const auto instances = client.ask<wire::InstanceRows>(wire::GetInstances{});
   if (!instances) return nullptr;
@@ -86,7 +87,7 @@ TaskKey task_key_of(const std::string& text) {
   return {.framework = FrameworkId(text.substr(0, slash)), .task = TaskId(text.substr(slash + 1))};
 }
 
-Result<wire::TaskRow> find_task(Client& client, const std::string& name, EndedTask ended) {
+Result<wire::TaskRow> find_task(CliClient& client, const std::string& name, EndedTask ended) {
   auto rows = client.ask<wire::TaskRows>(wire::GetTasks{.limit = 100'000});
   if (!rows) return std::move(rows).error();
   const TaskKey wanted = task_key_of(name);

@@ -24,7 +24,7 @@ TaskKey task_key_of(const std::string& text);
 // it returns the task that was launched last. The name of a job or service stands for its only
 // running task, or if none runs and `ended` allows it, for the latest one. The error names similar
 // ids, or the tasks of the job.
-Result<wire::TaskRow> find_task(Client& client, const std::string& name,
+Result<wire::TaskRow> find_task(CliClient& client, const std::string& name,
                                 EndedTask ended = EndedTask::refused);
 
 }  // namespace cluster::app

@@ -13,21 +13,21 @@ namespace cluster::app {
 namespace {
 
 struct TasksOptions {
-  ClientOptions client;
+  ConnectOptions client;
   bool json = false;
   bool open_only = false;
   std::string job;
   std::uint32_t limit = 1000;
 };
 
-Result<wire::TaskRows> tasks_of(Client& client, const TasksOptions& options,
+Result<wire::TaskRows> tasks_of(CliClient& client, const TasksOptions& options,
                                 const std::string& job) {
   return client.ask<wire::TaskRows>(
       wire::GetTasks{.job = JobId(job), .ended = !options.open_only, .limit = options.limit});
 }
 
 // The versions of a service are jobs with the same name.
-Result<wire::TaskRows> tasks_of_name(Client& client, const TasksOptions& options) {
+Result<wire::TaskRows> tasks_of_name(CliClient& client, const TasksOptions& options) {
   const auto jobs = find_jobs(client, options.job);
   if (!jobs) return jobs.error();
   wire::TaskRows all;
@@ -40,7 +40,7 @@ Result<wire::TaskRows> tasks_of_name(Client& client, const TasksOptions& options
 }
 
 int cmd_tasks(const TasksOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto tasks = tasks_of(**client, options, options.job);
   if (tasks && tasks->rows.empty() && !options.job.empty()) {

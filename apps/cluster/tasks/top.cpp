@@ -17,7 +17,7 @@ namespace cluster::app {
 namespace {
 
 struct TopOptions {
-  ClientOptions client;
+  ConnectOptions client;
   std::string job;  // Only the tasks of this job; empty: all tasks.
   std::string order = "cpu";
   Duration interval = std::chrono::seconds(2);
@@ -27,7 +27,7 @@ struct TopOptions {
 
 constexpr Duration patience_max = std::chrono::seconds(3);
 
-Result<std::vector<MeasuredAgent>> measure(Client& client, const TopOptions& options) {
+Result<std::vector<MeasuredAgent>> measure(CliClient& client, const TopOptions& options) {
   auto answers = ask_agents<wire::UsageRows>(client, wire::GetUsage{},
                                              std::min(options.client.timeout, patience_max));
   if (!answers) return std::move(answers).error();
@@ -64,7 +64,7 @@ int cmd_top(const TopOptions& options) {
   }
   const bool is_live = !options.json && !options.once && ::isatty(STDOUT_FILENO) == 1;
   SignalWait signals;
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto before = measure(**client, options);
   if (!before) return fail(before.error());

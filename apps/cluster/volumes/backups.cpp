@@ -26,7 +26,7 @@ using BackupParts = std::vector<backups::Part>;
 
 // Returns the running instances that `name` means. Those of a service that is not ordered are
 // alike, so one of them is enough.
-Result<BackupParts> find_instances_to_save(Client& client, const std::string& name) {
+Result<BackupParts> find_instances_to_save(CliClient& client, const std::string& name) {
   const auto instances = client.ask<wire::InstanceRows>(wire::GetInstances{});
   if (!instances) return instances.error();
   std::map<std::string, std::string> tasks;
@@ -63,7 +63,7 @@ Result<BackupParts> find_instances_to_save(Client& client, const std::string& na
   return parts;
 }
 
-Result<BackupParts> find_backup_parts(Client& client, const VolumeScope& scope,
+Result<BackupParts> find_backup_parts(CliClient& client, const VolumeScope& scope,
                                       const VolumeBackupOptions& options, const char* other_way) {
   if (!options.command.empty()) return find_instances_to_save(client, options.name);
   const auto known = learn_volumes(client);
@@ -87,7 +87,7 @@ Result<BackupParts> find_backup_parts(Client& client, const VolumeScope& scope,
 }
 
 int cmd_back_up_volumes(const VolumeScope& scope, VolumeBackupOptions options) {
-  auto client = Client::open(scope.client);
+  auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
   auto parts = find_backup_parts(**client, scope, options, ", and --snapshot only pauses");
   if (!parts) return fail(parts.error());
@@ -102,7 +102,7 @@ int cmd_back_up_volumes(const VolumeScope& scope, VolumeBackupOptions options) {
 }
 
 // Returns true if the masters reject this volume. Its agent may take some seconds to report it.
-bool is_rejected_soon(Client& client, const VolumePlace& place) {
+bool is_rejected_soon(CliClient& client, const VolumePlace& place) {
   for (int attempt = 0; attempt < 25; ++attempt) {
     const auto users = find_users(client);
     const VolumeUser* user = users ? find_user(*users, place.row.name, place.agent.id) : nullptr;
@@ -114,7 +114,7 @@ bool is_rejected_soon(Client& client, const VolumePlace& place) {
 
 // A new disk lacks the identities of its volumes, so the masters must be told to use what was
 // restored there. That concerns all volumes of an instance.
-Result<void> adopt_restored_volumes(Client& client, const BackupParts& parts) {
+Result<void> adopt_restored_volumes(CliClient& client, const BackupParts& parts) {
   const auto known = learn_volumes(client);
   if (!known) return known.error();
   std::set<std::string> instances;
@@ -148,7 +148,7 @@ Result<void> adopt_restored_volumes(Client& client, const BackupParts& parts) {
 }
 
 int cmd_restore_volumes(const VolumeScope& scope, VolumeBackupOptions options) {
-  auto client = Client::open(scope.client);
+  auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
   auto parts = find_backup_parts(**client, scope, options, "");
   if (!parts) return fail(parts.error());

@@ -43,7 +43,7 @@ Result<void> check_name_of_copy(const std::string& name) {
                   name, length_max)};
 }
 
-Result<std::string> snapshot_by_plugin(Client& client, const VolumePlace& place,
+Result<std::string> snapshot_by_plugin(CliClient& client, const VolumePlace& place,
                                        const std::string& name) {
   const wire::ChangeVolume request{.name = place.row.name,
                                    .action = wire::VolumeAction::snapshot,
@@ -58,7 +58,7 @@ Result<std::string> snapshot_by_plugin(Client& client, const VolumePlace& place,
 }
 
 int cmd_snapshot(const VolumeScope& scope, const CopyVolumeOptions& options) {
-  auto client = Client::open(scope.client);
+  auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
   const auto known = learn_volumes(**client);
   if (!known) return fail(known.error());
@@ -94,7 +94,7 @@ int cmd_snapshot(const VolumeScope& scope, const CopyVolumeOptions& options) {
 
 int cmd_copy_volume(const VolumeScope& scope, const CopyVolumeOptions& options) {
   if (auto named = check_name_of_copy(options.name); !named) return fail(named.error());
-  auto client = Client::open(scope.client);
+  auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
   const auto known = learn_volumes(**client);
   if (!known) return fail(known.error());
@@ -135,7 +135,7 @@ int cmd_copy_volume(const VolumeScope& scope, const CopyVolumeOptions& options) 
 }
 
 // Older masters cannot decode the action, so they get the deployment that it stands for.
-Result<wire::Deployed> grow_by_deployment(Client& client,
+Result<wire::Deployed> grow_by_deployment(CliClient& client,
                                           const wire::ChangeServiceRequest& request) {
   const auto service = record_of(client, request.name);
   const ServiceVersion* version = service ? find_version(*service, service->current) : nullptr;
@@ -148,7 +148,7 @@ Result<wire::Deployed> grow_by_deployment(Client& client,
 }
 
 int cmd_grow(const VolumeScope& scope, const CopyVolumeOptions& options) {
-  auto client = Client::open(scope.client);
+  auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
   const auto known = learn_volumes(**client);
   if (!known) return fail(known.error());

@@ -51,7 +51,7 @@ void hide_moved_volumes(VolumesOfAgents& answers, const std::vector<VolumeUser>&
   }
 }
 
-Result<bool> remove_external_volume(Client& client, const KnownVolumes& known,
+Result<bool> remove_external_volume(CliClient& client, const KnownVolumes& known,
                                     const std::string& wanted, const std::string& name) {
   const wire::VolumeRow* meant = find_meant_external(known.answers, wanted, name);
   if (meant == nullptr) return false;

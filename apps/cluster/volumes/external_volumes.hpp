@@ -14,7 +14,7 @@ void hide_moved_volumes(VolumesOfAgents&, const std::vector<VolumeUser>&);
 
 // Deletes the external volume with this name, unless a task of any agent uses it or an instance
 // needs it. Returns false if the name does not stand for one.
-Result<bool> remove_external_volume(Client&, const KnownVolumes&, const std::string& agent,
+Result<bool> remove_external_volume(CliClient&, const KnownVolumes&, const std::string& agent,
                                     const std::string& name);
 
 }  // namespace cluster::app

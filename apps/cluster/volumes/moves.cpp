@@ -21,7 +21,7 @@ struct MoveOptions {
 
 constexpr auto move_look_pause = std::chrono::milliseconds(200);
 
-Result<VolumeUser> find_moved_instance(Client& client, const std::string& name) {
+Result<VolumeUser> find_moved_instance(CliClient& client, const std::string& name) {
   const auto users = find_users(client);
   if (!users) return users.error();
   for (const VolumeUser& user : *users) {
@@ -42,7 +42,7 @@ std::string text_of_step(const VolumeMove& move) {
 }
 
 // Returns the exit code. A new leader goes on with the move, so this waits for one.
-int follow_move(Client& client, const VolumeUser& user) {
+int follow_move(CliClient& client, const VolumeUser& user) {
   std::string shown;
   for (;; std::this_thread::sleep_for(move_look_pause)) {
     const auto services =
@@ -72,7 +72,7 @@ int follow_move(Client& client, const VolumeUser& user) {
 }
 
 int cmd_move_volume(const VolumeScope& scope, const MoveOptions& options) {
-  auto client = Client::open(scope.client);
+  auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
   const auto user = find_moved_instance(**client, options.volume);
   if (!user) return fail(user.error());
@@ -120,7 +120,7 @@ void add_volume_moves(CliCommand volumes, const std::shared_ptr<VolumeScope>& sc
       "it.");
 }
 
-Result<std::string> service_that_leaves(Client& client, const AgentId& agent) {
+Result<std::string> service_that_leaves(CliClient& client, const AgentId& agent) {
   const auto services = client.ask<wire::ServiceRows>(wire::GetServices{.volumes = true});
   // Earlier masters know no services, and not every operator of machines may see them.
   if (!services && services.error().code == Errc::no_leader) return services.error();

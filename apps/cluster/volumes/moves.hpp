@@ -13,6 +13,6 @@ void add_volume_moves(CliCommand volumes, const std::shared_ptr<VolumeScope>&);
 
 // Returns a service whose volumes are moving away from the agent, or have to because it drains;
 // empty if there is none.
-Result<std::string> service_that_leaves(Client&, const AgentId&);
+Result<std::string> service_that_leaves(CliClient&, const AgentId&);
 
 }  // namespace cluster::app

@@ -56,7 +56,7 @@ int cmd_use_volume(const VolumeScope& scope, const UseVolumeOptions& options) {
   if (options.on.empty() && !options.is_empty) {
     return fail(Error{Errc::invalid_argument, "choose a copy with --on AGENT, or write --empty"});
   }
-  auto client = Client::open(scope.client);
+  auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
   const auto known = learn_volumes(**client);
   if (!known) return fail(known.error());
@@ -111,7 +111,7 @@ int cmd_assign_volume(const VolumeScope& scope, const AssignVolumeOptions& optio
                                                : rules::problem_of_role(options.role);
     if (!problem.empty()) return fail(Error{Errc::invalid_argument, std::move(problem)});
   }
-  auto client = Client::open(scope.client);
+  auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
   auto known = learn_volumes(**client);
   if (!known) return fail(known.error());

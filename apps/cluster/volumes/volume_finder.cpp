@@ -43,7 +43,7 @@ std::vector<VolumePlace> places_named(const KnownVolumes& known, const std::stri
 
 }  // namespace
 
-Result<std::vector<VolumeUser>> find_users(Client& client) {
+Result<std::vector<VolumeUser>> find_users(CliClient& client) {
   const auto services = client.ask<wire::ServiceRows>(wire::GetServices{.volumes = true});
   if (!services) return services.error();
   std::vector<VolumeUser> users;
@@ -83,14 +83,14 @@ bool is_wanted_agent(const AgentRecord& agent, const std::string& wanted) {
   return wanted.empty() || agent.id.value() == wanted || agent.hostname == wanted;
 }
 
-Result<VolumesOfAgents> ask_for_volumes(Client& client, const std::string& agent) {
+Result<VolumesOfAgents> ask_for_volumes(CliClient& client, const std::string& agent) {
   auto answers = ask_agents<wire::VolumeRows>(client, wire::GetVolumes{}, measuring_max);
   if (answers)
     std::erase_if(*answers, [&](const auto& one) { return !is_wanted_agent(one.agent, agent); });
   return answers;
 }
 
-Result<KnownVolumes> learn_volumes(Client& client) {
+Result<KnownVolumes> learn_volumes(CliClient& client) {
   auto answers = ask_for_volumes(client, {});
   if (!answers) return answers.error();
   auto users = find_users(client);
@@ -151,7 +151,7 @@ Result<void> check_local(const VolumePlace& place) {
                            place.row.driver, place.row.name)};
 }
 
-Result<void> remove_at(Client& client, const AgentRecord& agent, const std::string& volume) {
+Result<void> remove_at(CliClient& client, const AgentRecord& agent, const std::string& volume) {
   const auto removed = when_released([&] {
     return client.admin().ask_at(agent.endpoint, wire::RemoveVolume{volume}, measuring_max).get();
   });

@@ -19,7 +19,7 @@ inline constexpr Duration measuring_max = std::chrono::minutes(2);
 
 // The options that `cluster volumes` shares with its subcommands.
 struct VolumeScope {
-  ClientOptions client;
+  ConnectOptions client;
   std::string agent;  // An id or host name; empty: all agents.
 };
 
@@ -31,7 +31,7 @@ struct VolumeUser {
 };
 
 // Returns the users of the volumes that the masters know, first those that need them.
-Result<std::vector<VolumeUser>> find_users(Client&);
+Result<std::vector<VolumeUser>> find_users(CliClient&);
 // Returns null if nobody is known. Other agents may have an earlier volume of the same instance.
 const VolumeUser* find_user(const std::vector<VolumeUser>&, const std::string& volume,
                             const AgentId&);
@@ -39,7 +39,7 @@ const VolumeUser* find_user(const std::vector<VolumeUser>&, const std::string& v
 const VolumeUser* find_user(const std::vector<VolumeUser>&, const std::string& volume);
 
 using VolumesOfAgents = std::vector<AnswerOfAgent<wire::VolumeRows>>;
-Result<VolumesOfAgents> ask_for_volumes(Client&, const std::string& agent);
+Result<VolumesOfAgents> ask_for_volumes(CliClient&, const std::string& agent);
 
 // The volumes of all agents, and their users. Agents measure their volumes to answer, so a command
 // asks only once.
@@ -47,7 +47,7 @@ struct KnownVolumes {
   VolumesOfAgents answers;
   std::vector<VolumeUser> users;
 };
-Result<KnownVolumes> learn_volumes(Client&);
+Result<KnownVolumes> learn_volumes(CliClient&);
 // `wanted` is an id or a host name; empty: any agent.
 bool is_wanted_agent(const AgentRecord&, const std::string& wanted);
 
@@ -68,6 +68,6 @@ Result<std::vector<VolumePlace>> find_volumes(const KnownVolumes&, const std::st
 // Fails for an external volume, whose files no agent keeps.
 Result<void> check_local(const VolumePlace&);
 
-Result<void> remove_at(Client&, const AgentRecord&, const std::string& volume);
+Result<void> remove_at(CliClient&, const AgentRecord&, const std::string& volume);
 
 }  // namespace cluster::app

@@ -102,7 +102,7 @@ Listing volume_table(const VolumesOfAgents& answers, const std::vector<VolumeUse
   return list;
 }
 
-int remove_volume(Client& client, const VolumesOptions& options) {
+int remove_volume(CliClient& client, const VolumesOptions& options) {
   const std::string& name = options.remove;
   const auto known = learn_volumes(client);
   if (!known) return fail(known.error());
@@ -130,7 +130,7 @@ int remove_volume(Client& client, const VolumesOptions& options) {
 }
 
 int cmd_volumes(const VolumesOptions& options) {
-  auto client = Client::open(options.client);
+  auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   if (!options.remove.empty()) return remove_volume(**client, options);
   auto answers = ask_for_volumes(**client, options.agent);

@@ -5,7 +5,7 @@
 #include <array>
 #include <string_view>
 
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/task_settings.hpp"
 
 namespace cluster {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/task_settings.hpp"
 
 namespace cluster {

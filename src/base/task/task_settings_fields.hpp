@@ -3,9 +3,9 @@
 // only.
 #pragma once
 
-#include "base/fields.hpp"
 #include "base/shape.hpp"
 #include "base/task/task_class_words.hpp"
+#include "cluster/fields.hpp"
 #include "cluster/task_settings.hpp"
 
 namespace cluster {

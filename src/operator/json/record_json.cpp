@@ -3,10 +3,10 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/fields.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "base/text/json_text.hpp"
 #include "base/text/text_values.hpp"
+#include "cluster/fields.hpp"
 #include "operator/json/json_parts.hpp"
 #include "operator/lists/lists.hpp"
 #include "operator/lists/text.hpp"

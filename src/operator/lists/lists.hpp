@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/fields.hpp"
+#include "cluster/fields.hpp"
 #include "model/records.hpp"
 #include "operator/lists/listing.hpp"
 #include "wire/access_messages.hpp"

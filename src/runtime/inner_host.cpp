@@ -1,29 +1,29 @@
-#include "node/inner_host.hpp"
+#include "runtime/inner_host.hpp"
 
 #include <utility>
 
-namespace cluster::node {
+namespace cluster::runtime {
 namespace {
 
 class NodeThread final : public Executor {
  public:
-  explicit NodeThread(runtime::Host& host) : host_(host) {}
+  explicit NodeThread(Host& host) : host_(host) {}
   void execute(Callback callback) override { host_.post(std::move(callback)); }
   bool is_current() const override { return host_.on_node_thread(); }
 
  private:
-  runtime::Host& host_;
+  Host& host_;
 };
 
 }  // namespace
 
-InnerHost::InnerHost(runtime::Host& outer) : outer_(outer) {
+InnerHost::InnerHost(Host& outer) : outer_(outer) {
   bool delivers_there = false;
-  runtime::run_on_node(outer, [&] { delivers_there = outer.delivery()->is_current(); });
+  run_on_node(outer, [&] { delivers_there = outer.delivery()->is_current(); });
   delivery_ = delivers_there ? outer.delivery() : std::make_shared<NodeThread>(outer);
 }
 
-void InnerHost::retire(runtime::Host& outer, Runtime inner) {
+void InnerHost::retire(Host& outer, Runtime inner) {
   const bool has_background = static_cast<InnerHost&>(inner.host()).has_background_;
   // A callback that runs now may post another one.
   auto end = [&outer, inner = std::move(inner)]() mutable {
@@ -34,4 +34,4 @@ void InnerHost::retire(runtime::Host& outer, Runtime inner) {
   outer.post_background([&outer, end = std::move(end)]() mutable { outer.post(std::move(end)); });
 }
 
-}  // namespace cluster::node
+}  // namespace cluster::runtime

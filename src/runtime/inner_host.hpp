@@ -9,19 +9,17 @@
 #include "cluster/runtime.hpp"
 #include "runtime/host.hpp"
 
-namespace cluster::node {
+namespace cluster::runtime {
 
-class InnerHost final : public runtime::Host {
+class InnerHost final : public Host {
  public:
-  explicit InnerHost(runtime::Host& outer);
+  explicit InnerHost(Host& outer);
 
   // Returns the host as a runtime, for parts that are opened on one. `outer` must outlive it.
-  static Runtime make_runtime(runtime::Host& outer) {
-    return Runtime(std::make_unique<InnerHost>(outer));
-  }
+  static Runtime make_runtime(Host& outer) { return Runtime(std::make_unique<InnerHost>(outer)); }
   // Destroys `inner` after everything that is queued for the node thread has run, including
   // background work.
-  static void retire(runtime::Host& outer, Runtime inner);
+  static void retire(Host& outer, Runtime inner);
 
   Time now() const override { return outer_.now(); }
   WallTime wall_now() const override { return outer_.wall_now(); }
@@ -38,10 +36,10 @@ class InnerHost final : public runtime::Host {
   void post_group(Callback group) override { outer_.post_group(std::move(group)); }
   void finish_groups() override { outer_.finish_groups(); }
   const std::shared_ptr<Executor>& delivery() const override { return delivery_; }
-  std::unique_ptr<runtime::Alarm> make_alarm(std::function<void()> on_wake) override {
+  std::unique_ptr<Alarm> make_alarm(std::function<void()> on_wake) override {
     return outer_.make_alarm(std::move(on_wake));
   }
-  runtime::Transport& transport() override { return outer_.transport(); }
+  Transport& transport() override { return outer_.transport(); }
   const Logger& logger() const override { return outer_.logger(); }
   std::uint64_t random_seed() override { return outer_.random_seed(); }
   Metrics metrics() const override { return outer_.metrics(); }
@@ -50,9 +48,9 @@ class InnerHost final : public runtime::Host {
   bool is_forked() const override { return outer_.is_forked(); }
 
  private:
-  runtime::Host& outer_;
+  Host& outer_;
   std::shared_ptr<Executor> delivery_;
   std::atomic<bool> has_background_ = false;
 };
 
-}  // namespace cluster::node
+}  // namespace cluster::runtime

@@ -9,8 +9,8 @@
 //     CLUSTER_FIELDS(job | may_be_empty, limit)
 //   };
 //
-// shape.hpp makes a description from this list that ordinary functions can follow at run time.
-// `CLUSTER_FIELDS_OF` lists the members from outside, for structs of the public headers.
+// The library derives its encodings, the records of its bindings and its OpenAPI document from
+// these lists. Programs do not need this header.
 #pragma once
 
 #include <array>
@@ -37,7 +37,7 @@ struct Fields;  // See CLUSTER_FIELDS_OF.
 struct FieldNote {
   bool is_lenient = false;  // Readers accept an empty id, or any amount.
   std::string_view name{};  // Its name in encoded messages, if that differs.
-  // A later format of the cluster's state added this member and those after it. See digest.hpp.
+  // A later format of the cluster's state added this member and those after it.
   bool is_added = false;
 };
 inline constexpr FieldNote added_later{.is_added = true};

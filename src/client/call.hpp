@@ -1,0 +1,124 @@
+// The context of one call of a `Client`: its connection, token, deadline and cancellation. Each
+// method of `Client` is a coroutine on the node thread that takes a `Call` and its data by value:
+//
+//   Op<void> remove_secret_call(Call call, std::string name, ChangeOptions options) {
+//     const wire::RemoveSecretRequest request{name};
+//     co_return co_await call.change<void>(request, options);
+//   }
+//   Op<void> Client::remove_secret(std::string name, ChangeOptions options) const {
+//     return calls::start(*this, calls::remove_secret_call, std::move(name), std::move(options));
+//   }
+//
+// Once the call is cancelled, timed out or closed, all operations here fail with `ended()`, so a
+// loop must return on that.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "admin/agent_target.hpp"
+#include "admin/client.hpp"
+#include "cluster/client/options.hpp"
+#include "cluster/op.hpp"
+#include "runtime/host.hpp"
+#include "wire/admin_body.hpp"
+
+namespace cluster::calls {
+
+// A request that has been sent. `Answer` is the type of its response: `void` accepts every one, and
+// `wire::AdminBody` yields it as it is.
+template <class Answer>
+class [[nodiscard]] Response {
+ public:
+  explicit Response(Op<wire::AdminBody> op) : op_(std::move(op)) {}
+
+  Result<Answer> get() { return convert(op_.get()); }  // Only inside `Call::blocking`.
+
+  bool await_ready() const { return op_.await_ready(); }
+  void await_suspend(std::coroutine_handle<> awaiting) { op_.await_suspend(awaiting); }
+  Result<Answer> await_resume() { return convert(op_.await_resume()); }
+
+ private:
+  static Result<Answer> convert(Result<wire::AdminBody> body) {
+    if constexpr (std::is_void_v<Answer>) {
+      if (!body) return std::move(body).error();
+      return {};
+    } else if constexpr (std::is_same_v<Answer, wire::AdminBody>) {
+      return body;
+    } else {
+      return admin::expect<Answer>(std::move(body));
+    }
+  }
+
+  Op<wire::AdminBody> op_;
+};
+
+class Connection;
+
+// A handle that is cheap to copy. Any thread may use it, and its operations complete on the node
+// thread. A `timeout` of 0 means `timeout()` plus the `wait` of the request.
+class Call {
+ public:
+  Call(std::shared_ptr<Connection>, const CallOptions&, std::string token);
+
+  // Asks the leader, and repeats the request after a failover.
+  template <class Answer>
+  Response<Answer> ask(wire::AdminBody request, Duration timeout = {}) const {
+    return Response<Answer>(ask_leader(std::move(request), timeout));
+  }
+  // The same for a change, which the leader applies once and only at the expected revision. If the
+  // masters do not support it yet, as in their first seconds, it is repeated until `timeout()`.
+  template <class Answer>
+  Response<Answer> change(wire::AdminBody request, const ChangeOptions& options) const {
+    return Response<Answer>(send_change(std::move(request), options));
+  }
+  // Asks the process at this endpoint, once.
+  template <class Answer>
+  Response<Answer> ask_at(const Endpoint& at, wire::AdminBody request,
+                          Duration timeout = {}) const {
+    return Response<Answer>(send_to(at, std::move(request), timeout));
+  }
+  // Asks an agent once, directly or through a master.
+  template <class Answer>
+  Response<Answer> ask_agent(const admin::AgentTarget& agent, wire::AdminBody request,
+                             Duration timeout = {}) const {
+    return Response<Answer>(send_to(agent, std::move(request), timeout));
+  }
+
+  Op<void> sleep(Duration) const;
+  // Runs work that uses files or other programs on a thread of its own, and completes when it has
+  // returned, so it may refer to the coroutine's variables. It must return soon after `ended()`.
+  Op<void> blocking(std::function<Result<void>()> work) const;
+
+  std::optional<Error> ended() const;  // `cancelled`, `timed_out` or `closed`.
+  // Returns a call without deadline and cancellation, for cleanup and for work in the background.
+  Call detached() const;
+  // Returns a call with the same deadline that `stop` also cancels.
+  Call until(std::stop_token stop) const;
+
+  Duration timeout() const;               // `ClientOptions::timeout`
+  std::vector<Endpoint> masters() const;  // Those that are known.
+  std::optional<Endpoint> socket() const;
+  const std::string& token() const;
+  // Fails if `what` would pass a network in plain text.
+  Result<void> check_privacy(const std::string& what) const;
+  runtime::Host& host() const;  // For the time and random seeds. It delivers on the node thread.
+
+ private:
+  struct State;
+
+  Op<wire::AdminBody> ask_leader(wire::AdminBody, Duration timeout) const;
+  Op<wire::AdminBody> send_change(wire::AdminBody, const ChangeOptions&) const;
+  Op<wire::AdminBody> send_to(const Endpoint&, wire::AdminBody, Duration timeout) const;
+  Op<wire::AdminBody> send_to(const admin::AgentTarget&, wire::AdminBody, Duration timeout) const;
+
+  std::shared_ptr<State> state_;
+};
+
+}  // namespace cluster::calls

@@ -1,0 +1,1 @@
+cluster_layer(jobfile COLD LINK cluster_model cluster_schedules NEEDS fmt json tomlpp)
