@@ -5,11 +5,13 @@ import contextlib
 import copy
 import os
 import pathlib
+import re
 import shutil
 import signal
 
 import installation
 import local_mesos
+import steps
 import upgrade_release
 from local_mesos import Cluster, Failure, Operator, until
 from upgrade_workload import Workload, expect, succeeded_jobs
@@ -84,6 +86,16 @@ class Upgrade:
                    "the processes of the tasks")
         print(f"{step}: {len(self.processes)} tasks keep their processes, none of {requests} requests failed", flush=True)
 
+    def await_newest_format(self) -> None:
+        source = (steps.ROOT / "src/registry/state/format.cpp").read_text()
+        [newest] = re.findall(r"define CLUSTER_STATE_FORMAT (\d+)", source)
+        until(lambda: re.search(rf"^cluster_registry_format\b.* {newest}$", self.new.run("metrics"), re.M), 150,
+              f"the state has format {newest}")
+        self.check(f"format {newest} is in use")
+        for cli in (self.old, self.new):
+            output = cli.run("run", "--cpus", "0.01", "--volume", "late:/data", "--", "echo", "hello")
+            expect(output.strip(), "hello", "the output of a new task on an old agent")
+
     def retire_old_tasks(self) -> None:
         """New agents control the tasks of old supervisors."""
         cli, workload = self.new, self.workload
@@ -122,6 +134,7 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
         upgrade.new.run("members", "transfer", first.removeprefix("master-"))
         upgrade.check(f"{first} leads")
         upgrade.replace(last)
+        upgrade.await_newest_format()
         for agent in cluster.daemons("agents"):
             upgrade.replace(agent["name"])
         upgrade.retire_old_tasks()
