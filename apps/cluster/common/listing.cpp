@@ -5,8 +5,8 @@
 
 namespace cluster::app {
 
-void Listing::print(bool as_json) const {
-  const std::string text = as_json ? json() : table();
+void print(const Listing& list, bool as_json) {
+  const std::string text = as_json ? list.json() : list.table();
   std::fwrite(text.data(), 1, text.size(), stdout);
 }
 

@@ -11,8 +11,6 @@
 
 namespace cluster::rules {
 
-inline constexpr std::size_t secret_size_max = 64u << 10;  // A value has at most this many bytes.
-
 // A name has one or more parts with '/' between them, each of which could be an id: "db-password",
 // "web/db-password". `what` begins the sentence, for example "the secret's name".
 inline std::string problem_of_secret_name(std::string_view what, std::string_view name) {

@@ -9,35 +9,24 @@
 #include <string_view>
 
 #include "cluster/resources.hpp"
+#include "cluster/rules.hpp"
 #include "cluster/task.hpp"
 
 namespace cluster::rules {
 
-inline constexpr std::size_t name_length_max = 255;
 // Together with a task's id it must fit a key of the agent's checkpoint.
 inline constexpr std::size_t framework_id_length_max = 200;
 inline constexpr std::size_t text_length_max = 1024;  // For names that are only displayed.
-inline constexpr Duration kill_grace_max = std::chrono::hours(1);
-inline constexpr std::uint32_t instances_max = 10'000;  // In one stage.
-inline constexpr std::uint32_t array_tasks_max = 1'000'000;
-inline constexpr std::uint32_t attempts_limit = 1'000;
 // A log entry holds 1 MiB; the rest is for the other fields of the command that carries the spec.
 inline constexpr std::size_t spec_size_max = (1u << 20) - (64u << 10);
 // Large specs of jobs are compressed in the log. An operator's request has this room for one.
 inline constexpr std::size_t job_size_max = (8u << 20) - (64u << 10);
 inline constexpr std::size_t agent_text_max = 64u << 10;
-inline constexpr Scalar scalar_max = Scalar::thousandths(100'000'000'000'000);
-// The largest weight of a role. Every replica applies it, so it may change only together with the
-// state's format (src/registry/state/format.hpp).
-inline constexpr Scalar weight_max = Scalar::whole(1'000'000);
 
 // The framework of tasks that an agent's own process launches. No other framework may have this id.
 inline constexpr std::string_view host_framework = ".host";
 
-// True if `text` can name a task, job, stage or agent: 1 to 255 of [A-Za-z0-9._-], and not "." or
-// "..", because ids become directory names.
-bool is_id(std::string_view text);
-// The same for a framework, whose id must be shorter.
+// Like `is_id`, for a framework, whose id must be shorter.
 bool is_framework_id(std::string_view text);
 
 // `what` begins the sentence, for example "the task's id".
@@ -56,8 +45,6 @@ inline std::string_view role_around(std::string_view role) {
   const std::size_t end = role.rfind('/');
   return end == std::string_view::npos ? std::string_view() : role.substr(0, end);
 }
-// True if `role` is `outer` or lies within it. Every role lies within the empty one.
-bool is_role_within(std::string_view role, std::string_view outer);
 std::string problem_of_text(std::string_view what, std::string_view text);
 std::string problem_of_environment(std::string_view what, const Command&);
 // Also checks its environment. The command may be missing if the task has an image, which has one,

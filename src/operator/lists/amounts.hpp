@@ -3,18 +3,16 @@
 
 #include <map>
 #include <string>
-#include <string_view>
 
 #include "cluster/resources.hpp"
-#include "cluster/result.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::operators {
 
 // Unlike `Resources`, they can be 0: nothing of a resource is a limit, too.
 using Amounts = std::map<std::string, Scalar>;
 
-std::string amounts_text(const Amounts&);
-// Accepts what `Resources::parse` does, except ranges and sets, and "none" for no amounts.
-Result<Amounts> parse_amounts(std::string_view text);
+using cluster::amounts_text;
+using cluster::parse_amounts;
 
 }  // namespace cluster::operators

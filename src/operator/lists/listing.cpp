@@ -10,7 +10,7 @@
 #include "operator/json/object_json.hpp"
 #include "operator/lists/text.hpp"
 
-namespace cluster::operators {
+namespace cluster {
 namespace {
 
 std::string cell_text(const Cell& cell) {
@@ -31,14 +31,14 @@ std::string cell_text(const Cell& cell) {
   return labels.empty() ? "-" : labels;
 }
 
-Json json_of_cell(const Cell& cell) {
+operators::Json json_of_cell(const Cell& cell) {
   if (auto* text = std::get_if<std::string>(&cell.value)) return *text;
   if (auto* number = std::get_if<std::int64_t>(&cell.value)) return *number;
   if (auto* real = std::get_if<double>(&cell.value)) return *real;
   if (auto* truth = std::get_if<bool>(&cell.value)) return *truth;
   if (auto* labels = std::get_if<Cell::Labels>(&cell.value)) return *labels;
   if (auto* structure = std::get_if<Cell::Structure>(&cell.value)) {
-    return json_from<Json>(structure->json);
+    return json_from<operators::Json>(structure->json);
   }
   return nullptr;
 }
@@ -59,9 +59,9 @@ std::size_t width_of(const std::string& text) {
 
 }  // namespace
 
-Json json_of(const Listing& list, std::size_t row) {
+operators::Json operators::json_of(const Listing& list, std::size_t row) {
   const std::vector<Column>& columns = list.columns();
-  Json object = Json::object();
+  operators::Json object = operators::Json::object();
   for (std::size_t c = 0; c < columns.size(); ++c) {
     object[columns[c].key] = json_of_cell(list.rows().at(row)[c]);
   }
@@ -100,11 +100,14 @@ std::string Listing::table() const {
 }
 
 std::string Listing::json() const {
-  Json list = Json::array();
-  for (std::size_t row = 0; row < rows_.size(); ++row) list.push_back(json_of(*this, row));
+  operators::Json list = operators::Json::array();
+  for (std::size_t row = 0; row < rows_.size(); ++row)
+    list.push_back(operators::json_of(*this, row));
   return printed(list, 2) + "\n";
 }
 
-std::string Listing::json_row(std::size_t index) const { return text_of(json_of(*this, index)); }
+std::string Listing::json_row(std::size_t index) const {
+  return operators::text_of(operators::json_of(*this, index));
+}
 
-}  // namespace cluster::operators
+}  // namespace cluster

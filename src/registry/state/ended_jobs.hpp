@@ -12,13 +12,14 @@
 #include <string_view>
 #include <utility>
 
+#include "cluster/rules.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster {
 
 // This document replaces `RegistryLimits::ended_jobs_kept` with a decimal number.
 inline constexpr const char* job_history_document = "settings/job-history";
-inline constexpr std::size_t job_history_max = 10'000;
+using rules::job_history_max;
 // Returns none unless the text is a number from 1 to `job_history_max`.
 std::optional<std::size_t> parse_job_history(std::string_view);
 

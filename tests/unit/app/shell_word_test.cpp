@@ -1,5 +1,4 @@
-#include "shell_word.hpp"
-
+#include "cluster/text.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::app {

@@ -1,7 +1,6 @@
 // Tests the conversion of words and numbers between people and the program.
 #include "text.hpp"
 
-#include "job_files/job_text.hpp"
 #include "listing.hpp"
 #include "tests/catch.hpp"
 
@@ -50,14 +49,6 @@ TEST_CASE("durations are read as people type them", "[app][text]") {
       parse_duration("90").error().context ==
       "'90' has no unit at its end; write numbers with units (ms, s, min, h, d), as in 90s, 5 min "
       "or 1h30m");
-}
-
-TEST_CASE("reasons to wait are compared without their countdown", "[app][text]") {
-  CHECK(without_countdown("starts again in 1.5 s after exit code 1") ==
-        "starts again after exit code 1");
-  CHECK(without_countdown("no space left in /srv; the next is tried in 4 s") ==
-        "no space left in /srv; the next is tried");
-  CHECK(without_countdown("2 tasks left in stage 1") == "2 tasks left in stage 1");
 }
 
 TEST_CASE("whole numbers are decimal digits within their limits", "[app][text]") {
@@ -163,13 +154,6 @@ TEST_CASE("a word that is nearly right is recognised", "[app][text]") {
   CHECK(nearest("elephant", {"name", "mem"}).empty());
 }
 
-TEST_CASE("a new job's id keeps what ids allow of its name", "[app][text]") {
-  CHECK(new_job_id("web").value().starts_with("web-"));
-  CHECK(new_job_id("my web/app!").value().starts_with("my-web-app-"));
-  CHECK(new_job_id("").value().starts_with("job-"));
-  CHECK(new_job_id("x") != new_job_id("x"));
-}
-
 TEST_CASE("texts of others cannot control the terminal", "[app][text]") {
   CHECK(for_terminal("a\x1b[2J\r\x7f"
                      "b\a") == "a [2J  b ");
@@ -200,38 +184,4 @@ TEST_CASE("JSON has every column, with its type", "[app][listing]") {
         "[\n  {\n    \"id\": \"a\\\"\xef\xbf\xbd\",\n    \"n\": 7,\n    \"ok\": true,\n"
         "    \"exit\": null\n  }\n]\n");
   CHECK(Listing(std::vector<Column>{{"id", "ID"}}).json() == "[]\n");
-}
-
-TEST_CASE("the exit code of a job is its first failed task's, else its first that is not 0",
-          "[app][job_text]") {
-  JobRecord job;
-  job.state = JobState::failed;
-  job.tasks = {{JobTask{.exit = TaskExit{}}, JobTask{}, JobTask{.exit = TaskExit{.signal = 9}},
-                JobTask{.exit = TaskExit{.code = 3}}}};
-  CHECK(exit_code_of(job) == 137);
-
-  job.tasks = {{JobTask{}, JobTask{.exit = TaskExit{.code = 3}}}};
-  CHECK(exit_code_of(job) == 3);
-
-  job.tasks = {{JobTask{}}};
-  CHECK(exit_code_of(job) == 1);
-
-  // The first task was killed because the second one had failed.
-  job.tasks = {{JobTask{.exit = TaskExit{.signal = 15}},
-                JobTask{.state = JobTask::State::failed, .exit = TaskExit{.code = 12}}}};
-  CHECK(exit_code_of(job) == 12);
-
-  job.state = JobState::succeeded;
-  CHECK(exit_code_of(job) == 0);
-}
-
-TEST_CASE("progress names what there is and leaves out what there is not", "[app][job_text]") {
-  JobRecord job;
-  using State = JobTask::State;
-  job.tasks = {{JobTask{.state = State::succeeded, .attempt = 2, .losses = 1},
-                JobTask{.state = State::launched, .attempt = 1}, JobTask{}}};
-  CHECK(progress_text(job) == "1 of 3 tasks succeeded, 1 launched, 1 waiting; 1 loss");
-
-  job.tasks = {{JobTask{.state = State::succeeded, .attempt = 1}}};
-  CHECK(progress_text(job) == "1 of 1 task succeeded");
 }

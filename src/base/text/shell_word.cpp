@@ -1,8 +1,9 @@
-#include "shell_word.hpp"
-
+// Quotes words in commands that are printed for users to copy.
 #include <algorithm>
 
-namespace cluster::app {
+#include "cluster/text.hpp"
+
+namespace cluster {
 namespace {
 
 bool is_literal_in_shell(char c) {
@@ -27,4 +28,4 @@ std::string shell_word(std::string_view text) {
   return word + "'";
 }
 
-}  // namespace cluster::app
+}  // namespace cluster

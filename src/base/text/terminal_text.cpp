@@ -1,14 +1,12 @@
-#include "operator/lists/text.hpp"
-
+// Formats values for terminals; cluster/text.hpp declares the functions.
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
 #include <string_view>
 
-#include "base/text/text_encoding.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 
-namespace cluster::operators {
+namespace cluster {
 namespace {
 
 std::string short_number(double value) {
@@ -56,8 +54,6 @@ std::string age_text(Duration age) {
   return short_number(seconds / 86400) + "d";
 }
 
-std::string iso_text(WallTime at) { return utc_text(at); }
-
 std::string for_terminal(std::string text) {
   std::string shown;
   shown.reserve(text.size());
@@ -77,4 +73,4 @@ std::string for_terminal(std::string text) {
   return shown;
 }
 
-}  // namespace cluster::operators
+}  // namespace cluster
