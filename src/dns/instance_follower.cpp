@@ -13,10 +13,10 @@ constexpr Duration catch_up_timeout = std::chrono::seconds(5);
 
 }  // namespace
 
-InstanceFollower::InstanceFollower(runtime::Host& host, admin::Client& client, Observer observer,
+InstanceFollower::InstanceFollower(runtime::Host& host, AskLeader ask_leader, Observer observer,
                                    wire::GetInstances which)
     : host_(host),
-      client_(client),
+      ask_leader_(std::move(ask_leader)),
       observer_(std::move(observer)),
       logger_(host.logger().with_part("dns")),
       request_(std::move(which)),
@@ -31,7 +31,7 @@ void InstanceFollower::catch_up(std::function<void()> done) {
   if (is_denied_) return done();
   wire::GetInstances probe = request_;
   probe.wait = {};
-  client_.ask(std::move(probe), catch_up_timeout)
+  ask_leader_(std::move(probe), catch_up_timeout)
       .then(lifeline_.guard([this, done = std::move(done)](Result<wire::AdminBody> body) {
         const auto rows = admin::expect<wire::InstanceRows>(std::move(body));
         if (!rows || rows->cursor == request_.cursor) return done();
@@ -48,7 +48,7 @@ void InstanceFollower::finish_catch_ups() {
 void InstanceFollower::ask() {
   alarm_->set(time_never);
   is_denied_ = false;
-  client_.ask(request_, admin::answer_time_max(request_))
+  ask_leader_(request_, admin::answer_time_max(request_))
       .then(lifeline_.guard([this, poll = ++last_poll_](Result<wire::AdminBody> body) {
         if (poll != last_poll_) return;
         take(admin::expect<wire::InstanceRows>(std::move(body)));

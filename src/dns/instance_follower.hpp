@@ -17,13 +17,13 @@ namespace cluster::dns {
 class InstanceFollower {
  public:
   using Observer = std::function<void(const wire::InstanceRows&)>;
+  using AskLeader = std::function<Op<wire::AdminBody>(wire::AdminBody request, Duration timeout)>;
 
   // Calls `observer` with the instances, and again after each change. While no master answers,
-  // nothing is called, so the last known instances remain. `client` must outlive this object.
+  // nothing is called, so the last known instances remain.
   // `which` selects the instances. With `changes` the observer gets only what has changed, where
   // the masters know that.
-  InstanceFollower(runtime::Host&, admin::Client& client, Observer observer,
-                   wire::GetInstances which = {});
+  InstanceFollower(runtime::Host&, AskLeader, Observer observer, wire::GetInstances which = {});
   InstanceFollower(const InstanceFollower&) = delete;
   InstanceFollower& operator=(const InstanceFollower&) = delete;
 
@@ -37,7 +37,7 @@ class InstanceFollower {
   void finish_catch_ups();
 
   runtime::Host& host_;
-  admin::Client& client_;
+  const AskLeader ask_leader_;
   const Observer observer_;
   const Logger logger_;
   wire::GetInstances request_;

@@ -16,13 +16,13 @@ constexpr std::chrono::seconds catch_up_max{10};
 
 }  // namespace
 
-InstanceWorker::InstanceWorker(runtime::Host& host, admin::Client& client, wire::GetInstances which,
-                               Apply apply)
+InstanceWorker::InstanceWorker(runtime::Host& host, dns::InstanceFollower::AskLeader ask_leader,
+                               wire::GetInstances which, Apply apply)
     : host_(host),
       takes_changes_(which.changes),
       follower_(std::make_shared<dns::InstanceFollower>(
-          host, client, [this](const wire::InstanceRows& instances) { add(instances); },
-          std::move(which))),
+          host, std::move(ask_leader),
+          [this](const wire::InstanceRows& instances) { add(instances); }, std::move(which))),
       weak_follower_(follower_),
       thread_(agentlib::start_worker(
           [this, apply = std::move(apply)](const std::stop_token& stop) { work(stop, apply); })) {}

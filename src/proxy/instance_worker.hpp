@@ -10,7 +10,6 @@
 #include <stop_token>
 #include <thread>
 
-#include "admin/client.hpp"
 #include "dns/instance_follower.hpp"
 #include "runtime/host.hpp"
 #include "wire/service_messages.hpp"
@@ -23,9 +22,9 @@ class InstanceWorker {
   // change. If `which` asks for changes, it gets each of them once.
   using Apply = std::function<bool(const wire::InstanceRows&)>;
 
-  // Created on the node thread, where the host must also deliver continuations. `client` must
-  // outlive this object.
-  InstanceWorker(runtime::Host&, admin::Client& client, wire::GetInstances which, Apply apply);
+  // Created on the node thread, where the host must also deliver continuations.
+  InstanceWorker(runtime::Host&, dns::InstanceFollower::AskLeader, wire::GetInstances which,
+                 Apply apply);
   InstanceWorker(const InstanceWorker&) = delete;
   InstanceWorker& operator=(const InstanceWorker&) = delete;
   ~InstanceWorker();  // Waits for `apply`, so it must not run on the node thread.

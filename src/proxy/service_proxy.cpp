@@ -52,8 +52,12 @@ InstanceWorker::Apply apply_here(const ServiceProxyOptions& options, const Logge
 
 ServiceProxy::ServiceProxy(runtime::Host& host, const ServiceProxyOptions& options)
     : client_(host, options.masters, std::nullopt, options.token),
-      worker_(host, client_, {.addressed = true, .changes = true},
-              apply_here(options, host.logger())),
+      worker_(
+          host,
+          [this](wire::AdminBody request, Duration timeout) {
+            return client_.ask(std::move(request), timeout);
+          },
+          {.addressed = true, .changes = true}, apply_here(options, host.logger())),
       barrier_(
           agentlib::service_names_file(options.here.agent_directory),
           [this, logger = host.logger().with_part("services")](const std::stop_token& stop) {

@@ -35,7 +35,7 @@ Result<void> Ingress::prepare() {
   }
   if (const int taken = lock_.take(directory + "/lock", 0600); taken == EWOULDBLOCK) {
     return Error{Errc::already_exists,
-                 "another entrance uses " + directory + "; name another directory with --state"};
+                 "another entrance uses " + directory + "; name another directory"};
   } else if (taken != 0) {
     return Error{Errc::storage, "cannot lock " + directory + "/lock: " + std::strerror(taken)};
   }

@@ -1,16 +1,16 @@
-#include "agent_resources.hpp"
-
+// Parses what an agent offers, with the parts that are reserved for roles.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "base/task/spec_rules.hpp"
 #include "base/text/json_text.hpp"
+#include "cluster/node_setup.hpp"
 
-namespace cluster::app {
+namespace cluster {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using ResourceJson = nlohmann::ordered_json;
 
 constexpr const char* unreserved_role = "*";
 
@@ -20,7 +20,7 @@ Error refuse_offered(std::string why) { return {Errc::invalid_argument, std::mov
 std::string add_offered(OfferedResources& all, const std::string& role, const Resources& part) {
   if (std::string problem = rules::problem_of_role(role); !problem.empty()) return problem;
   if (part.empty()) return {};
-  Resources& sum = role == unreserved_role ? all.free : all.reserved[role];
+  Resources& sum = role == unreserved_role ? all.unreserved : all.reserved[role];
   if (!sum.compatible(part)) return part.to_string() + " has another type than before";
   sum += part;
   return {};
@@ -59,12 +59,12 @@ Result<OfferedResources> parse_offered_text(const std::string& text) {
 }
 
 // Throws if a member is missing or of another type.
-ResourceValue offered_value(const Json& one) {
+ResourceValue offered_value(const ResourceJson& one) {
   const auto type = one.at("type").get<std::string>();
   if (type == "SCALAR") return Scalar::from_double(one.at("scalar").at("value").get<double>());
   if (type == "SET") return one.at("set").at("item").get<Items>();
   Ranges ranges;
-  for (const Json& range : one.at("ranges").at("range")) {
+  for (const ResourceJson& range : one.at("ranges").at("range")) {
     ranges.push_back({.first = range.at("begin").get<std::uint64_t>(),
                       .end = range.at("end").get<std::uint64_t>() + 1});
   }
@@ -79,18 +79,18 @@ bool is_amount(const ResourceValue& value) {
 }
 
 // A role is named in one of two ways.
-std::string offered_role(const Json& one) {
+std::string offered_role(const ResourceJson& one) {
   const auto reservations = one.find("reservations");
   if (reservations == one.end() || reservations->empty()) return one.value("role", unreserved_role);
   return reservations->size() == 1 ? reservations->at(0).at("role").get<std::string>() : "";
 }
 
 Result<OfferedResources> parse_offered_json(const std::string& text) {
-  const Json list = json_from<Json>(text);
+  const ResourceJson list = json_from<ResourceJson>(text);
   if (!list.is_array()) return refuse_offered("it begins like a JSON array, and is none");
   OfferedResources all;
-  for (const Json& one : list) {
-    const std::string what = "entry " + std::to_string(&one - &list[0] + 1) + ": ";
+  for (const ResourceJson& one : list) {
+    const std::string what = "entry " + std::to_string(&one - &list.front() + 1) + ": ";
     try {
       const ResourceValue value = offered_value(one);
       if (!is_amount(value)) return refuse_offered(what + "an amount or a range is below 0");
@@ -98,7 +98,7 @@ Result<OfferedResources> parse_offered_json(const std::string& text) {
       part.set(one.at("name").get<std::string>(), value);
       std::string problem = add_offered(all, offered_role(one), part);
       if (!problem.empty()) return refuse_offered(what + problem);
-    } catch (const Json::exception&) {
+    } catch (const ResourceJson::exception&) {
       return refuse_offered(
           what +
           R"(write {"name": "cpus", "type": "SCALAR", "scalar": {"value": 4}, "role": "eng"})");
@@ -109,10 +109,10 @@ Result<OfferedResources> parse_offered_json(const std::string& text) {
 
 }  // namespace
 
-Result<OfferedResources> parse_offered(const std::string& text) {
+Result<OfferedResources> OfferedResources::parse(const std::string& text) {
   const std::size_t begin = text.find_first_not_of(" \t\n");
   const bool is_json = begin != text.npos && text[begin] == '[';
   return is_json ? parse_offered_json(text) : parse_offered_text(text);
 }
 
-}  // namespace cluster::app
+}  // namespace cluster

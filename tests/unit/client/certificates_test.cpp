@@ -1,4 +1,4 @@
-#include "certificate_store.hpp"
+#include "cluster/certificates.hpp"
 
 #include <cstdlib>
 #include <filesystem>
@@ -8,11 +8,12 @@
 #include "net/tls/certificates.hpp"
 #include "tests/catch.hpp"
 
-namespace cluster::app {
+namespace cluster::certificates_test {
 namespace {
 
 namespace fs = std::filesystem;
 using Catch::Contains;
+using Days = CertificateAuthority::Days;
 
 constexpr Days year{365};
 constexpr Days soon{30};
@@ -27,14 +28,14 @@ std::string read(const std::string& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-class Certificates {
+class CertificateFolder {
  public:
-  Certificates() {
+  CertificateFolder() {
     std::string path = fs::temp_directory_path() / "cluster-certs-XXXXXX";
     REQUIRE(::mkdtemp(path.data()) != nullptr);
     directory = path;
   }
-  ~Certificates() { fs::remove_all(directory); }
+  ~CertificateFolder() { fs::remove_all(directory); }
 
   // Creates an authority and a member's certificate as a machine with a wrong clock would.
   void make(Days begin, Days end) {
@@ -55,8 +56,8 @@ class Certificates {
 
   // Does what the start of a local cluster does.
   void ensure() {
-    REQUIRE(ensure_authority(directory, year, soon));
-    REQUIRE(ensure_certificate(directory, member, year, soon));
+    REQUIRE(CertificateAuthority(directory).replace_if_invalid(year, soon));
+    REQUIRE(CertificateAuthority(directory).ensure_issued(member, year, soon));
   }
 
   std::string chain() const { return read(directory + "/member-1/cert.pem"); }
@@ -71,27 +72,26 @@ class Certificates {
 
 }  // namespace
 
-TEST_CASE("certificates that are good stay", "[app][certs]") {
-  Certificates certificates;
+TEST_CASE("certificates that are good stay", "[certs]") {
+  CertificateFolder certificates;
   certificates.make(Days(-1), Days(300));
   const std::string before = certificates.chain();
   certificates.ensure();
   CHECK(certificates.chain() == before);
 }
 
-TEST_CASE("certificates that end soon or are not valid yet are replaced", "[app][certs]") {
+TEST_CASE("certificates that end soon or are not valid yet are replaced", "[certs]") {
   for (auto [begin, end] : {std::pair{Days(2), Days(300)}, {Days(-300), Days(10)}}) {
-    Certificates certificates;
+    CertificateFolder certificates;
     certificates.make(begin, end);
     certificates.ensure();
     CHECK(certificates.is_good());
   }
 }
 
-TEST_CASE("what an interruption left of an authority or a certificate is replaced",
-          "[app][certs]") {
+TEST_CASE("what an interruption left of an authority or a certificate is replaced", "[certs]") {
   for (const char* lost : {"/ca.pem", "/ca.key", "/member-1/ca.pem", "/member-1/cert.pem"}) {
-    Certificates certificates;
+    CertificateFolder certificates;
     certificates.make(Days(-1), Days(300));
     fs::remove(certificates.directory + lost);
     certificates.ensure();
@@ -99,12 +99,47 @@ TEST_CASE("what an interruption left of an authority or a certificate is replace
   }
 }
 
-TEST_CASE("an authority that is not valid now certifies nobody, and says so", "[app][certs]") {
-  Certificates certificates;
+TEST_CASE("an authority that is not valid now certifies nobody, and says so", "[certs]") {
+  CertificateFolder certificates;
   certificates.make(Days(2), Days(300));
-  auto added = add_certificate(certificates.directory, {.name = "me", .hosts = {}}, year);
+  auto added =
+      CertificateAuthority(certificates.directory).issue({.name = "me", .hosts = {}}, year);
   REQUIRE_FALSE(added);
   CHECK_THAT(added.error().context, Contains("clock"));
 }
 
-}  // namespace cluster::app
+TEST_CASE("a member's folder has usable certificates and the key for secrets", "[certs]") {
+  const CertificateFolder place;
+  const CertificateAuthority authority(place.directory);
+  REQUIRE(authority.create());
+  REQUIRE(ensure_secrets_key(place.directory));
+
+  const std::string folder = authority.issue(member).value();
+
+  const CertificateFiles files = certificates_in(folder);
+  CHECK(validate_certificates(*certificate_files(files)->certificates().value()));
+  CHECK(read_certificate(files.chain).value().names ==
+        std::vector<std::string>{"cluster:member:1", "a"});
+  CHECK(read(secrets_key_in(folder)).size() >= 64);
+  CHECK(read(secrets_key_in(folder)) == read(secrets_key_in(place.directory)));
+  CHECK(authority.issue(member).error().code == Errc::already_exists);
+  CHECK(authority.create().error().code == Errc::already_exists);
+  CHECK(authority.issue({.name = "x/../y"}).error().code == Errc::invalid_argument);
+  CHECK(authority.issue({.kind = member.kind, .name = "one"}).error().code ==
+        Errc::invalid_argument);
+  CHECK(authority.issue({.name = "x"}, Days(0)).error().code == Errc::invalid_argument);
+}
+
+TEST_CASE("a certificate is replaced for a new host, and kept if none can be issued", "[certs]") {
+  CertificateFolder place;
+  place.ensure();
+  const CertificateAuthority authority(place.directory);
+
+  REQUIRE(authority.ensure_issued({.kind = member.kind, .name = "1", .hosts = {"10.0.0.1"}}));
+  fs::remove(place.directory + "/ca.key");
+  CHECK_FALSE(authority.ensure_issued(member));
+
+  CHECK(parse_certificate(place.chain()).value().names.back() == "10.0.0.1");
+}
+
+}  // namespace cluster::certificates_test
