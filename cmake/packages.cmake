@@ -66,7 +66,7 @@ registry, pool their machines' resources and run each other's work. C++
 programs find the package cluster by CMake and link its static libraries;
 C programs find the shared library by pkg-config."
   DEPENDS "libcluster1 (= ${debian_version})"
-          libcapnp-dev capnproto liblmdb-dev libssl-dev libzstd-dev libcctz-dev zlib1g-dev
+          libcapnp-dev capnproto liblmdb-dev libssl-dev libzstd-dev libcctz-dev libyaml-dev zlib1g-dev
           ${llhttp_package}
   SUGGESTS libcluster-tools)
 
@@ -86,6 +86,10 @@ install(TARGETS cluster_supervisor RUNTIME DESTINATION libexec/cluster COMPONENT
 install(CODE "set(bin \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/bin\")
   file(RENAME \"\${bin}/cluster\" \"\${bin}/libcluster\")" COMPONENT tools EXCLUDE_FROM_ALL)
 cluster_install_units(libcluster tools EXCLUDE_FROM_ALL)
+# Where `cluster` is graphviz's program, the scripts fall back to file names.
+foreach(name libcluster cluster)
+  cluster_install_completions(${name} vendor-completions COMPONENT tools EXCLUDE_FROM_ALL)
+endforeach()
 install(DIRECTORY DESTINATION /etc/cluster COMPONENT tools EXCLUDE_FROM_ALL)
 file(READ ${PROJECT_SOURCE_DIR}/apps/cluster/cluster.1 manual)
 string(REPLACE ".TH CLUSTER" ".TH LIBCLUSTER" manual "${manual}")

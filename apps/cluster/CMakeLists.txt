@@ -2,6 +2,27 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 list(FILTER sources EXCLUDE REGEX "/apps/cluster/(main|omitted_commands|jobs/import|sim/[^/]*)\\.cpp$")
 
+# `cluster completion` prints the same scripts that the packages install.
+foreach(shell bash zsh fish)
+  file(READ completion/cluster.${shell} ${shell}_script)
+endforeach()
+configure_file(completion/scripts.cpp.in completion_scripts.cpp @ONLY)
+list(APPEND sources ${CMAKE_CURRENT_BINARY_DIR}/completion_scripts.cpp)
+
+# Further arguments are those of `install`.
+function(cluster_install_completions program zsh_folder)
+  set(bash bash-completion/completions/${program})
+  set(zsh zsh/${zsh_folder}/_${program})
+  set(fish fish/vendor_completions.d/${program}.fish)
+  foreach(shell bash zsh fish)
+    set(script ${PROJECT_BINARY_DIR}/completions/${${shell}})
+    configure_file(${PROJECT_SOURCE_DIR}/apps/cluster/completion/cluster.${shell} ${script} @ONLY)
+    get_filename_component(folder ${${shell}} DIRECTORY)
+    install(FILES ${script} DESTINATION ${CMAKE_INSTALL_DATADIR}/${folder} ${ARGN})
+  endforeach()
+endfunction()
+cluster_install_completions(cluster site-functions COMPONENT program)
+
 # The commands that every build has. Their objects do not depend on CLUSTER_MINIMAL and CLUSTER_ADAPTERS.
 add_library(cluster_commands OBJECT ${sources})
 # Headers of common/ are included by their name alone, others of another folder as folder/name.hpp.
@@ -25,17 +46,17 @@ if(TARGET cluster_sim)
 endif()
 
 foreach(target cluster_commands cluster_app)
-  cluster_needs(${target} PRIVATE cli11 fmt_library json tomlpp)
+  cluster_needs(${target} PRIVATE cli11 fmt_library json)
   set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON)  # Like the libraries.
   cluster_precompiled(${target} cluster_precompiled_library)
   cluster_cold(${target})
   cluster_unity(${target} 0)
 endforeach()
-# CLI11 and toml++ take long to parse, so their users are not compiled with the other sources.
+# CLI11 takes long to parse, so its users are not compiled with the other sources.
 set_target_properties(cluster_commands PROPERTIES UNITY_BUILD_MODE GROUP)
 set(others 0)
 foreach(source IN LISTS sources)
-  file(STRINGS ${source} heavy REGEX "<CLI/|toml_reader.hpp")
+  file(STRINGS ${source} heavy REGEX "<CLI/")
   if(heavy)
     set(group parsers)
   else()
@@ -44,11 +65,6 @@ foreach(source IN LISTS sources)
   endif()
   set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
 endforeach()
-if(CLUSTER_SANITIZE OR CLUSTER_FUZZ)
-  # toml++ marks some characters as unreachable in its test for white space.
-  set_source_files_properties(job_files/job_file.cpp PROPERTIES
-    COMPILE_OPTIONS -fno-sanitize=unreachable SKIP_PRECOMPILE_HEADERS ON)
-endif()
 
 add_executable(cluster_program main.cpp)
 set_target_properties(cluster_program PROPERTIES OUTPUT_NAME cluster)

@@ -115,6 +115,10 @@ class Packages(unittest.TestCase):
                     "assert cluster.testing is real'")
         self.assertIn("Usage", self.inside("cluster --help"))
         self.assertIn("libcluster up", self.inside("zcat /usr/share/man/man1/libcluster.1.gz"))
+        for name in ("libcluster", "cluster"):
+            self.inside(f"{name} completion bash | cmp - /usr/share/bash-completion/completions/{name} && "
+                        f"{name} completion zsh | cmp - /usr/share/zsh/vendor-completions/_{name} && "
+                        f"{name} completion fish | cmp - /usr/share/fish/vendor_completions.d/{name}.fish")
         self.inside("! command -v systemd-analyze || systemd-analyze verify /usr/lib/systemd/system/cluster-*.service")
         self.inside("libcluster up --dir state --masters 1 --agents 1")
         try:

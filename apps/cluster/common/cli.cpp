@@ -4,136 +4,20 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <iostream>
 #include <memory>
 #include <optional>
-#include <set>
-#include <sstream>
 #include <utility>
 
-#include "suggestions.hpp"
+#include "cli_node.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
 
-class CliNode : public CLI::App {
- public:
-  CliNode(const std::string& help, const std::string& name) : App(help, name) {}  // The program.
-  CliNode(const std::string& help, const std::string& name, CliNode* parent)
-      : App(help, name, parent) {
-    // These are not those of the parent.
-    if (parent->get_parent() != nullptr) group("Subcommands");
-    footer("");
-  }
-
-  std::function<int()> run;
-  std::string about_extra_argument;
-};
-
 namespace {
-
-std::vector<const CLI::App*> commands_of(const CLI::App& group) {
-  return group.get_subcommands([](const CLI::App*) { return true; });
-}
-
-std::vector<std::string> names_in(const CLI::App& group) {
-  std::vector<std::string> names;
-  for (const CLI::App* command : commands_of(group)) names.push_back(command->get_name());
-  return names;
-}
-
-// Returns the command that was chosen, including nested ones such as `cluster kv put`.
-const CLI::App& innermost(const CLI::App& command) {
-  const auto chosen = command.get_subcommands();
-  return chosen.empty() ? command : innermost(*chosen.front());
-}
-
-// Lists the commands of the program in groups. All other help is that of CLI11.
-class HelpText : public CLI::Formatter {
- public:
-  std::set<std::string> names_only;  // Groups.
-
-  std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const override {
-    if (app->get_parent() != nullptr) return Formatter::make_subcommands(app, mode);
-    std::string text, group;
-    std::size_t line = 0;  // Where the last line begins.
-    for (const CLI::App* command : commands_of(*app)) {
-      const bool is_new = std::exchange(group, command->get_group()) != group;
-      if (names_only.contains(group)) {
-        const bool is_full = text.size() + command->get_name().size() > line + 90;
-        if (is_new || is_full) {
-          text += is_new ? "\n" : ",\n";
-          line = text.size();
-          text += padded(is_new ? group + ":" : "", 21);
-        } else {
-          text += ", ";
-        }
-        text += command->get_name();
-      } else {
-        text += (is_new ? "\n" + group + ":\n" : "") + "  " + padded(command->get_name(), 12) +
-                command->get_description() + "\n";
-      }
-    }
-    return text + "\n";
-  }
-
-  // Commands of a group that have no examples show those of the group.
-  std::string make_footer(const CLI::App* app) const override {
-    const CLI::App* group = app->get_parent();
-    const bool is_own =
-        !app->get_footer().empty() || group == nullptr || group->get_parent() == nullptr;
-    return Formatter::make_footer(is_own ? app : group);
-  }
-
- private:
-  static std::string padded(std::string text, std::size_t width) {
-    text.resize(std::max(width, text.size() + 1), ' ');
-    return text;
-  }
-};
-
-std::string unknown_argument(const CLI::App& command, const std::string& word) {
-  if (!word.starts_with("-")) {
-    const auto commands = names_in(command);
-    if (!commands.empty()) return unknown_command(word, commands);
-    return "'" + word + "' is one argument too many" +
-           static_cast<const CliNode&>(command).about_extra_argument;
-  }
-  std::vector<std::string> known;
-  for (const CLI::Option* option : command.get_options()) {
-    for (const std::string& name : option->get_lnames()) known.push_back("--" + name);
-  }
-  return unknown_option(word, known, command.get_option_no_throw("command") != nullptr);
-}
-
-// Describes a parse error, in clearer words where CLI11 uses its own terms.
-std::string words_of(const CLI::App& program, const CLI::ParseError& error) {
-  const std::string words = error.what();
-  const bool is_mismatch = dynamic_cast<const CLI::ArgumentMismatch*>(&error) != nullptr;
-  const bool lacks_value = is_mismatch && words.ends_with(" missing");
-  if (lacks_value) return words.substr(0, words.find(':')) + " needs a value";
-  const auto rest = program.remaining(true);
-  const CLI::App& command = innermost(program);
-  // CLI11 reports a misspelt command as a missing one.
-  const bool is_about_rest =
-      dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr ||
-      (dynamic_cast<const CLI::RequiredError*>(&error) != nullptr && !commands_of(command).empty());
-  return is_about_rest && !rest.empty() ? unknown_argument(command, rest.front()) : words;
-}
-
-int usage_error(const CLI::App& program, const CLI::ParseError& error) {
-  std::string command = program.get_name();
-  for (const CLI::App* app = &program; !app->get_subcommands().empty();) {
-    app = app->get_subcommands().front();
-    command += " " + app->get_name();
-  }
-  complain(fmt::format("{} (see `{} --help`)", words_of(program, error), command));
-  return 2;
-}
 
 // Replaces the text of a value by what `parse` makes of it, or refuses it with the parser's words.
 template <class Parse>
-CliOption parsed_by(CLI::Option* option, const char* type, Parse parse) {
+CliOption parsed_by(CliNode* node, CLI::Option* option, const char* type, Parse parse) {
   option->transform(CLI::Validator(
       [parse](std::string& text) {
         auto value = parse(text);
@@ -143,7 +27,7 @@ CliOption parsed_by(CLI::Option* option, const char* type, Parse parse) {
       },
       ""));
   option->type_name(type);
-  return CliOption(option);
+  return CliOption(node, option);
 }
 
 template <class Number>
@@ -156,17 +40,31 @@ Result<std::string> as_text(const Result<Number>& number) {
   }
 }
 
+// Like every flag, it also accepts the words for true and false. CLI11 passes "true" for no value.
+Result<WaitOption> parse_wait(const std::string& text) {
+  const auto is_among = [word = lower_case(text)](std::initializer_list<std::string_view> words) {
+    return std::ranges::find(words, word) != words.end();
+  };
+  if (is_among({"true", "on", "yes", "enable", "t", "y", "+", "1"}))
+    return WaitOption{.is_given = true};
+  if (is_among({"false", "off", "no", "disable", "f", "n", "-"})) return WaitOption{};
+  const auto limit = parse_duration(text);
+  if (!limit) return limit.error();
+  return WaitOption{.is_given = *limit > Duration{},
+                    .limit = std::min(*limit, DurationLimits{}.most)};
+}
+
 }  // namespace
 
-CliOption CliOption::required() const { return CliOption(option_->required()); }
+CliOption CliOption::required() const { return CliOption(node_, option_->required()); }
 CliOption CliOption::needs(CliOption other) const {
-  return CliOption(option_->needs(other.option_));
+  return CliOption(node_, option_->needs(other.option_));
 }
 CliOption CliOption::excludes(CliOption other) const {
-  return CliOption(option_->excludes(other.option_));
+  return CliOption(node_, option_->excludes(other.option_));
 }
 CliOption CliOption::not_empty() const {
-  return CliOption(option_->check([](const std::string& text) {
+  return CliOption(node_, option_->check([](const std::string& text) {
     return text.empty() ? std::string("the name is empty; is a variable of a script not set?")
                         : std::string();
   }));
@@ -177,24 +75,33 @@ CliOption CliOption::assignment() const {
     const bool is_right = equals != std::string::npos && equals > 0;
     return is_right ? std::string() : "'" + text + "' is not NAME=VALUE";
   };
-  return CliOption(option_->check(problem_of, "NAME=VALUE"));
+  return CliOption(node_, option_->check(problem_of, "NAME=VALUE"));
 }
 CliOption CliOption::one_of(const std::vector<std::string>& values) const {
-  return CliOption(option_->check(CLI::IsMember(values)));
+  node_->notes[option_].choices = values;
+  return CliOption(node_, option_->check(CLI::IsMember(values)));
 }
 CliOption CliOption::count(int least, int most) const {
-  return CliOption(option_->expected(least, most));
+  return CliOption(node_, option_->expected(least, most));
 }
-CliOption CliOption::one_at_a_time() const { return CliOption(option_->allow_extra_args(false)); }
-CliOption CliOption::shows_default() const { return CliOption(option_->capture_default_str()); }
+CliOption CliOption::one_at_a_time() const {
+  return CliOption(node_, option_->allow_extra_args(false));
+}
+CliOption CliOption::completes(std::vector<Names> names) const {
+  node_->notes[option_].completes = std::move(names);
+  return *this;
+}
+CliOption CliOption::shows_default() const {
+  return CliOption(node_, option_->capture_default_str());
+}
 CliOption CliOption::shows_default(const std::string& text) const {
-  return CliOption(option_->default_str(text));
+  return CliOption(node_, option_->default_str(text));
 }
 CliOption CliOption::shows_type(const std::string& name) const {
-  return CliOption(option_->type_name(name));
+  return CliOption(node_, option_->type_name(name));
 }
 CliOption CliOption::under(const std::string& heading) const {
-  return CliOption(option_->group(heading));
+  return CliOption(node_, option_->group(heading));
 }
 
 CliCommand CliCommand::add(const std::string& name, const std::string& help,
@@ -205,6 +112,17 @@ CliCommand CliCommand::add(const std::string& name, const std::string& help,
   node_->add_subcommand(command);
   return CliCommand(command.get());
 }
+CliCommand CliCommand::add_kind(const std::string& name, const std::string& help,
+                                const std::function<int()>& run,
+                                const std::function<void(CliCommand)>& describe) const {
+  const CliCommand kind = add(name, help, run);
+  describe(kind);
+  describe(kind.add("list", "List them, as without `list`", run));
+  return kind;
+}
+CliCommand CliCommand::command(const std::string& name) const {
+  return CliCommand(static_cast<CliNode*>(node_->get_subcommand(name)));
+}
 void CliCommand::footer(const std::string& text) const { node_->footer(text); }
 void CliCommand::explain_extra_argument(const std::string& text) const {
   node_->about_extra_argument = text;
@@ -212,19 +130,18 @@ void CliCommand::explain_extra_argument(const std::string& text) const {
 void CliCommand::ignore_arguments() const { node_->allow_extras(); }
 void CliCommand::group(const std::string& heading, bool names_only) const {
   node_->group(heading);  // Commands inherit it.
-  auto& help = static_cast<HelpText&>(*node_->get_formatter());
-  if (names_only) help.names_only.insert(heading);
+  if (names_only) node_->names_only.insert(heading);
 }
 
 template <class Text>
 CliOption CliCommand::option(const std::string& name, Text& value, const std::string& help) const {
-  return CliOption(node_->add_option(name, value, help));
+  return CliOption(node_, node_->add_option(name, value, help));
 }
 
 template <class Number>
 CliOption CliCommand::number(const std::string& name, Number& value, const std::string& help,
                              std::uint64_t least, std::uint64_t most) const {
-  return parsed_by(node_->add_option(name, value, help), "NUMBER",
+  return parsed_by(node_, node_->add_option(name, value, help), "NUMBER",
                    [least, most](const std::string& text) {
                      return as_text(parse_whole_number(text, least, most));
                    });
@@ -234,19 +151,19 @@ template <class Amount>
 CliOption CliCommand::amount(const std::string& name, Amount& value, const std::string& help,
                              Scalar least, Scalar most) const {
   return parsed_by(
-      node_->add_option(name, value, help), "NUMBER",
+      node_, node_->add_option(name, value, help), "NUMBER",
       [least, most](const std::string& text) { return as_text(parse_amount(text, least, most)); });
 }
 
 CliOption CliCommand::space(const std::string& name, double& value, const std::string& help,
                             Scalar least) const {
-  return parsed_by(node_->add_option(name, value, help), "SIZE",
+  return parsed_by(node_, node_->add_option(name, value, help), "SIZE",
                    [least](const std::string& text) { return as_text(parse_space(text, least)); });
 }
 
 CliOption CliCommand::size(const std::string& name, std::uint64_t& value,
                            const std::string& help) const {
-  return parsed_by(node_->add_option(name, value, help), "SIZE",
+  return parsed_by(node_, node_->add_option(name, value, help), "SIZE",
                    [](const std::string& text) { return as_text(parse_size(text)); });
 }
 
@@ -270,10 +187,10 @@ CliOption CliCommand::duration(const std::string& name, Duration& value, const s
         limits.takes_zero ? "0s or " : "", to_text(limits.least), to_text(limits.most));
   };
   const auto store = [&value, parse](const std::string& text) { value = *parse(text); };
-  return CliOption(node_->add_option_function<std::string>(name, store, help)
-                       ->check(problem_of)
-                       ->type_name("DURATION")
-                       ->default_str(to_text(value)));
+  return CliOption(node_, node_->add_option_function<std::string>(name, store, help)
+                              ->check(problem_of)
+                              ->type_name("DURATION")
+                              ->default_str(to_text(value)));
 }
 
 CliOption CliCommand::each(const std::string& name, std::function<void(const std::string&)> take,
@@ -282,12 +199,36 @@ CliOption CliCommand::each(const std::string& name, std::function<void(const std
     std::ranges::for_each(values, take);
   };
   return CliOption(
+             node_,
              node_->add_option_function<std::vector<std::string>>(name, take_all, help)->take_all())
       .one_at_a_time();
 }
 
 CliOption CliCommand::flag(const std::string& name, bool& value, const std::string& help) const {
-  return CliOption(node_->add_flag(name, value, help));
+  return CliOption(node_, node_->add_flag(name, value, help));
+}
+
+CliOption CliCommand::json(bool& value) const {
+  return flag("--json", value, "Print JSON instead of text");
+}
+
+CliOption CliCommand::wait(WaitOption& value, const std::string& help) const {
+  const std::string description = help + "; --wait=DURATION fails after that time";
+  CLI::Option* option =
+      node_->add_flag("--wait", description)->check([&value](const std::string& text) {
+        const auto parsed = parse_wait(text);
+        if (!parsed) return parsed.error().context;
+        value = *parsed;
+        return std::string();
+      });
+  node_->notes[option].is_shared_wait = true;
+  return CliOption(node_, option);
+}
+
+CliOption CliCommand::wait(Duration& limit, const std::string& help) const {
+  const CliOption option = duration("--wait", limit, help + "; without a duration: no limit");
+  node_->notes[node_->get_option("--wait")].is_shared_wait = true;
+  return option;
 }
 
 void CliCommand::note_given(std::vector<std::string>& names) const {
@@ -296,39 +237,6 @@ void CliCommand::note_given(std::vector<std::string>& names) const {
       if (option->count() > 0) names.push_back(option->get_name());
     }
   });
-}
-
-int run_program(int argc, char** argv) {
-  CliNode program("Run programs and jobs on many machines as if they were one.", "cluster");
-  program.formatter(std::make_shared<HelpText>());
-  program.set_version_flag("--version", "cluster " CLUSTER_VERSION);
-  program.require_subcommand(1);
-  add_commands(CliCommand(&program));
-  std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
-  if (!words.empty() && words.front() == "version") words = {"--version"};
-  if (!words.empty() && words.front() == "help") {
-    words.erase(words.begin());
-    words.push_back("--help");
-  }
-  const std::string first = words.empty() ? "" : words.front();
-  const auto known = names_in(program);
-  const bool is_known = std::ranges::find(known, first) != known.end();
-  if (!first.empty() && !first.starts_with("-") && !is_known) {  // Also if --help follows it.
-    complain(unknown_command(first, known) + " (see `cluster --help`)");
-    return 2;
-  }
-  try {
-    std::ranges::reverse(words);  // CLI11 takes the last one first.
-    program.parse(std::move(words));
-  } catch (const CLI::Success& success) {  // --help, --version
-    std::ostringstream text;
-    const int code = program.exit(success, text, text);
-    std::cout << with_called_name(text.str());
-    return code;
-  } catch (const CLI::ParseError& error) {
-    return usage_error(program, error);
-  }
-  return static_cast<const CliNode&>(innermost(program)).run();
 }
 
 // The types of values that options can have.

@@ -1,6 +1,7 @@
 // Describes the commands of this program: their options, their help, and what they do.
 //
-// CLI11 parses the command line. It takes seconds to compile, so only cli.cpp includes it.
+// CLI11 parses the command line. It takes seconds to compile, so only cli.cpp and program.cpp
+// include it.
 #pragma once
 
 #include <cstdint>
@@ -9,9 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "base/task/spec_rules.hpp"
 #include "cluster/resources.hpp"
+#include "cluster/rules.hpp"
 #include "cluster/types.hpp"
+#include "command_tree.hpp"
 
 namespace CLI {
 class Option;
@@ -19,10 +21,12 @@ class Option;
 
 namespace cluster::app {
 
+class CliNode;
+
 // An option or argument of a command. Each method changes it and returns it.
 class CliOption {
  public:
-  explicit CliOption(CLI::Option* option) : option_(option) {}
+  CliOption(CliNode* node, CLI::Option* option) : node_(node), option_(option) {}
 
   CliOption required() const;
   CliOption needs(CliOption other) const;
@@ -35,6 +39,10 @@ class CliOption {
   // Takes one value each time that it is given, so that -- or an argument may follow it.
   CliOption one_at_a_time() const;
 
+  // The default follows from the name: `service` and `--job` complete services and jobs, and the
+  // `name` of `secrets remove` completes secrets.
+  CliOption completes(std::vector<Names>) const;
+
   // The help shows:
   CliOption shows_default() const;  // The variable's value.
   CliOption shows_default(const std::string& text) const;
@@ -42,6 +50,7 @@ class CliOption {
   CliOption under(const std::string& heading) const;
 
  private:
+  CliNode* node_;
   CLI::Option* option_;
 };
 
@@ -54,7 +63,13 @@ struct DurationLimits {
   bool takes_time = false;  // A time in the past stands for the duration since then.
 };
 
-class CliNode;
+// What `--wait` and `--wait=DURATION` ask for.
+struct WaitOption {
+  bool is_given = false;
+  Duration limit{};  // 0: none, as in `CallOptions::timeout`.
+
+  explicit operator bool() const { return is_given; }
+};
 
 // The program itself or one of its commands. Copies stand for the same command.
 //
@@ -68,6 +83,13 @@ class CliCommand {
   // of which one command must be chosen.
   CliCommand add(const std::string& name, const std::string& help,
                  std::function<int()> run = nullptr) const;
+  // Adds `KINDS` and `KINDS list`, which do the same, and returns the first. `describe` adds the
+  // options to each.
+  CliCommand add_kind(const std::string& name, const std::string& help,
+                      const std::function<int()>& run,
+                      const std::function<void(CliCommand)>& describe) const;
+  // Returns a command that has been added to this one.
+  CliCommand command(const std::string& name) const;
   void footer(const std::string& text) const;  // The end of the help: examples and notes.
   // Completes the message about an argument too many.
   void explain_extra_argument(const std::string& text) const;
@@ -98,6 +120,14 @@ class CliCommand {
                  const std::string& help) const;
   CliOption flag(const std::string& name, bool& value, const std::string& help) const;
 
+  // Adds `--json`, which every query and change has.
+  CliOption json(bool& value) const;
+  // Adds `--wait` and `--wait=DURATION`, which every change that takes time has.
+  CliOption wait(WaitOption& value, const std::string& help) const;
+  // The same for a command that waits for `limit` by default. It also accepts `--wait DURATION`,
+  // and `--wait` alone sets the longest duration.
+  CliOption wait(Duration& limit, const std::string& help) const;
+
   // Sets `names` to the options that the user has given, before the command runs: "--keep".
   void note_given(std::vector<std::string>& names) const;
 
@@ -113,6 +143,8 @@ bool has_adapters();
 
 // Adds all commands. commands.cpp lists them.
 void add_commands(CliCommand program);
+
+CommandInfo describe_program();
 
 // Parses the command line and runs the command that it names. Returns the exit code.
 int run_program(int argc, char** argv);

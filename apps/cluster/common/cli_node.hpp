@@ -1,0 +1,31 @@
+// A command as CLI11 knows it. Only cli.cpp, which builds commands, and program.cpp, which runs
+// them, include this header.
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+
+#include "command_tree.hpp"
+
+namespace cluster::app {
+
+class CliNode : public CLI::App {
+ public:
+  CliNode(const std::string& help, const std::string& name) : App(help, name) {}  // The program.
+  CliNode(const std::string& help, const std::string& name, CliNode* parent)
+      : App(help, name, parent) {
+    // These are not those of the parent.
+    if (parent->get_parent() != nullptr) group("Subcommands");
+    footer("");
+  }
+
+  std::function<int()> run;
+  std::string about_extra_argument;
+  std::set<std::string> names_only;  // The help lists only the names of these groups' commands.
+  std::map<const CLI::Option*, OptionInfo> notes;  // What CLI11 does not store.
+};
+
+}  // namespace cluster::app

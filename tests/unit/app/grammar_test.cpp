@@ -1,0 +1,179 @@
+// Walks all commands, and checks that they share one grammar and that shells can complete it.
+#include <algorithm>
+#include <map>
+#include <set>
+#include <sstream>
+
+#include "cli.hpp"
+#include "completion/candidates.hpp"
+#include "tests/catch.hpp"
+#include "text.hpp"
+
+namespace cluster::app {
+namespace {
+
+using CommandsByPath = std::map<std::string, const CommandInfo*>;
+
+const CommandInfo& whole_program() {
+  static const CommandInfo program = describe_program();
+  return program;
+}
+
+CommandsByPath all_commands(const CommandInfo& parent = whole_program(),
+                            const std::string& path = "") {
+  CommandsByPath all;
+  for (const CommandInfo& command : parent.commands) {
+    all[path + command.name] = &command;
+    all.merge(all_commands(command, path + command.name + " "));
+  }
+  return all;
+}
+
+std::set<std::string> option_names(const CommandInfo& command) {
+  std::set<std::string> names;
+  for (const OptionInfo& option : command.options) names.insert(option.names.back());
+  return names;
+}
+
+Candidates completing(const std::string& line) {
+  return candidates_for(whole_program(), "cluster " + line);
+}
+
+TEST_CASE("every kind of object can be listed and removed", "[app][grammar]") {
+  // Every other plural is a kind. These are parts of other objects, or no objects of a cluster.
+  const std::set<std::string> others{"certs", "dns",     "events",  "ingress", "instances",
+                                     "logs",  "metrics", "outputs", "status",  "versions"};
+  std::size_t kinds = 0;
+  for (const auto& [path, command] : all_commands()) {
+    const bool is_plural =
+        path.ends_with('s') && (path.find(' ') == path.npos || path.starts_with("kv "));
+    if (path != "quota" && (!is_plural || others.contains(path))) continue;
+    INFO(path);
+    ++kinds;
+    const CommandInfo* list = command->command("list");
+    const CommandInfo* remove = command->command("remove");
+    CHECK_FALSE(command->is_group);
+    CHECK((list != nullptr && list->option("--json") != nullptr));
+    CHECK((remove != nullptr && !remove->arguments.empty() && remove->arguments[0].is_required));
+  }
+  CHECK(kinds >= 17);
+}
+
+TEST_CASE("every query and change has --json and the options that find a cluster",
+          "[app][grammar]") {
+  // These pass on the output of other programs, or are daemons.
+  const std::set<std::string> raw{"attach",  "cp",   "dns",  "elect", "exec",
+                                  "ingress", "lock", "logs", "run"};
+  for (const auto& [path, command] : all_commands()) {
+    if (command->option("--socket") == nullptr) continue;
+    INFO(path);
+    const OptionInfo* json = command->option("--json");
+    CHECK((raw.contains(path) || (json != nullptr && !json->takes_value)));
+    const auto names = option_names(*command);
+    for (const char* name : {"--masters", "--dir", "--timeout", "--token"})
+      CHECK(names.contains(name));
+    if (names.contains("--expect-revision")) CHECK(names.contains("--idempotency-key"));
+  }
+}
+
+TEST_CASE("every change that takes time has the same --wait", "[app][grammar]") {
+  const CommandsByPath all = all_commands();
+  for (const auto& [path, command] : all) {
+    INFO(path);
+    if (const OptionInfo* wait = command->option("--wait")) CHECK(wait->is_shared_wait);
+  }
+  for (const char* path :
+       {"submit", "deploy", "scale", "rollback", "restart", "promote", "retry", "kill",
+        "jobs remove", "services remove", "tasks remove", "schedules run", "agents drain",
+        "members promote", "volumes move", "volumes grow"}) {
+    INFO(path);
+    CHECK(all.at(path)->option("--wait") != nullptr);
+  }
+}
+
+TEST_CASE("--wait needs no duration, and a mistyped one does not become an argument",
+          "[app][grammar]") {
+  const auto is_unlimited = [](const std::string& line) {
+    std::istringstream text(line);
+    std::vector<std::string> words;
+    for (std::string word; text >> word;) words.push_back(word);
+    expand_bare_wait(whole_program(), words);
+    return std::ranges::count(words, "--wait=" + to_text(DurationLimits{}.most)) == 1;
+  };
+  for (const char* line :
+       {"status --wait", "status --wait -m a:1", "agents --dir d drain --wait a1",
+        "agents drain a1 --wait --json", "lock --wait name -- true"}) {
+    INFO(line);
+    CHECK(is_unlimited(line));
+  }
+  for (const char* line :
+       {"status --wait 5s", "status --wait soon", "agents drain --wait 5m a1",
+        "agents drain a1 --wait 5", "lock --wait 5 name -- true", "lock name --wait 5 -- true",
+        "lock name -- true --wait", "deploy --wait"}) {
+    INFO(line);
+    CHECK_FALSE(is_unlimited(line));
+  }
+}
+
+TEST_CASE("every command and option is offered to shells", "[app][grammar]") {
+  for (const auto& [path, command] : all_commands()) {
+    INFO(path);
+    CHECK(completing(path).words.contains(command->name));
+    const Candidates offered = completing(path + " --");
+    for (const std::string& name : option_names(*command)) CHECK(offered.words.contains(name));
+  }
+}
+
+TEST_CASE("arguments complete the objects that they name", "[app][grammar]") {
+  const std::map<std::string, Names> expected{{"scale ", Names::services},
+                                              {"scale --wait w", Names::services},
+                                              {"services remove ", Names::services},
+                                              {"kill ", Names::services},
+                                              {"why ", Names::services},
+                                              {"logs ", Names::services},
+                                              {"logs w", Names::tasks},
+                                              {"exec ", Names::tasks},
+                                              {"tasks remove ", Names::tasks},
+                                              {"tasks --job ", Names::jobs},
+                                              {"tasks --job=w", Names::jobs},
+                                              {"jobs remove ", Names::jobs},
+                                              {"job ", Names::jobs},
+                                              {"schedules remove ", Names::schedules},
+                                              {"agents drain --wait 5m ", Names::agents},
+                                              {"agents remove ", Names::agents},
+                                              {"frameworks remove ", Names::frameworks},
+                                              {"quota remove ", Names::roles},
+                                              {"roles remove ", Names::roles},
+                                              {"reservations remove ", Names::reservations},
+                                              {"secrets remove ", Names::secrets},
+                                              {"tokens remove ", Names::tokens},
+                                              {"volumes remove ", Names::volumes},
+                                              {"members remove ", Names::members},
+                                              {"deploy ", Names::files},
+                                              {"jobs --token ", Names::files},
+                                              {"up --dir ", Names::directories}};
+  for (const auto& [line, names] : expected) {
+    INFO(line);
+    CHECK(std::ranges::count(completing(line).names, names) == 1);
+  }
+  CHECK(completing("scale web ").names.empty());
+  CHECK(completing("up --agents ").names.empty());
+  CHECK(completing("up --log-level=w").words.contains("warning"));
+  CHECK(completing("help sca").words.contains("scale"));
+  CHECK(completing("run -- ls --").words.empty());
+}
+
+TEST_CASE("completion reads quotes, wherever the line is cut", "[app][grammar]") {
+  const std::string line = R"(services --dir 'a b'/"c'"\ d -m x:1 --token=t remove "we)";
+
+  const Candidates found = completing(line);
+
+  CHECK(found.prefix == "we");
+  CHECK(found.given == std::map<std::string, std::string>{
+                           {"--dir", "a b/c' d"}, {"--masters", "x:1"}, {"--token", "t"}});
+  for (std::size_t size = 0; size < line.size(); ++size)
+    CHECK(completing(line.substr(0, size)).prefix.size() <= size);
+}
+
+}  // namespace
+}  // namespace cluster::app
