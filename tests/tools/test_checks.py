@@ -60,6 +60,21 @@ class Tree(unittest.TestCase):
             self.assertIn(fragment, problem)
 
 
+class Commands(Tree):
+    def test_no_private_header_reaches_a_command(self):
+        self.put("tools/layers.txt", tree.read(ROOT, "tools/layers.txt"))
+        self.put("src/base/private.hpp", "")
+        for name in ("rescue/tool.cpp", "rescue/inner.hpp", "sim/sim.hpp"):
+            self.put("apps/cluster/" + name, '#include "base/private.hpp"\n')
+        self.put("apps/cluster/rescue/outer.hpp", '#include "inner.hpp"\n')
+        self.put("apps/cluster/rescue/tool.hpp", "#include <string>\n")
+        self.put("apps/cluster/jobs/run.cpp", '#include "rescue/tool.hpp"\n')
+        self.expect(layers.check(self.root))
+        for header in ("base/private.hpp", "rescue/outer.hpp", "sim/sim.hpp"):
+            self.put("apps/cluster/jobs/run.cpp", f'#include "{header}"\n')
+            self.expect(layers.check(self.root), "run.cpp:1: apps/cluster may not include")
+
+
 class Scripts(Tree):
     def test_a_syntax_error_is_found_in_scripts_of_any_name(self):
         self.put("tools/fine", "#!/bin/sh\necho fine\n")

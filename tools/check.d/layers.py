@@ -26,17 +26,20 @@ utility valarray variant vector version
 class Table:
     def __init__(self, text):
         self.layers = {}   # folder -> patterns of folders
+        self.sealed = {}   # folder -> patterns of folders
         self.headers = []  # (patterns of headers, patterns of files)
         for number, line in enumerate(text.splitlines(), 1):
             words = line.split("#")[0].split()
             if not words:
                 continue
-            if words[0] not in ("layer", "header") or words.count(":") != 1:
+            if words[0] not in ("layer", "sealed", "header") or words.count(":") != 1:
                 raise SystemExit(f"tools/layers.txt:{number}: neither layer nor header: {line}")
             colon = words.index(":")
             names, allowed = words[1:colon], [w for w in words[colon + 1:] if w != "-"]
             if words[0] == "layer":
                 self.layers[names[0]] = allowed
+            elif words[0] == "sealed":
+                self.sealed[names[0]] = allowed
             else:
                 self.headers.append((names, allowed))
 
@@ -54,6 +57,17 @@ def resolve(root, path, header):
             return name
     if header.startswith("schema/") and header.endswith(".capnp.h"):
         return header  # A generated header.
+    return None
+
+
+def hidden_header(root: str, table: Table, path: str, folders: list[str]) -> str | None:
+    """Returns a header of these layers that the file includes, directly or through other headers."""
+    reached = [path]
+    for name in reached:
+        if tree.matches(table.layer_of(name) or "", folders):
+            return name
+        targets = {resolve(root, name, header) for _, header in INCLUDE.findall(tree.read(root, name))}
+        reached += sorted(targets - {None, *reached})
     return None
 
 
@@ -75,6 +89,9 @@ def problems_of(root, table, path):
             to = table.layer_of(target)
             if to != layer and not (to and tree.matches(to, table.layers[layer])):
                 yield f"{place}: {layer} may not include {to or target} ({header})"
+            elif to != layer and layer in table.sealed:
+                if hidden := hidden_header(root, table, target, table.sealed[layer]):
+                    yield f"{place}: {layer} may not include {hidden}, which {header} includes"
         elif header not in STANDARD:
             yield f"{place}: {header} is neither ours, nor standard, nor named in tools/layers.txt"
 

@@ -3,11 +3,9 @@
 #include <filesystem>
 #include <memory>
 
-#include "certificate_store.hpp"
 #include "cli.hpp"
-#include "net/text_file.hpp"
-#include "net/tls/certificates.hpp"
-#include "shell_word.hpp"
+#include "cluster/certificates.hpp"
+#include "json.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -20,6 +18,7 @@ struct CertsOptions {
   std::string name;
   std::vector<std::string> hosts;
   std::uint32_t days = 0;
+  bool json = false;
 };
 
 CertificateOwner owner_of(const CertsOptions& options) {
@@ -34,8 +33,13 @@ CertificateOwner owner_of(const CertsOptions& options) {
 }
 
 int add(const CertsOptions& options) {
-  auto folder = add_certificate(options.path, owner_of(options), Days(options.days));
+  auto folder =
+      CertificateAuthority(options.path).issue(owner_of(options), std::chrono::days(options.days));
   if (!folder) return fail(folder.error());
+  if (options.json) {
+    print_json({{"directory", *folder}});
+    return 0;
+  }
   bool is_client = options.action == CertsOptions::Action::client;
   std::printf("created %s\n", folder->c_str());
   if (is_client) {
@@ -48,13 +52,21 @@ int add(const CertsOptions& options) {
   return 0;
 }
 
-int show(const std::string& path) {
-  std::string file = std::filesystem::is_directory(path) ? files_of(path).chain : path;
+int show(const std::string& path, bool as_json) {
+  std::string file = std::filesystem::is_directory(path) ? certificates_in(path).chain : path;
   if (!std::filesystem::exists(file)) file = path + "/ca.pem";
-  const auto text = net::read_file(file);
-  if (!text) return fail(text.error());
-  auto facts = net::describe_certificate(*text);
-  if (!facts) return fail(Error{Errc::invalid_argument, file + ": " + facts.error().context});
+  const auto facts = read_certificate(file);
+  if (!facts) return fail(facts.error());
+  if (as_json) {
+    print_json({{"file", file},
+                {"name", facts->common_name},
+                {"is_authority", facts->is_authority},
+                {"names", facts->names},
+                {"issuer", facts->issuer},
+                {"valid_from", utc_text(facts->valid_from)},
+                {"valid_until", utc_text(facts->valid_until)}});
+    return 0;
+  }
   std::string names;
   for (const auto& name : facts->names) names += (names.empty() ? "" : ", ") + name;
   std::printf("file     %s\n", file.c_str());
@@ -62,22 +74,26 @@ int show(const std::string& path) {
               facts->is_authority ? " (an authority)" : "");
   if (!names.empty()) std::printf("for      %s\n", names.c_str());
   std::printf("issuer   %s\n", facts->issuer.c_str());
-  std::printf("valid    %s to %s\n", iso_text(facts->validity.begin).c_str(),
-              iso_text(facts->validity.end).c_str());
+  std::printf("valid    %s to %s\n", utc_text(facts->valid_from).c_str(),
+              utc_text(facts->valid_until).c_str());
   return 0;
 }
 
 int cmd_certs(const CertsOptions& options) {
   switch (options.action) {
     case CertsOptions::Action::init: {
-      auto made = make_authority(options.path, Days(options.days));
+      auto made = CertificateAuthority(options.path).create(std::chrono::days(options.days));
       if (made) made = ensure_secrets_key(options.path);
       if (!made) return fail(made.error());
+      if (options.json) {
+        print_json({{"directory", options.path}});
+        return 0;
+      }
       std::printf("created %s/ca.pem and its key %s/ca.key: keep the key secret\n",
                   options.path.c_str(), options.path.c_str());
       return 0;
     }
-    case CertsOptions::Action::show: return show(options.path);
+    case CertsOptions::Action::show: return show(options.path, options.json);
     case CertsOptions::Action::member:
     case CertsOptions::Action::agent:
     case CertsOptions::Action::client: break;
@@ -103,6 +119,7 @@ CliCommand add_certs_action(CliCommand certs, const std::shared_ptr<CertsOptions
     command.number("--days", options->days, "Number of days for which it is valid", 1, 36'500)
         .shows_default();
   }
+  command.json(options->json);
   return command;
 }
 

@@ -2,28 +2,19 @@
 
 #include <fmt/format.h>
 
-#include <chrono>
+#include <algorithm>
+#include <atomic>
 #include <cstdlib>
 #include <filesystem>
-#include <set>
-#include <thread>
 
-#include "base/endpoint.hpp"
-#include "base/text/text_encoding.hpp"
+#include "cluster/node_setup.hpp"
 #include "input_file.hpp"
 #include "local_cluster.hpp"
-#include "node/admin_socket.hpp"
 #include "security.hpp"
-#include "shell_word.hpp"
 #include "text.hpp"
-#include "wire/service_messages.hpp"
-#include "wire/task_messages.hpp"
 
 namespace cluster::app {
 namespace {
-
-// After this time, the user is told what the command waits for.
-constexpr Duration quiet_max = std::chrono::seconds(1);
 
 std::string variable(const char* name) {
   const char* value = std::getenv(name);
@@ -84,6 +75,18 @@ std::string restart_hint(const std::string& directory) {
          "` continues the cluster";
 }
 
+Result<FoundCluster> find_cluster_and_token(const ConnectOptions& options) {
+  auto cluster = find_cluster(options);
+  if (!cluster) return std::move(cluster).error();
+  auto token = token_of(options);
+  if (!token) return std::move(token).error();
+  cluster->token = *std::move(token);
+  if (!cluster->token.empty()) {
+    if (auto checked = check_privacy(*cluster, "the token"); !checked) return checked.error();
+  }
+  return cluster;
+}
+
 }  // namespace
 
 void add_client(CliCommand command, ConnectOptions& options) {
@@ -115,14 +118,32 @@ void add_client(CliCommand command, ConnectOptions& options) {
                "; default: CLUSTER_CERTS, else those of the cluster that `up` started");
 }
 
-void add_list(CliCommand parent, const std::string& words, const std::string& help,
-              int (*run)(const ListOptions&)) {
+void add_change_options(CliCommand command, ChangeOptions& options, bool has_revision) {
+  if (has_revision) {
+    command.number("--expect-revision", options.expected_revision,
+                   "Fail unless the object has this revision; 0: unless it is absent");
+  }
+  command
+      .option("--idempotency-key", options.idempotency_key,
+              "A command that is repeated with the same key takes effect once")
+      .not_empty();
+}
+
+CliCommand add_list(CliCommand parent, const std::string& words, const std::string& help,
+                    int (*run)(const ListOptions&)) {
   const auto options = std::make_shared<ListOptions>();
-  const CliCommand command = parent.add(words.substr(words.rfind(' ') + 1), help,
-                                        [options, run] { return run(*options); });
-  command.flag("--json", options->json, "An array of objects instead of a table");
-  add_client(command, options->client);
+  const auto list = [options, run] { return run(*options); };
+  const auto describe = [&options](CliCommand command) {
+    command.json(options->json);
+    add_client(command, options->client);
+  };
+  const std::string name = words.substr(words.rfind(' ') + 1);
+  const bool is_kind = name == words;
+  const CliCommand command =
+      is_kind ? parent.add_kind(name, help, list, describe) : parent.add(name, help, list);
+  if (!is_kind) describe(command);
   command.footer(fmt::format("Examples:\n  cluster {0}\n  cluster {0} --json\n", words));
+  return command;
 }
 
 FoundCluster cluster_at(const std::string& where) {
@@ -130,7 +151,7 @@ FoundCluster cluster_at(const std::string& where) {
   std::error_code ignored;
   const std::string path = std::filesystem::absolute(where, ignored).string();
   const bool is_directory = std::filesystem::is_directory(path, ignored);
-  const Endpoint gate = unix_endpoint(is_directory ? node::socket_in(path) : path);
+  const Endpoint gate = unix_endpoint(is_directory ? node_socket_in(path) : path);
   return {.masters = {gate}, .security = Insecure{}, .gate = gate};
 }
 
@@ -181,113 +202,55 @@ Result<FoundCluster> find_cluster(const ConnectOptions& options) {
                       .directory = directory};
 }
 
+std::string waiting_notice(const FoundCluster& cluster, Duration timeout) {
+  std::string known;
+  for (const auto& master : cluster.masters)
+    known += (known.empty() ? "" : ", ") + to_string(master);
+  return fmt::format("waiting for a master that leads (known: {}){}{}", known,
+                     timeout > Duration{} ? ", at most " + to_text(timeout) : "",
+                     restart_hint(cluster.directory));
+}
+
 Result<std::unique_ptr<CliClient>> CliClient::open(const ConnectOptions& options) {
-  auto cluster = find_cluster(options);
+  auto cluster = find_cluster_and_token(options);
   if (!cluster) return std::move(cluster).error();
-  auto token = token_of(options);
-  if (!token) return std::move(token).error();
-  cluster->token = *std::move(token);
-  if (!cluster->token.empty()) {
-    if (auto checked = check_privacy(*cluster, "the token"); !checked) return checked.error();
+  return open(*std::move(cluster), options.timeout);
+}
+
+Result<std::unique_ptr<CliClient>> CliClient::open_for_daemon(const ConnectOptions& options,
+                                                              LogSink& sink) {
+  auto cluster = find_cluster_and_token(options);
+  if (!cluster) return std::move(cluster).error();
+  return open(*std::move(cluster), options.timeout, /*is_quiet=*/true, &sink);
+}
+
+Result<std::unique_ptr<CliClient>> CliClient::open(FoundCluster cluster, Duration timeout,
+                                                   bool is_quiet, LogSink* sink) {
+  // `--timeout 0s` gives up at once.
+  ClientOptions options{.token = cluster.token, .timeout = std::max(timeout, Duration(1))};
+  if (cluster.gate) {
+    options.socket = unix_path(*cluster.gate).value_or("");
+  } else {
+    options.masters = cluster.masters;
   }
-  return std::make_unique<CliClient>(*std::move(cluster), options.timeout);
-}
-
-CliClient::CliClient(FoundCluster cluster, Duration timeout)
-    : cluster_(std::move(cluster)),
-      timeout_(timeout),
-      runtime_(Runtime::threads({.security = cluster_.security, .deliver_on_node_thread = true})),
-      admin_(runtime_.host(), cluster_.masters, cluster_.gate, cluster_.token) {}
-
-Result<wire::AdminBody> CliClient::ask_any(wire::AdminBody request, Duration timeout) {
-  Duration quiet{};
-  if (auto* get_job = request.get_if<wire::GetJob>()) quiet = get_job->wait;
-  if (auto* services = request.get_if<wire::GetServices>()) quiet = services->wait;
-  return await_leader(admin_.ask(std::move(request), timeout), timeout, quiet);
-}
-
-void CliClient::set_notice(Duration timeout, Duration quiet) {
-  runtime::run_on_node(host(), [&] {
-    notice_ = host().make_alarm([this, timeout] {
-      if (std::exchange(has_said_, true)) return;
-      std::string known;
-      for (const auto& master : masters()) known += (known.empty() ? "" : ", ") + to_string(master);
-      complain(fmt::format("waiting for a master that leads (known: {}){}{}", known,
-                           timeout > Duration{} ? ", at most " + to_text(timeout) : "",
-                           restart_hint(cluster_.directory)));
-    });
-    notice_->set(host().now() + quiet_max + quiet);
-  });
-}
-
-void CliClient::end_notice() {
-  runtime::run_on_node(host(), [this] { notice_.reset(); });
-}
-
-Result<wire::AdminBody> ask_any_when_able(CliClient& client, const wire::AdminBody& request) {
-  const auto deadline = std::chrono::steady_clock::now() + client.timeout();
-  while (true) {
-    auto answer = client.ask_any(request);
-    const auto* failure = answer ? answer->get_if<wire::Failure>() : nullptr;
-    const Error* why = failure != nullptr ? &failure->error : answer ? nullptr : &answer.error();
-    const bool is_early = why != nullptr && why->code == Errc::unsupported;
-    if (!is_early || std::chrono::steady_clock::now() >= deadline) return answer;
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  if (!is_quiet) {
+    options.on_waiting = [cluster, timeout, has_said = std::make_shared<std::atomic<bool>>()] {
+      if (!has_said->exchange(true)) complain(waiting_notice(cluster, timeout));
+    };
   }
+  auto threads = std::make_unique<Runtime>(Runtime::threads(
+      {.security = cluster.security, .log_sink = sink, .deliver_on_node_thread = true}));
+  auto client = Client::connect(*threads, std::move(options));
+  if (!client) return std::move(client).error();
+  return std::unique_ptr<CliClient>(
+      new CliClient(std::move(threads), *std::move(client), std::move(cluster), timeout));
 }
 
-std::optional<NodeStatus> ask_node(const std::string& directory, Duration timeout) {
-  CliClient client(cluster_at(directory), timeout);
-  auto answer = admin::expect<wire::NodeAnswer>(
-      client.admin().ask_at(client.masters().front(), wire::GetNode{}, timeout).get());
-  if (!answer) return std::nullopt;
-  return std::move(answer->status);
-}
-
-std::vector<Result<wire::MasterStatus>> ask_all_masters(CliClient& client, Duration timeout) {
-  std::vector<Op<wire::AdminBody>> asked;
-  for (const Endpoint& master : client.masters()) {
-    asked.push_back(client.admin().ask_at(master, wire::GetStatus{}, timeout));
-  }
-  std::vector<Result<wire::MasterStatus>> answers;
-  for (auto& op : asked) answers.push_back(admin::expect<wire::MasterStatus>(op.get()));
-  return answers;
-}
-
-std::vector<Result<wire::MasterStatus>> ask_all_members(std::unique_ptr<CliClient>& client,
-                                                        Duration timeout) {
-  auto answers = ask_all_masters(*client, timeout);
-  std::set<Endpoint> asked(client->masters().begin(), client->masters().end());
-  for (const auto& answer : answers) {
-    if (!answer || answer->members.empty()) continue;
-    std::vector<Endpoint> all;
-    for (const auto& member : answer->members) all.push_back(member.endpoint);
-    if (asked == std::set<Endpoint>(all.begin(), all.end())) break;
-    FoundCluster found = client->found();
-    found.masters = std::move(all);
-    client = std::make_unique<CliClient>(std::move(found), client->timeout());
-    return ask_all_masters(*client, timeout);
-  }
-  return answers;
-}
-
-bool is_majority(std::size_t answering, std::size_t masters) { return answering > masters / 2; }
-
-std::string no_leader_text(std::size_t answering, std::size_t masters) {
-  std::string of = fmt::format("{} of {} {}", answering, count_of(masters, "master"),
-                               answering == 1 ? "answers" : "answer");
-  if (answering == 0) return "no master answers";
-  if (is_majority(answering, masters)) return of + ", enough to elect one, but none leads yet";
-  return fmt::format("no master leads: {}, and {} are needed", of, masters / 2 + 1);
-}
-
-const wire::MasterStatus* leader_of(const std::vector<Result<wire::MasterStatus>>& answers) {
-  const wire::MasterStatus* leader = nullptr;
-  for (const auto& answer : answers) {
-    if (!answer || !answer->leader || answer->leader != answer->self) continue;
-    if (leader == nullptr || answer->term > leader->term) leader = &*answer;
-  }
-  return leader;
-}
+CliClient::CliClient(std::unique_ptr<Runtime> threads, Client client, FoundCluster cluster,
+                     Duration timeout)
+    : OwnedRuntime{std::move(threads)},
+      Client(std::move(client)),
+      cluster_(std::move(cluster)),
+      timeout_(timeout) {}
 
 }  // namespace cluster::app

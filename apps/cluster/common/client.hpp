@@ -6,14 +6,12 @@
 #include <string>
 #include <vector>
 
-#include "admin/client.hpp"
 #include "cli.hpp"
 #include "cluster/client.hpp"
 #include "cluster/result.hpp"
 #include "cluster/runtime.hpp"
 #include "cluster/tls.hpp"
 #include "security.hpp"
-#include "wire/member_messages.hpp"
 
 namespace cluster::app {
 
@@ -31,14 +29,18 @@ struct ConnectOptions {
 // Adds the options by which a command finds its cluster.
 void add_client(CliCommand, ConnectOptions&);
 
+// Adds `--idempotency-key`, and `--expect-revision` if the changed object has a revision.
+void add_change_options(CliCommand, ChangeOptions&, bool has_revision = true);
+
 struct ListOptions {
   ConnectOptions client;
   bool json = false;
 };
 
 // Adds a command that prints a list as a table or as JSON. `words` call it: "members list".
-void add_list(CliCommand parent, const std::string& words, const std::string& help,
-              int (*run)(const ListOptions&));
+// A single word also gets the command `list`.
+CliCommand add_list(CliCommand parent, const std::string& words, const std::string& help,
+                    int (*run)(const ListOptions&));
 
 struct FoundCluster {
   std::vector<Endpoint> masters;
@@ -62,75 +64,34 @@ FoundCluster cluster_at(const std::string& where);
 // cluster that `up` started. The error `not_found` explains how to name a cluster.
 Result<FoundCluster> find_cluster(const ConnectOptions&);
 
+// Returns the line that says which masters a command waits for.
+std::string waiting_notice(const FoundCluster&, Duration timeout);
+
 // A base class, because the runtime must outlive the `Client`.
 struct OwnedRuntime {
-  Runtime runtime_;
+  std::unique_ptr<Runtime> runtime_;
 };
 
+// If a call waits a second for a leader, a line on standard error says so, once. Continuations run
+// on the node thread.
 class CliClient : private OwnedRuntime, public Client {
  public:
-  // Does not connect yet.
+  // These do not connect yet.
   static Result<std::unique_ptr<CliClient>> open(const ConnectOptions&);
-  CliClient(FoundCluster, Duration timeout);
+  static Result<std::unique_ptr<CliClient>> open(FoundCluster, Duration timeout,
+                                                 bool is_quiet = false, LogSink* sink = nullptr);
+  // Logs to `sink`, which must outlive the client, instead of printing that line.
+  static Result<std::unique_ptr<CliClient>> open_for_daemon(const ConnectOptions&, LogSink& sink);
 
-  // Waits for the operation. If it takes a second longer than `quiet`, a line on standard error
-  // says once what the command waits for.
-  template <class T>
-  Result<T> await_leader(Op<T> op, Duration timeout, Duration quiet = {}) {
-    set_notice(timeout, quiet);
-    auto result = op.get();
-    end_notice();
-    return result;
-  }
-  // Asks the leader and waits for its answer in the same way.
-  Result<wire::AdminBody> ask_any(wire::AdminBody request) {
-    return ask_any(std::move(request), timeout_);
-  }
-  Result<wire::AdminBody> ask_any(wire::AdminBody request, Duration timeout);
-  template <class Answer>
-  Result<Answer> ask(wire::AdminBody request) {
-    return cluster::admin::expect<Answer>(ask_any(std::move(request)));
-  }
-
-  const std::vector<Endpoint>& masters() const { return cluster_.masters; }
   const FoundCluster& found() const { return cluster_; }
-  cluster::admin::Client& admin() { return admin_; }
-  Runtime& runtime() { return runtime_; }
-  runtime::Host& host() { return runtime_.host(); }
+  Runtime& runtime() { return *runtime_; }
   Duration timeout() const { return timeout_; }
 
  private:
-  void set_notice(Duration timeout, Duration quiet);
-  void end_notice();
+  CliClient(std::unique_ptr<Runtime>, Client, FoundCluster, Duration timeout);
 
   FoundCluster cluster_;
   Duration timeout_;
-  bool has_said_ = false;  // Used only on the node thread.
-  std::unique_ptr<runtime::Alarm> notice_;
-  cluster::admin::Client admin_;
 };
-
-// Sends a request that masters support only some seconds after all of them run this version.
-// Repeats it until they do, or until the client's timeout.
-Result<wire::AdminBody> ask_any_when_able(CliClient&, const wire::AdminBody& request);
-template <class Answer>
-Result<Answer> ask_when_able(CliClient& client, const wire::AdminBody& request) {
-  return cluster::admin::expect<Answer>(ask_any_when_able(client, request));
-}
-
-// Asks the node in this directory for its status, through its socket. None if it does not answer.
-std::optional<NodeStatus> ask_node(const std::string& directory, Duration timeout);
-
-// Asks each of these masters for its status. Those that do not answer are `unreachable`.
-std::vector<Result<wire::MasterStatus>> ask_all_masters(CliClient&, Duration timeout);
-// Asks all members of the cluster to which any of the named masters belongs. If there are other
-// members than the client knows, the client is replaced by one that knows them all.
-std::vector<Result<wire::MasterStatus>> ask_all_members(std::unique_ptr<CliClient>&,
-                                                        Duration timeout);
-// Returns the status of the leader with the highest term, or null if no answer comes from a leader.
-const wire::MasterStatus* leader_of(const std::vector<Result<wire::MasterStatus>>&);
-// Explain why no master leads: too few of them answer, or an election is in progress.
-bool is_majority(std::size_t answering, std::size_t masters);
-std::string no_leader_text(std::size_t answering, std::size_t masters);
 
 }  // namespace cluster::app

@@ -1,15 +1,19 @@
 #include "host_name.hpp"
 
 #include <netdb.h>
+#include <sys/utsname.h>
 
 #include <chrono>
 #include <future>
 #include <thread>
 
-#include "agentlib/limits/machine.hpp"
-
 namespace cluster::app {
 namespace {
+
+std::string machine_name() {
+  utsname system{};
+  return ::uname(&system) == 0 && system.nodename[0] != '\0' ? system.nodename : "localhost";
+}
 
 bool is_unknown(const std::string& name) {
   addrinfo hints{};
@@ -25,16 +29,14 @@ bool is_unknown(const std::string& name) {
 }  // namespace
 
 std::string own_host_name() {
-  static const std::string name =
-      resolves(agentlib::system_hostname()) ? agentlib::system_hostname() : "localhost";
+  static const std::string name = resolves(machine_name()) ? machine_name() : "localhost";
   return name;
 }
 
 bool resolves(const std::string& name) {
   std::promise<bool> answer;
   std::future<bool> known = answer.get_future();
-  std::thread([answer = std::move(answer),
-               asked = name.empty() ? agentlib::system_hostname() : name]() mutable {
+  std::thread([answer = std::move(answer), asked = name.empty() ? machine_name() : name]() mutable {
     answer.set_value(!is_unknown(asked));
   }).detach();
   const bool is_answered = known.wait_for(std::chrono::seconds(1)) == std::future_status::ready;

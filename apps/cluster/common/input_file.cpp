@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "base/text/text_encoding.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::app {
 namespace {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/text/text_encoding.hpp"
+#include "cluster/text.hpp"
 #include "text.hpp"
 
 namespace cluster::app {

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,17 +13,13 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <nlohmann/json.hpp>
 #include <thread>
 
-#include "agentlib/container/remove_tree.hpp"
-#include "agentlib/process/run_files.hpp"
-#include "agentlib/process/task_directory.hpp"
-#include "base/endpoint.hpp"
-#include "base/text/json_text.hpp"
-#include "certificate_store.hpp"
+#include "cluster/certificates.hpp"
+#include "cluster/node_setup.hpp"
 #include "host_name.hpp"
-#include "replog/storage/directory.hpp"
+#include "json.hpp"
+#include "rescue/stopped_daemons.hpp"
 #include "security.hpp"
 #include "text.hpp"
 
@@ -30,7 +27,6 @@ namespace cluster::app {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 // The time limit for the end of a killed process.
 constexpr Duration last_breath_max = std::chrono::seconds(10);
@@ -42,6 +38,24 @@ std::string file_of(const std::string& directory) { return directory + "/cluster
 Error failure_of_system(const std::string& what) {
   return Error{errno == EACCES || errno == EPERM ? Errc::permission : Errc::failed,
                what + ": " + std::strerror(errno)};
+}
+
+Result<void> replace_description(const std::string& directory, const std::string& text) {
+  const auto sync = [](const std::string& path) {
+    const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    const bool is_synced = file >= 0 && ::fsync(file) == 0;
+    if (file >= 0) ::close(file);
+    return is_synced;
+  };
+  const std::string path = file_of(directory);
+  const std::string draft = path + ".new";
+  ::unlink(draft.c_str());  // In a copy, it may be a hard link to the original's file.
+  std::ofstream file(draft);
+  ::chmod(draft.c_str(), 0644);
+  if (file << text << std::flush && sync(draft) && ::rename(draft.c_str(), path.c_str()) == 0 &&
+      sync(directory))
+    return {};
+  return failure_of_system("cannot write " + path);
 }
 
 // The settings of a daemon that `up` passes on. All other arguments follow from the directory.
@@ -65,7 +79,7 @@ std::vector<std::string> settings_in(const std::vector<std::string>& arguments) 
 
 // The process and its command line are written for people and their tools. Only the settings among
 // the arguments are read again.
-json to_json(const LocalCluster& cluster, const LocalDaemon& daemon) {
+Json to_json(const LocalCluster& cluster, const LocalDaemon& daemon) {
   return {{"name", daemon.name},
           {"number", daemon.number},
           {"endpoint", to_string(daemon.endpoint)},
@@ -74,7 +88,7 @@ json to_json(const LocalCluster& cluster, const LocalDaemon& daemon) {
           {"arguments", daemon.runs() ? cluster.arguments_of(daemon) : daemon.settings}};
 }
 
-std::optional<LocalDaemon> daemon_from(const json& object) {
+std::optional<LocalDaemon> daemon_from(const Json& object) {
   if (!object.is_object()) return std::nullopt;
   for (const char* key : {"number", "pid", "start_time"}) {
     if (!object.contains(key) || !object[key].is_number_unsigned()) return std::nullopt;
@@ -151,20 +165,6 @@ std::string LocalCluster::certificate_of(const LocalDaemon& daemon) const {
   return fmt::format("{}/{}-{}", certificates(), is_agent ? "agent" : "member", daemon.number);
 }
 
-std::vector<std::string> LocalCluster::task_runs_of(const LocalDaemon& agent) const {
-  std::vector<std::string> runs;
-  std::error_code failure;
-  const fs::path tasks = agentlib::tasks_directory(directory_of(agent));
-  for (const auto& framework : fs::directory_iterator(tasks, failure)) {
-    std::error_code inner;
-    for (const auto& task : fs::directory_iterator(framework.path(), inner)) {
-      const fs::path run = task.path() / "run";
-      if (fs::exists(run / agentlib::supervisor_file, inner)) runs.push_back(run.string());
-    }
-  }
-  return runs;
-}
-
 std::vector<std::string> LocalCluster::arguments_of(const LocalDaemon& daemon) const {
   const bool is_agent = daemon.name.starts_with("agent");
   std::vector<std::string> all{is_agent ? "agent" : "master", "--dir", directory_of(daemon)};
@@ -230,7 +230,7 @@ Result<std::optional<LocalCluster>> load_local_cluster(const std::string& direct
   }
   Error wrong{Errc::corrupt,
               path + " is not what `cluster up` writes; remove it if it is not needed"};
-  json root = json_from<json>(std::string(std::istreambuf_iterator<char>(file), {}));
+  Json root = parse_json(std::string(std::istreambuf_iterator<char>(file), {}));
   if (!root.is_object() || !root.contains("cluster") || !root["cluster"].is_string()) return wrong;
   LocalCluster cluster;
   cluster.directory = directory;
@@ -254,20 +254,16 @@ Result<std::optional<LocalCluster>> load_local_cluster(const std::string& direct
 }
 
 Result<void> save_local_cluster(const LocalCluster& cluster) {
-  json masters = json::array(), agents = json::array();
+  Json masters = Json::array(), agents = Json::array();
   for (const auto& daemon : cluster.masters) masters.push_back(to_json(cluster, daemon));
   for (const auto& daemon : cluster.agents) agents.push_back(to_json(cluster, daemon));
-  json root{{"cluster", to_hex(cluster.cluster)},
+  Json root{{"cluster", to_hex(cluster.cluster)},
             {"keep", cluster.keep},
             {"insecure", cluster.insecure},
             {"masters", std::move(masters)},
             {"agents", std::move(agents)}};
   if (cluster.is_over) root["is_over"] = true;
-  const std::string text = printed(root, 2) + "\n";
-  const int code = agentlib::write_file(cluster.directory, "cluster.json", text, {.durable = true});
-  if (code == 0) return {};
-  errno = code;
-  return failure_of_system("cannot write " + file_of(cluster.directory));
+  return replace_description(cluster.directory, dump_json(root, 2) + "\n");
 }
 
 void find_processes(LocalCluster& cluster) {
@@ -296,7 +292,7 @@ void find_processes(LocalCluster& cluster) {
 
 bool is_copy(const LocalCluster& cluster) {
   return std::any_of(cluster.masters.begin(), cluster.masters.end(), [&](const LocalDaemon& one) {
-    auto directory = replog::read_directory(cluster.directory_of(one));
+    auto directory = NodeDirectory::inspect(cluster.directory_of(one));
     return directory && directory->is_copy;
   });
 }
@@ -308,8 +304,7 @@ Result<void> empty_local_cluster(LocalCluster& cluster) {
   std::error_code failure;
   for (const auto& entry : fs::directory_iterator(cluster.directory, failure)) {
     if (entry.path() == description || entry.path().filename() == ".lock") continue;
-    // Tasks leave directories without permissions.
-    if (!agentlib::remove_tree(entry.path())) {
+    if (!remove_daemon_files(entry.path())) {
       failure = std::make_error_code(std::errc::permission_denied);
       break;
     }

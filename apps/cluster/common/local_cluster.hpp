@@ -49,9 +49,6 @@ struct LocalCluster {
   std::string log_file_of(const LocalDaemon& daemon) const {
     return directory + "/log/" + daemon.name + ".log";
   }
-  // Returns an agent's directories for tasks that run under a supervisor
-  // (agentlib/process/run_files.hpp).
-  std::vector<std::string> task_runs_of(const LocalDaemon& agent) const;
   // Returns all arguments of a daemon's command line, without the program's name.
   std::vector<std::string> arguments_of(const LocalDaemon&) const;
 

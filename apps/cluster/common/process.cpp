@@ -11,8 +11,10 @@
 #include <csignal>
 #include <cstring>
 #include <filesystem>
+#include <sstream>
 
-#include "agentlib/process/run_files.hpp"
+#include "input_file.hpp"
+#include "text.hpp"
 
 // The header of glibc 2.36 lacks the declaration for C++.
 extern "C" {
@@ -25,19 +27,38 @@ namespace {
 namespace fs = std::filesystem;
 using Clock = std::chrono::steady_clock;
 
+// Returns "" if the process is gone.
+std::string read_proc_file(pid_t pid, const char* name) {
+  auto bytes = read_bytes(fmt::format("/proc/{}/{}", pid, name));
+  return bytes ? *std::move(bytes) : std::string();
+}
+
+struct ProcessStat {
+  char state = 0;
+  std::uint64_t start_time = 0;
+};
+
+std::optional<ProcessStat> stat_of(pid_t pid) {
+  const std::string text = read_proc_file(pid, "stat");
+  std::istringstream fields(text.substr(text.rfind(')') + 1));  // The name may contain anything.
+  ProcessStat stat;
+  fields >> stat.state;
+  std::string skipped;
+  for (int field = 4; field < 22; ++field) fields >> skipped;
+  return fields >> stat.start_time ? std::optional(stat) : std::nullopt;
+}
+
 // Returns a descriptor for exactly this process, even if it is a zombie, or -1 if it is gone.
 int open_process(const Process& process) {
   int descriptor = process.pid > 0 ? ::pidfd_open(process.pid, 0) : -1;
   if (descriptor < 0) return -1;
-  auto stat = agentlib::stat_of(process.pid);
+  auto stat = stat_of(process.pid);
   if (stat && stat->start_time == process.start_time) return descriptor;
   ::close(descriptor);
   return -1;
 }
 
-std::string command_line_of(pid_t pid) {
-  return agentlib::read_file(fmt::format("/proc/{}/cmdline", pid)).value_or("");
-}
+std::string command_line_of(pid_t pid) { return read_proc_file(pid, "cmdline"); }
 
 // Returns the first argument in a command line, or an empty text.
 std::string command_in(const std::string& line) {
@@ -91,13 +112,17 @@ bool is_called_with(const Process& process, const std::string& directory) {
 }
 
 std::optional<std::uint64_t> start_time_of(pid_t pid) {
-  auto stat = agentlib::stat_of(pid);
+  auto stat = stat_of(pid);
   if (!stat || stat->state == 'Z' || stat->state == 'X') return std::nullopt;
   return stat->start_time;
 }
 
 DaemonProcesses::DaemonProcesses() {
-  for (const pid_t pid : agentlib::all_processes()) {
+  std::error_code unlisted;
+  for (const auto& listed : std::filesystem::directory_iterator("/proc", unlisted)) {
+    const auto id = parse_whole_number(listed.path().filename().string(), 1, INT32_MAX);
+    if (!id) continue;
+    const auto pid = static_cast<pid_t>(*id);
     const std::string line = command_line_of(pid);
     Entry entry{.process = {.pid = pid}, .command = command_in(line)};
     // Until a new process runs its program, it has its parent's command line, and then none.

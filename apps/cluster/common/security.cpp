@@ -2,8 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "certificate_store.hpp"
-#include "net/tls/certificates.hpp"
+#include "cluster/certificates.hpp"
 
 namespace cluster::app {
 namespace {
@@ -12,7 +11,7 @@ Result<Security> checked(const CertificateFiles& files, const std::string& optio
   auto source = certificate_files(files);
   auto read = source->certificates();
   if (!read) return Error{Errc::invalid_argument, option + ": " + read.error().context};
-  auto good = net::check_certificates(**read);
+  auto good = validate_certificates(**read);
   if (!good) {
     return Error{Errc::invalid_argument,
                  fmt::format("{}: {} ({}, {}, {})", option, good.error().context, files.chain,
@@ -43,7 +42,9 @@ void add_security(CliCommand command, SecurityOptions& options, const std::strin
       .under(group);
 }
 
-Security tls_in(const std::string& folder) { return Tls{certificate_files(files_of(folder))}; }
+Security tls_in(const std::string& folder) {
+  return Tls{certificate_files(certificates_in(folder))};
+}
 
 Result<Security> named_security(const SecurityOptions& options) {
   bool has_files = !options.chain.empty() || !options.key.empty() || !options.authorities.empty();
@@ -56,7 +57,7 @@ Result<Security> named_security(const SecurityOptions& options) {
   }
   if (options.insecure) return Security(Insecure{});
   if (!options.directory.empty()) {
-    return checked(files_of(options.directory), "--" + options.prefix + "certs");
+    return checked(certificates_in(options.directory), "--" + options.prefix + "certs");
   }
   if (!has_files) return Security();
   if (options.chain.empty() || options.key.empty() || options.authorities.empty()) {

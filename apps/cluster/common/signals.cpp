@@ -10,9 +10,10 @@
 #include <chrono>
 #include <csignal>
 #include <cstdint>
+#include <cstdio>
+#include <cstdlib>
 #include <string>
 
-#include "base/check.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -50,7 +51,10 @@ SignalWait::SignalWait() {
   sigaddset(&set, SIGPIPE);
   pthread_sigmask(SIG_BLOCK, &set, nullptr);
   wakes_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-  CLUSTER_CHECK(signals_ >= 0 && wakes_ >= 0, "the kernel has signalfd and eventfd", errno);
+  if (signals_ < 0 || wakes_ < 0) {
+    std::perror("cluster: cannot wait for signals");
+    std::_Exit(1);
+  }
 }
 
 SignalWait::~SignalWait() {
@@ -92,7 +96,7 @@ void StderrSink::write(const LogLine& line) {
   auto now =
       std::chrono::time_point_cast<std::chrono::milliseconds>(std::chrono::system_clock::now());
   std::string text =
-      fmt::format("{} {} {} {}\n", iso_text(now), to_string(line.level), line.part, to_text(line));
+      fmt::format("{} {} {} {}\n", utc_text(now), to_string(line.level), line.part, to_text(line));
   // Each line is one write, so that lines of several threads do not mix.
   [[maybe_unused]] auto written = ::write(STDERR_FILENO, text.data(), text.size());
 }

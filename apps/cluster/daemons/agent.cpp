@@ -3,9 +3,8 @@
 
 #include <memory>
 
-#include "agent_resources.hpp"
-#include "base/endpoint.hpp"
 #include "cli.hpp"
+#include "cluster/node_setup.hpp"
 #include "daemon.hpp"
 #include "gateway_options.hpp"
 #include "host_name.hpp"
@@ -77,12 +76,12 @@ Result<AgentOptions> agent_of(const AgentCommand& command) {
   auto listen = parse_endpoint(command.listen);
   if (!listen) return Error{Errc::invalid_argument, "--listen: " + listen.error().context};
   agent.listen = *std::move(listen);
-  auto resources = parse_offered(command.resources);
+  auto resources = OfferedResources::parse(command.resources);
   if (!resources) {
     return Error{Errc::invalid_argument, fmt::format("--resources \"{}\": {}", command.resources,
                                                      resources.error().context)};
   }
-  agent.resources = std::move(resources->free);
+  agent.resources = std::move(resources->unreserved);
   agent.reserved = std::move(resources->reserved);
   // Without ports an agent gets no service that listens, and nobody thinks of them.
   const bool is_whole_machine = agent.resources.empty() && agent.reserved.empty();

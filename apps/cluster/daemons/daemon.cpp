@@ -7,8 +7,8 @@
 #include <string>
 
 #include "client.hpp"
+#include "cluster/certificates.hpp"
 #include "cluster/runtime.hpp"
-#include "net/tls/certificates.hpp"
 #include "signals.hpp"
 #include "text.hpp"
 
@@ -22,7 +22,7 @@ void warn_of_role(const Security& security, bool is_master) {
   if (tls == nullptr) return;
   const auto certificates = tls->certificates->certificates();
   if (!certificates) return;
-  const auto facts = net::describe_certificate((*certificates)->chain);
+  const auto facts = parse_certificate((*certificates)->chain);
   if (!facts) return;
   for (const std::string& name : facts->names) {
     const bool is_client = name.starts_with("cluster:client:");
@@ -50,10 +50,18 @@ void add_log_level(CliCommand command, std::string& level) {
       .shows_default();
 }
 
-void add_dns_option(CliCommand command, DnsSettings& settings) {
+void add_dns_option(CliCommand command, std::string& listen) {
   command.option(
-      "--dns", settings.listen,
+      "--dns", listen,
       "HOST:PORT at which to answer DNS questions about services, as `cluster dns` does");
+}
+
+Result<DnsServer> start_dns(const Client& client, const std::string& listen,
+                            DnsServerOptions options) {
+  auto endpoint = parse_endpoint(listen);
+  if (!endpoint) return std::move(endpoint).error();
+  options.listen = *std::move(endpoint);
+  return DnsServer::start(client, options);
 }
 
 int run_daemon(NodeOptions options, const DaemonOptions& daemon) {
@@ -85,11 +93,17 @@ int run_daemon(NodeOptions options, const DaemonOptions& daemon) {
     failed = true;
     signals.wake();
   });
-  std::unique_ptr<DnsService> dns;
-  if (!daemon.dns.listen.empty()) {
-    auto started = DnsService::start(daemon.dns, cluster_at(directory), sink);
+  // This client has its own runtime, so that large lists of instances do not delay the node.
+  std::unique_ptr<CliClient> dns_client;
+  std::optional<DnsServer> dns;
+  if (!daemon.dns.empty()) {
+    auto client =
+        CliClient::open(cluster_at(directory), ClientOptions{}.timeout, /*is_quiet=*/true, &sink);
+    if (!client) return fail(client.error());
+    dns_client = *std::move(client);
+    auto started = start_dns(*dns_client, daemon.dns);
     if (!started) return fail(started.error());
-    dns = *std::move(started);
+    dns.emplace(*std::move(started));
   }
   int signal = signals.wait();
   if (failed) return 1;

@@ -3,7 +3,8 @@
 #include <memory>
 
 #include "cli.hpp"
-#include "dns_service.hpp"
+#include "client.hpp"
+#include "daemon.hpp"
 #include "signals.hpp"
 #include "text.hpp"
 
@@ -12,20 +13,19 @@ namespace {
 
 struct DnsOptions {
   ConnectOptions client;
-  DnsSettings dns{.listen = "127.0.0.1:8600"};
+  std::string listen = "127.0.0.1:8600";
+  DnsServerOptions dns;
 };
 
 int cmd_dns(const DnsOptions& options) {
   SignalWait signals;  // Before any thread starts.
   StderrSink sink;
-  // The client is only used to find the cluster and to check the options.
-  auto client = CliClient::open(options.client);
+  const auto client = CliClient::open_for_daemon(options.client, sink);
   if (!client) return fail(client.error());
-  auto service = DnsService::start(options.dns, (*client)->found(), sink);
-  if (!service) return fail(service.error());
-  client->reset();
+  const auto server = start_dns(**client, options.listen, options.dns);
+  if (!server) return fail(server.error());
   std::printf("answering for *.%s at %s (UDP and TCP)\n", options.dns.domain.c_str(),
-              to_string((*service)->endpoint()).c_str());
+              to_string(server->endpoint()).c_str());
   std::fflush(stdout);
   signals.wait();
   return 0;
@@ -39,7 +39,7 @@ void add_dns(CliCommand program) {
       program.add("dns", "Answer DNS questions about services, until SIGTERM",
                   [options] { return cmd_dns(*options); });
   command
-      .option("--listen", options->dns.listen,
+      .option("--listen", options->listen,
               "HOST:PORT to listen at, for UDP and TCP; port 0: a free one")
       .shows_default();
   command.option("--domain", options->dns.domain, "The domain of the services' names")

@@ -3,7 +3,7 @@
 #include <utility>
 #include <variant>
 
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
 #include "security.hpp"
 
 namespace cluster::app {

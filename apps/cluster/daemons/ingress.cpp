@@ -1,14 +1,12 @@
 // `cluster ingress`: leads people outside the cluster to its services until a signal comes.
-#include "proxy/ingress/ingress.hpp"
+#include "cluster/ingress.hpp"
 
 #include <cstdio>
 #include <memory>
 
 #include "cli.hpp"
 #include "client.hpp"
-#include "cluster/runtime.hpp"
 #include "local_cluster.hpp"
-#include "proxy/instance_worker.hpp"
 #include "signals.hpp"
 #include "text.hpp"
 
@@ -41,14 +39,14 @@ Result<Endpoint> place_to_listen(const std::string& option, const std::string& t
   return place;
 }
 
-Result<proxy::IngressSettings> settings_of(const IngressCommandOptions& options) {
-  proxy::IngressSettings settings;
+Result<IngressOptions> settings_of(const IngressCommandOptions& options) {
+  IngressOptions settings;
   settings.directory =
       chosen_directory(options.state.empty() ? default_directory() + "-ingress" : options.state);
   settings.certificates = options.certificates;
   auto http = place_to_listen("--http", options.http);
   if (!http) return std::move(http).error();
-  settings.places.http = *std::move(http);
+  settings.http = *std::move(http);
   if (options.https.empty() != options.certificates.empty()) {
     return wrong_option(options.https.empty() ? "--certs" : "--https",
                         "--https ADDRESS:PORT and --certs DIR go together");
@@ -56,7 +54,7 @@ Result<proxy::IngressSettings> settings_of(const IngressCommandOptions& options)
   if (!options.https.empty()) {
     auto https = place_to_listen("--https", options.https);
     if (!https) return std::move(https).error();
-    settings.places.https = *std::move(https);
+    settings.https = *std::move(https);
   }
   const std::size_t dash = options.tcp.find('-');
   const auto first = parse_whole_number(options.tcp.substr(0, dash), 1, 65535);
@@ -66,8 +64,8 @@ Result<proxy::IngressSettings> settings_of(const IngressCommandOptions& options)
   if (!first || !last || *first > *last) {
     return wrong_option("--tcp", "write the first and the last port: 5000-5999");
   }
-  settings.places.tcp_first = static_cast<std::uint16_t>(*first);
-  settings.places.tcp_last = static_cast<std::uint16_t>(*last);
+  settings.tcp_first = static_cast<std::uint16_t>(*first);
+  settings.tcp_last = static_cast<std::uint16_t>(*last);
   return settings;
 }
 
@@ -76,31 +74,18 @@ int cmd_ingress(const IngressCommandOptions& options) {
   StderrSink sink;
   const auto settings = settings_of(options);
   if (!settings) return fail(settings.error());
-  // This client is only used to find the cluster and to check the options.
-  auto found = CliClient::open(options.client);
-  if (!found) return fail(found.error());
-  const FoundCluster cluster = (*found)->found();
-  found->reset();
-
-  Runtime runtime(Runtime::threads(
-      {.security = cluster.security, .log_sink = &sink, .deliver_on_node_thread = true}));
-  proxy::Ingress ingress(*settings, runtime.host().logger());
-  if (auto ready = ingress.prepare(); !ready) return fail(ready.error());
-  admin::Client client(runtime.host(), cluster.masters, cluster.gate, cluster.token);
-  std::unique_ptr<proxy::InstanceWorker> worker;
-  runtime::run_on_node(runtime.host(), [&] {
-    worker = std::make_unique<proxy::InstanceWorker>(
-        runtime.host(), client, wire::GetInstances{.exposed = true},
-        [&ingress](const wire::InstanceRows& instances) { return ingress.apply(instances); });
-  });
-  const proxy::IngressPlaces& places = settings->places;
-  std::printf("publishing services at %s%s\n", to_string(places.http).c_str(),
-              places.https ? (" and, with TLS, " + to_string(*places.https)).c_str() : "");
+  const auto client = CliClient::open_for_daemon(options.client, sink);
+  if (!client) return fail(client.error());
+  const auto ingress = Ingress::start(**client, *settings);
+  if (!ingress) {
+    Error error = ingress.error();
+    if (error.code == Errc::already_exists) error.context += " with --state";
+    return fail(error);
+  }
+  std::printf("publishing services at %s%s\n", to_string(settings->http).c_str(),
+              settings->https ? (" and, with TLS, " + to_string(*settings->https)).c_str() : "");
   std::fflush(stdout);
   signals.wait();
-  runtime::run_on_node(runtime.host(), [&] { worker->stop_following(); });
-  worker.reset();
-  ingress.stop();
   return 0;
 }
 

@@ -6,21 +6,16 @@
 #include <filesystem>
 #include <memory>
 
-#include "base/endpoint.hpp"
-#include "certificate_store.hpp"
 #include "cli.hpp"
+#include "cluster/certificates.hpp"
 #include "cluster/formation.hpp"
 #include "cluster/members.hpp"
+#include "cluster/node_setup.hpp"
 #include "daemon.hpp"
-#include "forming/note_file.hpp"
 #include "gateway_options.hpp"
 #include "input_file.hpp"
-#include "job_files/job_file.hpp"
 #include "login.hpp"
-#include "registry/state/ended_jobs.hpp"
-#include "replog/storage/directory.hpp"
 #include "text.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::app {
 namespace {
@@ -189,11 +184,8 @@ Result<NodeOptions> master_of(const MasterCommand& command) {
   auto formation = formation_of(command);
   if (!formation) return std::move(formation).error();
   const bool is_told = is_founder || !command.join.empty() || *formation;
-  auto known = replog::read_directory(command.directory);
-  // A founder that was killed before its cluster formed continues from its note.
-  const auto note = forming::read_note(command.directory);
-  const bool is_nobodys = !known && known.error().code == Errc::not_found && note && !*note;
-  if (!is_told && is_nobodys) {
+  const auto known = NodeDirectory::inspect(command.directory);  // The node reports its errors.
+  if (!is_told && known && known->is_new) {
     return Error{Errc::invalid_argument,
                  command.directory +
                      " is no master's directory yet: give --expect, --discover, --secret-file and "
@@ -201,8 +193,7 @@ Result<NodeOptions> master_of(const MasterCommand& command) {
                      "as `cluster init` prints them"};
   }
   master.formation = *std::move(formation);
-  const std::size_t founders =
-      command.expect != 0 || !note ? command.expect : note->plan.members.size();
+  const std::size_t founders = command.expect != 0 || !known ? command.expect : known->founders;
   if (founders != 0) master.members.voters = founders;
   if (!command.listen.empty()) {
     auto listen = parse_endpoint(command.listen);
@@ -220,16 +211,6 @@ Result<NodeOptions> master_of(const MasterCommand& command) {
   return master;
 }
 
-Result<wire::DeployRequest> read_submitted_job(std::string_view text,
-                                               const ParameterValues& parameters) {
-  // Jobs may have any name. Those of services are checked when they are deployed.
-  auto file = parse_job_file(text, "job", JobUse::submit, parameters);
-  if (!file) return std::move(file).error();
-  return wire::DeployRequest{.job = std::move(file->job),
-                             .settings = std::move(file->service),
-                             .schedule = std::move(file->schedule)};
-}
-
 int cmd_master(const MasterCommand& command) {
   auto master = master_of(command);
   if (!master) return fail(master.error());
@@ -239,7 +220,6 @@ int cmd_master(const MasterCommand& command) {
     auto provider = provider_of(command.login);
     if (!provider) return fail(provider.error());
     (*gateway)->oidc = *std::move(provider);
-    (*gateway)->read_job_with = read_submitted_job;
     master->gateway = mesos_gateway(**std::move(gateway));
   }
   return run_daemon(*std::move(master), command.daemon);
@@ -299,7 +279,7 @@ void add_master(CliCommand program) {
   command.number("--job-history", options->job_history,
                  "Keep this many ended jobs, and as many ended runs of schedules; 0: keep the "
                  "cluster's setting, which is 1000 at first",
-                 0, job_history_max);
+                 0, rules::job_history_max);
   command.duration("--election-timeout", options->election_timeout,
                    "How long a leader may be silent before the other masters elect a new one",
                    {.least = election_timeout_min});

@@ -223,7 +223,7 @@ void add_hold(CliCommand command, HoldOptions& options) {
   command.duration("--ttl", options.ttl,
                    "How long others wait after this process has died or lost its connection",
                    {.least = KeyLimits{}.lease_ttl_min, .most = KeyLimits{}.lease_ttl_max});
-  command.duration("--wait", options.wait, "Give up after waiting this long; 0s: never");
+  command.wait(options.wait, "Give up after waiting this long; 0s: never");
   add_keys(command, options.keys, false);
 }
 

@@ -9,7 +9,7 @@ namespace cluster::app {
 void add_keys(CliCommand command, KeyOptions& options, bool has_json) {
   command.option("--namespace", options.space,
                  "The namespace of the keys; default: \"\", which always exists");
-  if (has_json) command.flag("--json", options.json, "JSON instead of text");
+  if (has_json) command.json(options.json);
   add_client(command, options.client);
 }
 namespace {

@@ -2,11 +2,14 @@
 // functions that wait for the results.
 #pragma once
 
+#include <future>
 #include <memory>
+#include <utility>
 
 #include "cli.hpp"
 #include "client.hpp"
 #include "cluster/registry.hpp"
+#include "text.hpp"
 
 namespace cluster::app {
 
@@ -30,11 +33,11 @@ class KeySession {
   const KeyCallOptions& call() const { return call_; }  // Selects the command's namespace.
   template <class T>
   Result<T> wait(Op<T> op) {
-    return client_->await_leader(std::move(op), timeout_);
+    return wait_with_notice(std::move(op), std::chrono::seconds(1), timeout_);
   }
   // Waits for an operation without a time limit, as long as a master answers.
   Result<WatchBatch> wait_for_news(Op<WatchBatch> op) {
-    return client_->await_leader(std::move(op), {}, std::chrono::seconds(10));
+    return wait_with_notice(std::move(op), std::chrono::seconds(11), {});
   }
 
   // Returns all keys of the range at one revision, with as many requests as needed. `limit` 0: no
@@ -45,6 +48,24 @@ class KeySession {
  private:
   KeySession(std::unique_ptr<CliClient> client, Registry keys, const KeyOptions& options);
 
+  // Says once what the command waits for, if the operation takes longer than `quiet`.
+  template <class T>
+  Result<T> wait_with_notice(Op<T> op, Duration quiet, Duration timeout) {
+    std::optional<Result<T>> result;
+    std::promise<void> promise;
+    const std::future<void> done = promise.get_future();
+    op.then([&result, completion = std::move(promise)](Result<T> value) mutable {
+      result.emplace(std::move(value));
+      completion.set_value();
+    });
+    if (done.wait_for(quiet) == std::future_status::timeout && !std::exchange(has_said_, true)) {
+      complain(waiting_notice(client_->found(), timeout));
+    }
+    done.wait();
+    return *std::move(result);
+  }
+
+  bool has_said_ = false;
   std::unique_ptr<CliClient> client_;
   // Declared last, so that it is destroyed before the objects that it uses.
   std::optional<Registry> keys_;

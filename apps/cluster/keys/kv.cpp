@@ -5,10 +5,10 @@
 #include <memory>
 #include <utility>
 
-#include "base/text/json_text.hpp"
 #include "cli.hpp"
 #include "cluster/recipes.hpp"
 #include "input_file.hpp"
+#include "json.hpp"
 #include "key_session.hpp"
 #include "key_text.hpp"
 #include "listing.hpp"
@@ -54,10 +54,7 @@ struct TransactOptions {
   std::string file = "-";
 };
 
-using Json = nlohmann::ordered_json;
-
-void print_json(const Json& json) { std::printf("%s\n", printed(json, 2).c_str()); }
-void print(const std::string& text) { std::fwrite(text.data(), 1, text.size(), stdout); }
+void print_bytes(const std::string& text) { std::fwrite(text.data(), 1, text.size(), stdout); }
 
 // Returns the range that a transaction with one operation has read.
 Result<RangeResult> range_of(Result<TransactionResult> answer) {
@@ -118,7 +115,7 @@ int cmd_kv_put(const PutKeyOptions& options) {
     print_json(json);
     return 0;
   }
-  print(fmt::format(
+  print_bytes(fmt::format(
       "revision {}{}\n", answer->revision.value(),
       lease ? fmt::format(", lease {} of {}", lease_text(lease), to_text(options.lease)) : ""));
   return 0;
@@ -137,7 +134,7 @@ int cmd_kv_get(const GetKeyOptions& options) {
     json["revision"] = found->revision.value();
     print_json(json);
   } else {
-    print(std::string(one.value.view()) + (options.raw ? "" : "\n"));
+    print_bytes(std::string(one.value.view()) + (options.raw ? "" : "\n"));
   }
   return 0;
 }
@@ -164,7 +161,7 @@ int cmd_kv_range(const RangeKeysOptions& options) {
                 {"keys", std::move(list)}});
     return 0;
   }
-  for (const KeyValue& one : found->keys) print(line_of(one, options.keys_only));
+  for (const KeyValue& one : found->keys) print_bytes(line_of(one, options.keys_only));
   return 0;
 }
 
@@ -178,8 +175,8 @@ int cmd_kv_del(const DeleteKeysOptions& options) {
   if (options.keys.json) {
     print_json({{"revision", erased->revision.value()}, {"deleted", erased->deleted}});
   } else if (erased->deleted > 0) {
-    print(fmt::format("{} deleted, revision {}\n", count_of(erased->deleted, "key"),
-                      erased->revision.value()));
+    print_bytes(fmt::format("{} deleted, revision {}\n", count_of(erased->deleted, "key"),
+                            erased->revision.value()));
   }
   if (erased->deleted > 0) return 0;
   if (!options.is_prefix) return no_key(options.key);
@@ -226,9 +223,9 @@ int cmd_kv_txn(const TransactOptions& options) {
                 {"revision", answer->revision.value()},
                 {"results", std::move(list)}});
   } else {
-    print(fmt::format("{}, revision {}\n", answer->succeeded ? "then" : "else",
-                      answer->revision.value()));
-    for (const OperationResult& result : answer->results) print(text_of(result));
+    print_bytes(fmt::format("{}, revision {}\n", answer->succeeded ? "then" : "else",
+                            answer->revision.value()));
+    for (const OperationResult& result : answer->results) print_bytes(text_of(result));
   }
   return answer->succeeded ? 0 : 1;
 }
@@ -279,10 +276,9 @@ void add_get(CliCommand kv) {
       "the key does not exist.");
 }
 
-void add_range(CliCommand kv) {
+void add_range(CliCommand kv, const char* name, const char* help) {
   const auto options = std::make_shared<RangeKeysOptions>();
-  const CliCommand command = kv.add("range", "List keys and values in the order of their bytes",
-                                    [options] { return cmd_kv_range(*options); });
+  const CliCommand command = kv.add(name, help, [options] { return cmd_kv_range(*options); });
   const CliOption prefix =
       command.option("prefix", options->prefix, "Only keys that begin with this");
   command.option("--from", options->from, "The first key").excludes(prefix);
@@ -303,10 +299,9 @@ void add_range(CliCommand kv) {
       "\"value_base64\". The whole list is from one revision, however long it is.");
 }
 
-void add_del(CliCommand kv) {
+void add_del(CliCommand kv, const char* name, const char* help) {
   const auto options = std::make_shared<DeleteKeysOptions>();
-  const CliCommand command = kv.add("del", "Delete a key, or all keys with a prefix",
-                                    [options] { return cmd_kv_del(*options); });
+  const CliCommand command = kv.add(name, help, [options] { return cmd_kv_del(*options); });
   command.option("KEY", options->key, "The key").required();
   command.flag("--prefix", options->is_prefix, "All keys that begin with it");
   add_keys(command, options->keys);
@@ -364,8 +359,10 @@ void add_kv(CliCommand program) {
       "`cluster kv COMMAND --help` has examples for each command.");
   add_put(kv);
   add_get(kv);
-  add_range(kv);
-  add_del(kv);
+  add_range(kv, "range", "List keys and values in the order of their bytes");
+  add_range(kv, "list", "The same as `range`");
+  add_del(kv, "del", "Delete a key, or all keys with a prefix");
+  add_del(kv, "remove", "The same as `del`");
   add_txn(kv);
   add_kv_watch(kv);
   add_kv_maintenance(kv);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cli.hpp"
+#include "json.hpp"
 #include "key_session.hpp"
 #include "key_text.hpp"
 #include "listing.hpp"
@@ -11,8 +12,6 @@
 
 namespace cluster::app {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct CompactKeysOptions {
   KeyOptions keys;
@@ -27,11 +26,18 @@ struct KeySpaceOptions {
   bool remove = false;
 };
 
+struct RevokeLeaseOptions {
+  KeyOptions keys;
+  std::string lease;
+};
+
 int cmd_kv_compact(const CompactKeysOptions& options) {
   auto session = KeySession::open(options.keys);
   if (!session) return fail(session.error());
   auto done = (*session)->wait((*session)->keys().compact(Revision(options.revision)));
-  return done ? 0 : fail(done.error());
+  if (!done) return fail(done.error());
+  if (options.keys.json) print_json({{"compacted", options.revision}});
+  return 0;
 }
 
 int cmd_kv_namespace(const KeySpaceOptions& options) {
@@ -42,7 +48,31 @@ int cmd_kv_namespace(const KeySpaceOptions& options) {
       options.remove ? keys.remove_namespace(options.name)
                      : keys.set_namespace(options.name,
                                           {.keys = options.keys_max, .bytes = options.bytes_max}));
-  return done ? 0 : fail(done.error());
+  if (!done) return fail(done.error());
+  if (!options.keys.json) return 0;
+  Json json = Json::object();
+  set_bytes(json, options.remove ? "removed" : "name", options.name);
+  if (!options.remove) {
+    json["keys_max"] = options.keys_max;
+    json["bytes_max"] = options.bytes_max;
+  }
+  print_json(json);
+  return 0;
+}
+
+int cmd_kv_revoke(const RevokeLeaseOptions& options) {
+  const auto id = parse_cluster_uid(options.lease);  // Both have the same form.
+  if (!id) {
+    return fail({Errc::invalid_argument,
+                 "'" + options.lease + "' is no lease id; `cluster kv leases` lists them"});
+  }
+  auto session = KeySession::open(options.keys);
+  if (!session) return fail(session.error());
+  const LeaseId lease(id->value());
+  auto done = (*session)->wait((*session)->keys().revoke_lease(lease));
+  if (!done) return fail(done.error());
+  if (options.keys.json) print_json({{"removed", lease_text(lease)}});
+  return 0;
 }
 
 int cmd_kv_namespaces(const KeyOptions& options) {
@@ -75,7 +105,7 @@ int cmd_kv_namespaces(const KeyOptions& options) {
     listing.add({word_of(one.name), number(one.used.keys), limit(one.quota.keys),
                  number(one.used.bytes), limit(one.quota.bytes)});
   }
-  listing.print(false);
+  print(listing, false);
   return 0;
 }
 
@@ -90,7 +120,7 @@ int cmd_kv_leases(const KeyOptions& options) {
     listing.add({lease_text(one.id), Cell::real(seconds, to_text(one.ttl)),
                  Cell::number(static_cast<std::int64_t>(one.keys))});
   }
-  listing.print(options.json);
+  print(listing, options.json);
   return 0;
 }
 
@@ -99,6 +129,7 @@ void add_compact(CliCommand kv) {
   const CliCommand command = kv.add("compact", "Delete the history of keys before a revision",
                                     [options] { return cmd_kv_compact(*options); });
   command.number("revision", options->revision, "The oldest revision to keep", 1).required();
+  command.json(options->keys.json);
   add_client(command, options->keys.client);
   command.footer(
       "Examples:\n  cluster kv compact 1041\n\n"
@@ -120,6 +151,7 @@ void add_namespace(CliCommand kv) {
       .size("--bytes", options->bytes_max,
             "The most bytes of keys and values (64MiB, 1GiB); 0: no limit")
       .excludes(remove);
+  command.json(options->keys.json);
   add_client(command, options->keys.client);
   command.footer(
       "Examples:\n"
@@ -129,13 +161,39 @@ void add_namespace(CliCommand kv) {
       "Each call sets both limits: one that is not given is removed.");
 }
 
-void add_key_list(CliCommand kv, const char* name, const char* help, const char* footer,
-                  int (*run)(const KeyOptions&)) {
+CliCommand add_key_list(CliCommand kv, const char* name, const char* help, const char* footer,
+                        int (*run)(const KeyOptions&)) {
   const auto options = std::make_shared<KeyOptions>();
-  const CliCommand command = kv.add(name, help, [options, run] { return run(*options); });
-  command.flag("--json", options->json, "JSON instead of text");
-  add_client(command, options->client);
-  command.footer(footer);
+  const auto describe = [&options](CliCommand command) {
+    command.json(options->json);
+    add_client(command, options->client);
+  };
+  const CliCommand kind = kv.add_kind(
+      name, help, [options, run] { return run(*options); }, describe);
+  kind.footer(footer);
+  return kind;
+}
+
+void add_remove_namespace(CliCommand namespaces) {
+  const auto options = std::make_shared<KeySpaceOptions>();
+  options->remove = true;
+  const CliCommand command = namespaces.add("remove", "Remove a namespace that holds no keys",
+                                            [options] { return cmd_kv_namespace(*options); });
+  command.option("name", options->name, "The namespace").required();
+  command.json(options->keys.json);
+  add_client(command, options->keys.client);
+}
+
+void add_remove_lease(CliCommand leases) {
+  const auto options = std::make_shared<RevokeLeaseOptions>();
+  const CliCommand command = leases.add("remove", "Revoke a lease, which deletes its keys",
+                                        [options] { return cmd_kv_revoke(*options); });
+  command.option("lease", options->lease, "Its id, from the list").required();
+  command.json(options->keys.json);
+  add_client(command, options->keys.client);
+  command.footer(
+      "Examples:\n  cluster kv leases remove 00000000000004d2\n\n"
+      "If the lease holds a lock, another process may get it before the holder notices.");
 }
 
 }  // namespace
@@ -143,15 +201,19 @@ void add_key_list(CliCommand kv, const char* name, const char* help, const char*
 void add_kv_maintenance(CliCommand kv) {
   add_compact(kv);
   add_namespace(kv);
-  add_key_list(kv, "namespaces", "List namespaces with their contents and quotas",
-               "Examples:\n  cluster kv namespaces\n\nThe namespace that always exists is \"\".",
-               cmd_kv_namespaces);
-  add_key_list(kv, "leases", "List leases, their time to live and their number of keys",
-               "Examples:\n"
-               "  cluster kv leases\n"
-               "  cluster kv range --json service/        # which keys have which lease\n\n"
-               "Sessions, locks and candidates are leases too.",
-               cmd_kv_leases);
+  const CliCommand namespaces = add_key_list(
+      kv, "namespaces", "List namespaces with their contents and quotas",
+      "Examples:\n  cluster kv namespaces\n\nThe namespace that always exists is \"\".",
+      cmd_kv_namespaces);
+  add_remove_namespace(namespaces);
+  const CliCommand leases =
+      add_key_list(kv, "leases", "List leases, their time to live and their number of keys",
+                   "Examples:\n"
+                   "  cluster kv leases\n"
+                   "  cluster kv range --json service/        # which keys have which lease\n\n"
+                   "Sessions, locks and candidates are leases too.",
+                   cmd_kv_leases);
+  add_remove_lease(leases);
 }
 
 }  // namespace cluster::app

@@ -8,8 +8,8 @@
 #include <memory>
 #include <utility>
 
-#include "base/text/json_text.hpp"
 #include "cli.hpp"
+#include "json.hpp"
 #include "key_session.hpp"
 #include "key_text.hpp"
 #include "text.hpp"
@@ -25,8 +25,6 @@ struct WatchKeysOptions {
   bool previous = false;   // Also print previous values.
 };
 
-using Json = nlohmann::ordered_json;
-
 std::string text_of(const KeyEvent& event, bool json) {
   const bool is_put = event.kind == KeyEvent::Kind::put;
   if (json) {
@@ -39,7 +37,7 @@ std::string text_of(const KeyEvent& event, bool json) {
       if (event.now.lease) line["lease"] = lease_text(event.now.lease);
     }
     if (event.before) line["previous"] = app::json_of(*event.before);
-    return printed(line) + "\n";
+    return dump_json(line) + "\n";
   }
   return fmt::format("{}\t{}\t{}{}{}\n", event.now.modified.value(), is_put ? "put" : "deleted",
                      word_of(event.now.key), is_put ? "\t" + word_of(event.now.value.view()) : "",
@@ -47,7 +45,7 @@ std::string text_of(const KeyEvent& event, bool json) {
 }
 
 // Prints a whole batch at once.
-int print(const WatchBatch& batch, bool json) {
+int print_batch(const WatchBatch& batch, bool json) {
   std::string text;
   for (const KeyEvent& event : batch.events) text += text_of(event, json);
   std::fwrite(text.data(), 1, text.size(), stdout);
@@ -75,7 +73,7 @@ int cmd_kv_watch(const WatchKeysOptions& options) {
   for (;;) {
     auto batch = (*session)->wait_for_news(watch->next());
     if (!batch) return fail(batch.error());
-    if (int code = print(*batch, options.keys.json); code != 0) return code;
+    if (int code = print_batch(*batch, options.keys.json); code != 0) return code;
   }
 }
 

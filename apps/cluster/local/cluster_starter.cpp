@@ -11,10 +11,8 @@
 #include <fstream>
 #include <optional>
 
-#include "agentlib/limits/systemd.hpp"
-#include "shell_word.hpp"
+#include "cluster/node_setup.hpp"
 #include "text.hpp"
-#include "wire/resource_messages.hpp"
 
 namespace cluster::app {
 namespace {
@@ -55,19 +53,19 @@ std::string describe_status(pid_t pid) {
   return " with exit code " + std::to_string(WEXITSTATUS(status));
 }
 
-bool is_there(const wire::AgentRows& rows, const LocalDaemon& agent) {
-  return std::any_of(rows.rows.begin(), rows.rows.end(), [&](const wire::AgentRow& row) {
-    return row.record.endpoint == agent.endpoint && row.connected;
+bool is_there(const std::vector<AgentInfo>& rows, const LocalDaemon& agent) {
+  return std::any_of(rows.begin(), rows.end(), [&](const AgentInfo& row) {
+    return row.endpoint == agent.endpoint && row.is_connected;
   });
 }
 
 // Frameworks connect to this address. A new cluster's state can hold it after a moment.
-bool has_address(const wire::AgentRow& row) {
-  return !row.connected || row.record.attributes.contains("hostname");
+bool has_address(const AgentInfo& row) {
+  return !row.is_connected || row.attributes.contains("hostname");
 }
 
 void enter_scope_for_agents() {
-  const auto left = agentlib::leave_login_session(fmt::format("cluster-up-{}.scope", ::getpid()));
+  const auto left = enter_user_scope(fmt::format("cluster-up-{}.scope", ::getpid()));
   if (left) return;
   complain(fmt::format(
       "your systemd gave the agents no scope ({}); it needs the package dbus-user-session, and a "
@@ -75,11 +73,11 @@ void enter_scope_for_agents() {
       left.error().context));
 }
 
-void warn_of_missing_limits(const wire::AgentRows& rows) {
+void warn_of_missing_limits(const std::vector<AgentInfo>& rows) {
   constexpr std::string_view none = "none: ";
-  for (const wire::AgentRow& row : rows.rows) {
-    if (!row.connected || !row.record.isolation.starts_with(none)) continue;
-    return say("note: " + row.record.isolation.substr(none.size()));
+  for (const AgentInfo& row : rows) {
+    if (!row.is_connected || !row.isolation.starts_with(none)) continue;
+    return say("note: " + row.isolation.substr(none.size()));
   }
 }
 
@@ -100,8 +98,11 @@ std::string ClusterStarter::elapsed() const {
 Result<void> ClusterStarter::bring_up(const LeaderNews& news) {
   if (auto started = start(); !started) return started;
   const Duration timeout = std::chrono::duration_cast<Duration>(until_ - started_at_);
-  CliClient client({.masters = cluster_.master_endpoints(), .security = cluster_.owner_security()},
-                   std::min<Duration>(timeout, std::chrono::seconds(3)));
+  const auto opened = CliClient::open(
+      {.masters = cluster_.master_endpoints(), .security = cluster_.owner_security()},
+      std::min<Duration>(timeout, std::chrono::seconds(3)));
+  if (!opened) return opened.error();
+  CliClient& client = **opened;
   if (auto led = wait_for_leader(client); !led) return led;
   if (auto told = tell_leader(client, news); !told) return told;
   if (auto joined = wait_for_agents(client); !joined) return joined;
@@ -137,16 +138,18 @@ Result<void> ClusterStarter::start() {
 Result<void> ClusterStarter::wait_for_leader(CliClient& client) {
   say("waiting for a leader");
   while (true) {
-    auto answers = ask_all_masters(client, answer_max);
-    const auto* leader = leader_of(answers);
-    if (leader != nullptr && wants_first_to_lead(leader->self)) {
+    const auto masters =
+        client.masters({.response_timeout = answer_max, .endpoints = cluster_.master_endpoints()})
+            .get();
+    if (!masters) return masters.error();
+    const auto leader = std::ranges::find_if(*masters, &MasterInfo::is_leader);
+    if (leader != masters->end() && wants_first_to_lead(leader->id)) {
       // It may refuse while the first master is not ready yet.
-      static_cast<void>(
-          client.ask<wire::LeaderAnswer>(wire::TransferLeadershipRequest{first_master()}));
+      static_cast<void>(client.transfer_leadership(first_master()).get());
       continue;
     }
-    if (leader != nullptr) {
-      say(fmt::format("  master {} leads ({})", leader->self.value(), elapsed()));
+    if (leader != masters->end()) {
+      say(fmt::format("  master {} leads ({})", leader->id.value(), elapsed()));
       return {};
     }
     if (auto waited = pause("no master leads"); !waited) {
@@ -169,11 +172,11 @@ bool ClusterStarter::wants_first_to_lead(NodeId leader) {
 Result<void> ClusterStarter::tell_leader(CliClient& client, const LeaderNews& news) {
   // The directories of masters that did not run already have the new addresses. The others learn
   // them here, through the log's list of members.
-  std::vector<MemberEdit> edits;
-  for (const Peer& peer : news.moved) edits.push_back(SetMemberEndpoint{peer.id, peer.endpoint});
+  std::vector<MemberAddress> edits;
+  for (const Peer& peer : news.moved) edits.push_back({peer.id, peer.endpoint});
   if (!edits.empty()) {
     auto change = [&]() -> Result<void> {
-      auto changed = client.ask<wire::MembersAnswer>(wire::ChangeMembersRequest{edits});
+      auto changed = client.change_members({.move = edits}).get();
       return changed ? Result<void>() : Result<void>(std::move(changed).error());
     };
     if (auto done = ask_until_done(change, "the masters' new ports"); !done) return done;
@@ -183,15 +186,14 @@ Result<void> ClusterStarter::tell_leader(CliClient& client, const LeaderNews& ne
 
 Result<void> ClusterStarter::give_up_other_agents(CliClient& client) {
   auto give_up_agents = [&]() -> Result<void> {
-    auto known = client.ask<wire::AgentRows>(wire::GetAgents{});
+    auto known = client.agents().get();
     if (!known) return std::move(known).error();
-    for (const wire::AgentRow& row : known->rows) {
-      const bool is_own = std::any_of(
-          cluster_.agents.begin(), cluster_.agents.end(),
-          [&](const LocalDaemon& agent) { return agent.endpoint == row.record.endpoint; });
-      if (is_own || row.record.state == AgentRecord::State::gone) continue;
-      auto done = client.ask<wire::Done>(
-          wire::ChangeAgentRequest{.agent = row.record.id, .to = wire::ChangeAgentRequest::Gone{}});
+    for (const AgentInfo& row : *known) {
+      const bool is_own =
+          std::any_of(cluster_.agents.begin(), cluster_.agents.end(),
+                      [&](const LocalDaemon& agent) { return agent.endpoint == row.endpoint; });
+      if (is_own || row.state == AgentPresence::gone) continue;
+      auto done = client.remove_agent(row.id.value()).get();
       if (!done) return std::move(done).error();
     }
     return {};
@@ -218,7 +220,7 @@ Result<void> ClusterStarter::wait_for_agents(CliClient& client) {
   std::size_t said = 0;
   int looks_without_address = 0;
   while (true) {
-    auto rows = client.ask<wire::AgentRows>(wire::GetAgents{});
+    auto rows = client.agents().get();
     std::size_t there = 0;
     for (const auto& agent : cluster_.agents) there += rows && is_there(*rows, agent) ? 1 : 0;
     if (there != said) {
@@ -226,7 +228,7 @@ Result<void> ClusterStarter::wait_for_agents(CliClient& client) {
     }
     said = there;
     if (there == cluster_.agents.size()) {
-      const bool is_usable = std::ranges::all_of(rows->rows, has_address);
+      const bool is_usable = std::ranges::all_of(*rows, has_address);
       // Masters of an earlier version do not store addresses.
       if (is_usable || ++looks_without_address > looks_without_address_max) {
         warn_of_missing_limits(*rows);
@@ -262,7 +264,10 @@ Error ClusterStarter::describe_end(const Started& one) const {
 std::string ClusterStarter::reasons_of_masters() const {
   std::string text;
   for (const LocalDaemon& master : cluster_.masters) {
-    auto status = ask_node(cluster_.directory_of(master), answer_max);
+    const auto node =
+        CliClient::open(cluster_at(cluster_.directory_of(master)), answer_max, /*is_quiet=*/true);
+    if (!node) continue;
+    const auto status = (*node)->node_status().get();
     if (!status || status->reason.empty()) continue;
     text += "\n  " + master.name + ": " + status->reason;
   }

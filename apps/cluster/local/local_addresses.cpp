@@ -1,21 +1,19 @@
 #include "local_addresses.hpp"
 
 #include <fmt/format.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
-#include <map>
 #include <set>
 
-#include "base/random.hpp"
-#include "client.hpp"
 #include "cluster_starter.hpp"
-#include "net/socket.hpp"
-#include "replog/recovery/inspection.hpp"
-#include "replog/recovery/moved_members.hpp"
+#include "rescue/stopped_daemons.hpp"
+#include "text.hpp"
 
 namespace cluster::app {
 namespace {
@@ -24,54 +22,58 @@ constexpr std::uint16_t port_min = 20'000;
 constexpr std::uint16_t port_end = task_port_min;
 constexpr Duration master_stop_max = std::chrono::seconds(10);
 
-// Returns the address from the master's own directory, else the one that `up` recorded.
-Endpoint endpoint_of(const LocalCluster& cluster, const LocalDaemon& master) {
-  auto found =
-      replog::inspect_directory(cluster.directory_of(master), replog::InspectionDepth::quick);
-  if (!found) return master.endpoint;
-  const auto* self = found->recovered.configuration.find(found->directory.identity.member);
-  return self == nullptr ? master.endpoint : self->endpoint;
-}
-
 void end_minority(LocalCluster& cluster) {
   std::vector<Process> running;
   for (const LocalDaemon& master : cluster.masters) {
     if (master.runs()) running.push_back(master.process);
   }
-  if (running.empty() || is_majority(running.size(), cluster.masters.size())) return;
+  if (running.empty() || running.size() > cluster.masters.size() / 2) return;
   for (const Process& process : running) send_signal(process, SIGTERM);
   const auto until = std::chrono::steady_clock::now() + master_stop_max;
   for (const Process& process : wait_for_end(running, until)) send_signal(process, SIGKILL);
   find_processes(cluster);
 }
 
+bool can_listen(std::uint16_t port) {
+  const int probe = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int on = 1;
+  ::setsockopt(probe, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  sockaddr_in address{
+      .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+  const bool is_free = ::bind(probe, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 &&
+                       ::listen(probe, 1) == 0;
+  ::close(probe);
+  return is_free;
+}
+
 // Returns true if a port on 127.0.0.1 is free, and then keeps every other `up` from choosing it
 // until this process ends. By then its daemon listens. The claim is a socket with an abstract name,
 // which belongs to the network namespace as the port does, and leaves no file.
 bool claim_port(std::uint16_t port) {
-  static std::map<std::uint16_t, net::Descriptor> claims;
+  static std::set<std::uint16_t> claims;
   if (claims.contains(port)) return true;
-  net::Descriptor claim([] { return ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0); });
+  const int claim = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_un name{.sun_family = AF_UNIX};
   fmt::format_to(name.sun_path + 1, "cluster up {}", port);
   const bool is_of_other =
-      ::bind(claim.get(), reinterpret_cast<sockaddr*>(&name), sizeof name) != 0 &&
-      errno == EADDRINUSE;
-  if (is_of_other || !net::open_listener({"127.0.0.1", port})) return false;
-  claims.emplace(port, std::move(claim));
+      ::bind(claim, reinterpret_cast<sockaddr*>(&name), sizeof name) != 0 && errno == EADDRINUSE;
+  if (is_of_other || !can_listen(port)) {
+    ::close(claim);
+    return false;
+  }
+  claims.insert(port);
   return true;
 }
 
 }  // namespace
 
 Result<std::uint16_t> take_free_port(std::vector<std::uint16_t>& taken, std::uint16_t usual) {
-  Random random(system_random());
   std::uint16_t port = usual;
   for (int attempt = 0; attempt < 2000; ++attempt) {
     if (port != 0 && std::ranges::find(taken, port) == taken.end() && claim_port(port)) {
       return taken.emplace_back(port);
     }
-    port = static_cast<std::uint16_t>(random.between(port_min, port_end));
+    port = static_cast<std::uint16_t>(port_min + random_number() % (port_end - port_min));
   }
   return Error{Errc::address_in_use, "no free port was found on 127.0.0.1"};
 }
@@ -89,7 +91,7 @@ std::vector<std::uint16_t> ports_of(const LocalCluster& cluster) {
 
 Result<std::vector<Peer>> settle_addresses(LocalCluster& cluster) {
   for (LocalDaemon& master : cluster.masters) {
-    if (!master.runs()) master.endpoint = endpoint_of(cluster, master);
+    if (!master.runs()) master.endpoint = stored_endpoint_of(cluster, master);
   }
   std::vector<std::uint16_t> taken = ports_of(cluster);
   std::vector<Peer> moved;
@@ -106,7 +108,7 @@ Result<std::vector<Peer>> settle_addresses(LocalCluster& cluster) {
   end_minority(cluster);
   for (const LocalDaemon& master : cluster.masters) {
     if (master.runs()) continue;
-    auto told = replog::move_members(cluster.directory_of(master), moved);
+    auto told = store_endpoints(cluster.directory_of(master), moved);
     if (!told) return std::move(told).error();
   }
   return moved;

@@ -2,25 +2,18 @@
 
 #include <utility>
 
-#include "certificate_store.hpp"
+#include "cluster/certificates.hpp"
 
 namespace cluster::app {
-namespace {
-
-constexpr Days authority_life{3650};
-constexpr Days days{365};
-constexpr Days soon{30};
-
-}  // namespace
 
 Result<void> secure_cluster(const LocalCluster& cluster) {
   // Without TLS, the processes of this machine can use secrets all the same.
   if (auto made = ensure_secrets_key(cluster.secrets_directory()); !made) return made;
   if (cluster.insecure) return {};
-  auto authority = ensure_authority(cluster.certificates(), authority_life, soon);
-  if (!authority) return authority;
+  const CertificateAuthority authority(cluster.certificates());
+  if (auto valid = authority.replace_if_invalid(); !valid) return valid;
   auto give = [&](CertificateOwner owner) -> Result<void> {
-    auto folder = ensure_certificate(cluster.certificates(), owner, days, soon);
+    auto folder = authority.ensure_issued(owner);
     return folder ? Result<void>() : Result<void>(folder.error());
   };
   const std::vector<std::string> hosts{"127.0.0.1", "localhost"};

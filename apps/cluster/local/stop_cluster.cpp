@@ -4,36 +4,13 @@
 #include <csignal>
 #include <filesystem>
 
-#include "agentlib/process/run_files.hpp"
 #include "client.hpp"
-#include "proxy/local_services.hpp"
-#include "wire/monitor_messages.hpp"
+#include "rescue/stopped_daemons.hpp"
 
 namespace cluster::app {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-
-// Returns the running supervisors of this agent's tasks, found by the marks in the tasks'
-// directories. The marks in a copied directory name supervisors of the original cluster, so a
-// supervisor must also work in the directory that contains its mark.
-std::vector<Process> supervisors_of(const LocalCluster& cluster, const LocalDaemon& agent) {
-  std::vector<Process> found;
-  const bool is_copied = is_copy(cluster);
-  for (const std::string& run : cluster.task_runs_of(agent)) {
-    auto text = agentlib::read_file(run + "/" + agentlib::supervisor_file);
-    auto mark = text ? agentlib::decode_mark(*text) : std::nullopt;
-    if (!mark || !agentlib::is_alive(*mark)) continue;
-    Process process{.pid = mark->pid, .start_time = mark->start_time};
-    if (!is_alive(process)) continue;
-    // A supervisor keeps the record of its task's end open. Those of earlier versions did not, but
-    // were started with the directory's path.
-    const bool is_own =
-        has_file_open_in(process, run) || (!is_copied && is_called_with(process, run));
-    if (is_own) found.push_back(process);
-  }
-  return found;
-}
 
 // Waits for the processes and kills those that do not end in time. Returns how many were killed.
 std::size_t end_all(const std::vector<Process>& processes, Duration timeout) {
@@ -62,16 +39,14 @@ void stop_agents(const LocalCluster& cluster, Duration timeout, Stopped& stopped
     endpoints.push_back(agent.endpoint);
   }
   if (agents.empty()) return;
-  CliClient client({.masters = cluster.master_endpoints(), .security = cluster.owner_security()},
-                   timeout);
+  const auto client =
+      CliClient::open({.masters = cluster.master_endpoints(), .security = cluster.owner_security()},
+                      std::chrono::seconds(5), /*is_quiet=*/true);
   auto until = Clock::now() + timeout;
   for (std::size_t i = 0; i < agents.size(); ++i) {
     // An agent that was just started does not listen yet.
-    while (is_alive(agents[i]) && Clock::now() < until) {
-      auto asked = admin::expect<wire::Done>(
-          client.admin()
-              .ask_at(endpoints[i], wire::StopAgent{.kill_tasks = true}, std::chrono::seconds(5))
-              .get());
+    while (client && is_alive(agents[i]) && Clock::now() < until) {
+      auto asked = (*client)->stop_agent(to_string(endpoints[i]), {.kill_tasks = true}).get();
       if (asked || asked.error().code == Errc::timed_out) break;
       wait_for_end({agents[i]}, Clock::now() + std::chrono::milliseconds(50));
     }
@@ -114,11 +89,11 @@ Stopped stop_cluster(const LocalCluster& cluster, Duration timeout) {
   stop_masters(cluster, timeout, stopped);
   for (const LocalDaemon& agent : cluster.agents) {
     auto left = supervisors_of(cluster, agent);
-    for (const Process& process : left) send_signal(process, agentlib::destroy_signal);
+    for (const Process& process : left) destroy_task(process);
     end_all(left, timeout);
     stopped.swept += left.size();
     // The original of a copied directory may still use the addresses that it names.
-    if (!is_copy(cluster)) proxy::remove_local_services(cluster.directory_of(agent));
+    if (!is_copy(cluster)) remove_service_routes(cluster.directory_of(agent));
   }
   return stopped;
 }

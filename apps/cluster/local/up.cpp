@@ -8,16 +8,14 @@
 #include <memory>
 #include <optional>
 
-#include "base/random.hpp"
 #include "cli.hpp"
 #include "cluster/agent.hpp"
 #include "cluster_starter.hpp"
-#include "copied_cluster.hpp"
 #include "daemons/daemon.hpp"
 #include "local_addresses.hpp"
 #include "local_cluster.hpp"
+#include "rescue/copied_cluster.hpp"
 #include "secure_cluster.hpp"
-#include "shell_word.hpp"
 #include "stop_cluster.hpp"
 #include "text.hpp"
 
@@ -50,7 +48,7 @@ constexpr std::uint16_t usual_http_of_master = 5050;
 constexpr std::uint16_t usual_http_of_agent = 5051;
 
 std::uint64_t choose_first_port() {
-  return Random(system_random()).between(task_port_min, task_port_end - task_ports);
+  return task_port_min + random_number() % (task_port_end - task_ports - task_port_min);
 }
 
 // Returns what each agent offers: an equal share of the machine and of the disk with `directory`,
@@ -101,7 +99,7 @@ Result<LocalCluster> new_cluster(const UpOptions& options, const std::string& di
   cluster.keep = options.keep;
   cluster.insecure = options.insecure;
   std::uint64_t uid = 0;
-  while (uid == 0) uid = system_random();
+  while (uid == 0) uid = random_number();
   cluster.cluster = ClusterUid(uid);
   std::vector<std::uint16_t> taken;
   if (options.http_port != 0) taken.push_back(options.http_port);

@@ -8,8 +8,8 @@
 #include "agentlib/copied_directory.hpp"
 #include "base/random.hpp"
 #include "cluster/resources.hpp"
-#include "cluster_starter.hpp"
-#include "local_addresses.hpp"
+#include "local/cluster_starter.hpp"
+#include "local/local_addresses.hpp"
 #include "replog/recovery/copied_members.hpp"
 #include "replog/storage/directory.hpp"
 
