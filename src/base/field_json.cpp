@@ -8,8 +8,7 @@
 #include "base/check.hpp"
 #include "base/text/duration_form.hpp"
 #include "base/text/json_text.hpp"
-#include "base/text/size_text.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::fields {
 namespace {
@@ -176,6 +175,8 @@ bool Reader::read_record(const Json& in, const Shape& shape, void* out) {
 }
 
 bool Reader::read_value(const Json& in, const Shape& shape, void* out) {
+  const ShortForm* form = short_form_of(shape);
+  if (form && form->read_any) return form->read_any(in, out);
   switch (shape.kind) {
     case Kind::record: return read_record(in, shape, out);
     case Kind::list:

@@ -22,11 +22,12 @@ namespace cluster::fields {
 
 using Json = nlohmann::json;
 
-// A struct that can also be written as one text.
+// A struct that can also be written as one text, or any type with a reader of its own.
 struct ShortForm {
   const Shape* shape = nullptr;
   std::string_view form;                                     // "\"SOURCE:TARGET\" or a table"
   bool (*read)(std::string_view text, void* out) = nullptr;  // False: `text` is no such text.
+  bool (*read_any)(const Json&, void* out) = nullptr;        // Replaces all other ways to read it.
 };
 using ShortForms = std::span<const ShortForm>;
 

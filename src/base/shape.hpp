@@ -259,9 +259,10 @@ struct Description<Name<Tag>> {
 template <class Item>
 struct Description<std::vector<Item>> {
   using T = std::vector<Item>;
-  static void fill(Shape& shape) {
+  static void fill(Shape& shape) { fill(shape, shape_of<Item>()); }
+  static void fill(Shape& shape, const Shape& item_shape) {
     shape.kind = Shape::Kind::list;
-    shape.item = &shape_of<Item>();
+    shape.item = &item_shape;
     shape.count = [](const void* value) { return as<T>(value).size(); };
     shape.content = [](const void* value) -> const void* { return as<T>(value).data(); };
     shape.make = [](void* value, std::size_t n) -> void* {
@@ -274,9 +275,10 @@ struct Description<std::vector<Item>> {
 template <class Item>
 struct Description<std::map<std::string, Item>> {
   using T = std::map<std::string, Item>;
-  static void fill(Shape& shape) {
+  static void fill(Shape& shape) { fill(shape, shape_of<Item>()); }
+  static void fill(Shape& shape, const Shape& item_shape) {
     shape.kind = Shape::Kind::map;
-    shape.item = &shape_of<Item>();
+    shape.item = &item_shape;
     shape.count = [](const void* value) { return as<T>(value).size(); };
     shape.entries = [](const void* value) {
       std::vector<ShapeEntry> entries;
@@ -294,9 +296,10 @@ struct Description<std::map<std::string, Item>> {
 template <class Item>
 struct Description<std::optional<Item>> {
   using T = std::optional<Item>;
-  static void fill(Shape& shape) {
+  static void fill(Shape& shape) { fill(shape, shape_of<Item>()); }
+  static void fill(Shape& shape, const Shape& item_shape) {
     shape.kind = Shape::Kind::optional;
-    shape.item = &shape_of<Item>();
+    shape.item = &item_shape;
     shape.count = [](const void* value) { return std::size_t{as<T>(value).has_value()}; };
     shape.content = [](const void* value) -> const void* { return &*as<T>(value); };
     shape.make = [](void* value, std::size_t) -> void* { return &as<T>(value).emplace(Item()); };

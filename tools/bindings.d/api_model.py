@@ -1,0 +1,225 @@
+"""Reads the methods of `Client`, and the records and enums that they use, from the public headers."""
+from __future__ import annotations
+
+import json
+import math
+import pathlib
+import re
+from dataclasses import dataclass, field
+
+from declarations import Declaration, is_function, split
+
+SCALARS = {
+    "bool": "bool", "double": "float", "Scalar": "float", "Bytes": "bytes", "Duration": "duration",
+    "WallTime": "time", "Resources": "resources", "std::string": "string", "Endpoint": "string", "Name": "string",
+    "std::uint8_t": "int", "std::uint16_t": "int", "std::uint32_t": "int", "std::int32_t": "int", "int": "int",
+    "std::int64_t": "int64", "std::uint64_t": "uint64", "std::size_t": "uint64", "Position": "uint64", "Id": "uint64"}
+CONTAINERS = {"std::vector<": "list", "std::optional<": "optional", "std::map<std::string, ": "map"}
+SECONDS = {"milliseconds": 0.001, "seconds": 1, "minutes": 60, "hours": 3600}
+HANDWRITTEN = ("connect", "with", "with_token")  # Each binding has its own form of these methods.
+
+Default = bool | int | float | str | None  # None: zero or empty. Durations are seconds, and enums are words.
+
+
+class Unsupported(Exception):
+    """A header declares something that the bindings cannot express."""
+
+
+@dataclass
+class Type:
+    kind: str  # "record", "enum", or a value of SCALARS or CONTAINERS.
+    cpp: str
+    items: list[Type] = field(default_factory=list)  # A container has one.
+    # The remaining fields are for records and enums.
+    subject: str = ""  # The name of its header.
+    comment: str = ""
+    members: list[Member] = field(default_factory=list)
+    values: list[EnumValue] = field(default_factory=list)
+
+    @property
+    def name(self) -> str:
+        return self.cpp.replace("::", "")
+
+
+@dataclass
+class EnumValue:
+    name: str
+    word: str
+    comment: str
+
+
+@dataclass
+class Member:
+    name: str
+    type: Type
+    default: Default = None
+    comment: str = ""
+
+
+@dataclass
+class Method:
+    name: str
+    cpp_name: str  # It differs for overloads.
+    section: str
+    comment: str
+    required: list[Member]
+    options: list[Type]
+    result: Type | None
+    is_stream: bool
+
+    def parameter_types(self) -> list[Type]:
+        return [parameter.type for parameter in self.required] + self.options
+
+    def optional(self) -> list[Member]:
+        return [member for options in self.options for member in options.members]
+
+
+def reachable(types: list[Type]) -> set[str]:
+    """Returns the names of these types and of all that they contain."""
+    names = {one.name for one in types}
+    for one in types:
+        names |= reachable(one.items + [member.type for member in one.members])
+    return names
+
+
+class Api:
+    def __init__(self, root: pathlib.Path) -> None:
+        self._root = root
+        self._headers: dict[str, str] = {}  # Each follows those that it includes.
+        self._declared: dict[str, tuple[str, Declaration]] = {}  # With the subject, by qualified name.
+        self._types: dict[str, Type] = {}  # Each follows those that it contains.
+        self._read_header("cluster/client.hpp")
+        # The words of released enums are in private headers.
+        texts = [*self._headers.values(), *(path.read_text() for path in root.glob("src/base/task/*.hpp"))]
+        self._words = {name: re.findall(r'"([^"]*)"', words) for text in texts
+                       for name, words in re.findall(r"struct Words<([\w:]+)> \{(.*?)\};", text, re.S)}
+        self.methods = self._read_methods()
+        inputs = [one for method in self.methods for one in method.parameter_types()] + [self._type("JobFileOptions")]
+        self.inputs = reachable(inputs)
+        self.used = self.inputs | reachable([method.result for method in self.methods if method.result])
+        # C++ programs can also convert the records that no method uses.
+        self._type("Error")
+        for name, (subject, declaration) in self._declared.items():
+            if f"cluster/client/{subject}.hpp" in self._headers and "CLUSTER_FIELDS" in declaration.body:
+                self._type(name)
+
+    def types_by_subject(self, names: set[str] | None = None) -> dict[str, list[Type]]:
+        """Returns all records and enums, or the named ones. Each follows those that it contains."""
+        subjects: dict[str, list[Type]] = {pathlib.Path(header).stem: [] for header in self._headers}
+        for one in self._types.values():
+            if names is None or one.name in names:
+                subjects[one.subject].append(one)
+        return {subject: types for subject, types in subjects.items() if types}
+
+    def methods_by_subject(self) -> dict[str, list[Method]]:
+        subjects: dict[str, list[Method]] = {}
+        for method in self.methods:
+            subjects.setdefault(re.split(r"\W", method.section.removeprefix("The "))[0].lower(), []).append(method)
+        return subjects
+
+    def _read_header(self, header: str) -> None:
+        text = (self._root / "include" / header).read_text()
+        for included in re.findall(r'^#include "(.*)"', text, re.M):
+            if included not in self._headers:
+                self._read_header(included)
+        self._headers[header] = text
+        self._declare(text, pathlib.Path(header).stem, "")
+
+    def _declare(self, text: str, subject: str, scope: str) -> None:
+        for declaration in split(text):
+            if found := re.match(r"(?:struct|class|enum class|using) (\w+) [:{=]", declaration.code):
+                self._declared[scope + found[1]] = subject, declaration
+                if declaration.code.startswith("struct"):
+                    self._declare(declaration.body, subject, f"{scope}{found[1]}::")
+
+    def _type(self, text: str, scope: str = "") -> Type:
+        if kind := SCALARS.get(text.split("<")[0]):
+            return Type(kind, text)
+        for start, kind in CONTAINERS.items():
+            if text.startswith(start):
+                return Type(kind, text, [self._type(text[len(start):-1], scope)])
+        name = next((one for one in (f"{scope}::{text}", f"{scope.rpartition('::')[0]}::{text}", text)
+                     if one in self._declared), None)
+        if name is None or not re.match(r"struct \w+ \{|enum |using ", self._declared[name][1].code):
+            raise Unsupported(f"{scope} uses {text}, which has no JSON form; see docs/extending.md")
+        subject, declaration = self._declared[name]
+        if declaration.code.startswith("using "):
+            meant = self._type(declaration.code.split(" = ")[1], scope)
+            return meant if meant.subject else Type(meant.kind, name, meant.items)
+        if name not in self._types:
+            made = Type("record", name, subject=subject, comment=declaration.comment)
+            if declaration.code.startswith("enum "):
+                made.kind, made.values = "enum", self._values(name, declaration.body)
+            else:
+                made.members = self._members(name, declaration.body)
+            self._types[name] = made
+        return self._types[name]
+
+    def _values(self, enum: str, body: str) -> list[EnumValue]:
+        values: list[EnumValue] = []
+        for declaration in split(body, ","):
+            name, _, number = declaration.code.partition(" = ")
+            if number not in ("", str(len(values))):
+                raise Unsupported(f"{enum}::{name}: number the values from 0, without gaps")
+            values.append(EnumValue(name, name, declaration.comment))
+        words = self._words.get(enum, [value.name for value in values])
+        if len(words) != len(values):
+            raise Unsupported(f"Words<{enum}> has {len(words)} words for {len(values)} values")
+        return [EnumValue(value.name, word, value.comment) for value, word in zip(values, words)]
+
+    def _members(self, record: str, body: str) -> list[Member]:
+        """Returns all data members but callbacks, so that a record survives a trip through a binding."""
+        members = []
+        for declaration in split(body):
+            code = declaration.code
+            if is_function(code) or code.startswith(("struct ", "enum ", "using ", "static ", "std::function<")):
+                continue
+            found = re.fullmatch(r"([^={]+) (\w+)(?:\{(.*)\}| = (.*))?", code)
+            if not found:
+                raise Unsupported(f"{record}: cannot read the member `{code}`")
+            its_type = self._type(found[1], record)
+            default = default_of(its_type, found[3] or found[4] or "", f"{record}::{found[2]}")
+            members.append(Member(found[2], its_type, default, declaration.comment))
+        return members
+
+    def _read_methods(self) -> list[Method]:
+        public = self._declared["Client"][1].body.split("public:")[1].split(" private:")[0]
+        return [self._method(declaration) for declaration in split(public)
+                if declaration.code.split("(")[0].split()[-1] not in HANDWRITTEN]
+
+    def _method(self, declaration: Declaration) -> Method:
+        found = re.fullmatch(r"(Op|Stream)<(.*?)> (\w+)\((.*)\) const", declaration.code)
+        if not found or not declaration.comment:
+            raise Unsupported(f"`{declaration.code}` must be const, return an Op or a Stream, and have a comment")
+        place = f"Client::{found[3]}"
+        method = Method(found[3], found[3], declaration.section.split(".")[0], declaration.comment, [], [],
+                        None if found[2] == "void" else self._type(found[2], place), found[1] == "Stream")
+        for text in filter(None, re.split(r"(?<!<std::string), ", found[4].strip())):
+            parameter = re.fullmatch(r"(\w+Options) \w+ = \{\}|([^=]+) (\w+)", text)
+            if not parameter:
+                raise Unsupported(f"{place}: write `TYPE name` or `...Options name = {{}}`, not `{text}`")
+            if parameter[1]:
+                method.options.append(self._type(parameter[1], place))
+            else:
+                method.required.append(Member(parameter[3], self._type(parameter[2], place)))
+        if method.name == "wait":
+            method.name += "_" + method.required[0].name
+        names = ["timeout"] + [member.name for member in method.required + method.optional()]
+        if repeated := [name for name in names if names.count(name) > 1]:
+            raise Unsupported(f"{place} would have two arguments named `{repeated[0]}`; rename one")
+        return method
+
+
+def default_of(its_type: Type, text: str, place: str) -> Default:
+    if its_type.kind == "enum":
+        return next(value.word for value in its_type.values if text.split("::")[-1] in (value.name, ""))
+    text = re.sub(r"Scalar::whole\((\d+)\)", r"\1", text)
+    if text in ("", "0", "false", '""'):
+        return None
+    if its_type.kind in ("bool", "string", "float") and re.fullmatch(r'true|".*"|-?[\d.]+', text):
+        return json.loads(text) or None
+    if "int" in its_type.kind and (found := re.fullmatch(r"(-?[\d']+)(?: << (\d+))?", text)):
+        return int(found[1].replace("'", "")) << int(found[2] or 0)
+    if its_type.kind == "duration" and (found := re.fullmatch(r"std::chrono::(\w+)\(([\d *]+)\)", text)):
+        return SECONDS[found[1]] * math.prod(int(factor) for factor in found[2].split("*")) or None
+    raise Unsupported(f"{place}: its default must be a literal, not `{text}`")

@@ -1,0 +1,68 @@
+"""Writes the descriptions of types and the table of methods that src/client/json/table.cpp includes."""
+import json
+import textwrap
+
+from api_model import Api, Method, Type
+from output_text import WIDTH, file_text, listed
+
+FOLDER = "client/json/generated"
+
+
+def with_comment(start: str, comment: str) -> list[str]:
+    """Completes a call whose last argument is the comment."""
+    line = f"{start}, {json.dumps(comment)});"
+    if len(line) <= WIDTH:
+        return [line]
+    parts = [f"      {json.dumps(part)}" for part in textwrap.wrap(comment, WIDTH - 14, drop_whitespace=False) or [""]]
+    return [start + ",", *parts[:-1], parts[-1] + ");"]
+
+
+def description(one: Type) -> list[str]:
+    if one.kind == "enum":
+        meanings = [f"`{value.word}`: {value.comment}" for value in one.values if value.comment]
+        return [f"static void describe(Type& type, const {one.cpp}&) {{",
+                *listed("  static constexpr std::string_view words[] = {",
+                        [json.dumps(value.word) for value in one.values], "};", "    "),
+                *with_comment(f'  set_enum(type, words, "{one.name}"', " ".join([one.comment, *meanings]).strip()),
+                "}", ""]
+    lines = [f"static void describe(Type& type, const {one.cpp}& plain) {{",
+             *with_comment(f'  set_record(type, "{one.name}"', one.comment)]
+    for member in one.members:
+        lines += with_comment(f'  add(type, plain.{member.name}, "{member.name}"', member.comment)
+    return lines + ["}", ""]
+
+
+def entry(method: Method) -> list[str]:
+    lines = with_comment(f'  method = &add_method(table, "{method.name}", subject', method.comment)
+    lines += [f'  add_parameter<{one.type.cpp}>(*method, "{one.name}");' for one in method.required]
+    lines += [f"  add_parameter<{one.cpp}>(*method);" for one in method.options]
+    if method.result:
+        lines.append(f"  method->result = &type_of<{method.result.cpp}>();")
+    taken = ", ".join(f"take<{one.cpp}>(given, {i})" for i, one in enumerate(method.parameter_types()))
+    parameters = "const Client& client, Arguments&" + (" given" if taken else "")
+    if method.is_stream:
+        lines += [f"  method->open = []({parameters}) {{",
+                  f"    return encode_values(client.{method.cpp_name}({taken}));"]
+    else:
+        lines += [f"  method->call = []({parameters}, Promise<std::string>& done) {{",
+                  f"    encode_result(client.{method.cpp_name}({taken}), done);"]
+    return ["", *lines, "  };"]
+
+
+def files(api: Api) -> dict[str, str]:
+    parts = {subject: [line for one in types for line in description(one)]
+             for subject, types in api.types_by_subject().items()}
+    for subject, methods in api.methods_by_subject().items():
+        parts[f"{subject}_calls"] = [
+            f"static void add_{subject}_calls(std::vector<Method>& table) {{",
+            f'  const char* const subject = "{methods[0].section}";', "  Method* method = nullptr;",
+            *(line for method in methods for line in entry(method)), "}"]
+    parts["all"] = [
+        "namespace cluster::client_json {", "", *(f'#include "{FOLDER}/{name}.inc"' for name in parts), "",
+        "static std::vector<Method> make_table() {", "  std::vector<Method> table;",
+        *(f"  add_{subject}_calls(table);" for subject in api.methods_by_subject()), "  return table;", "}", "",
+        "}  // namespace cluster::client_json", "", "namespace cluster::cluster_detail {", "",
+        *(f"template const Shape& public_shape<{one.cpp}>();"
+          for types in api.types_by_subject().values() for one in types if one.kind == "record"),
+        "", "}  // namespace cluster::cluster_detail"]
+    return {f"src/{FOLDER}/{name}.inc": file_text("//", ["", *lines]) for name, lines in parts.items()}

@@ -1,0 +1,120 @@
+"""Writes the records and the methods of Go's `Client`, in the format of gofmt."""
+import json
+import re
+
+from api_model import Api, Member, Method, Type
+from output_text import file_text, listed, wrapped
+
+SCALARS = {"bool": "bool", "int": "int", "int64": "int64", "uint64": "uint64", "float": "float64", "string": "string",
+           "bytes": "[]byte", "duration": "time.Duration", "time": "time.Time"}
+CONTAINERS = {"list": "[]", "map": "map[string]", "optional": "*"}
+INITIALISMS = {word.lower(): word for word in
+               "API CNI CPU CPUs CSI DNS GPU GPUs HTTP HTTPS ID IDs IO IP IPC JSON PID SHA256 TCP TLS URL UTS".split()}
+IMPORTS = {"context.Context": "context", "time.": "time"}
+# The package has other types with these names.
+RENAMED = {"NodeStatus": "NodeInfo", "Leadership": "LeadershipInfo", "EventBatch": "StateChanges",
+           "RowChange": "StateRow", "Error": "ErrorInfo"}
+NUMBERED = ("TaskState", "NodeState")  # The package defines these enums, with the numbers of C++.
+
+
+def exported(name: str) -> str:
+    return "".join(INITIALISMS.get(word, word.title()) for word in name.split("_"))
+
+
+def local(name: str) -> str:
+    first, _, rest = name.partition("_")
+    return first + exported(rest)
+
+
+def type_text(one: Type) -> str:
+    if one.items:
+        return CONTAINERS[one.kind] + type_text(one.items[0])
+    return SCALARS.get(one.kind, RENAMED.get(one.name, one.name))
+
+
+def aligned(rows: list[tuple[str, list[str]]]) -> list[str]:
+    """Takes a comment and the cells of each row. As in gofmt, a comment starts new columns."""
+    runs: list[tuple[str, list[list[str]]]] = []
+    for comment, cells in rows:
+        if comment or not runs:
+            runs.append((comment, []))
+        runs[-1][1].append(cells)
+    lines = []
+    for comment, run in runs:
+        widths = [max(map(len, column)) for column in zip(*run)]
+        lines += wrapped(comment, "\t// ")
+        lines += ["\t" + " ".join(map(str.ljust, cells, widths)).rstrip() for cells in run]
+    return lines
+
+
+def field_row(member: Member, is_input: bool) -> tuple[str, list[str]]:
+    """A zero value selects the default, so a field with another default needs a pointer."""
+    comment, text = member.comment, type_text(member.type)
+    is_input = is_input and text not in NUMBERED
+    if is_input and member.type.kind == "enum":
+        comment += f' Empty: "{member.default}".'
+    elif is_input and member.default is not None:
+        comment += f" Nil: {json.dumps(member.default)}{' s' if member.type.kind == 'duration' else ''}."
+        text = "*" + text
+    return comment.strip(), [exported(member.name), text, f'`json:"{member.name}"`']
+
+
+def definition(one: Type, is_input: bool) -> list[str]:
+    if one.name in NUMBERED:
+        return ["", f"func ({one.name}) words() []string {{",
+                *listed("\treturn []string{", [json.dumps(value.word) for value in one.values], "}", "\t"), "}"]
+    lines = ["", *wrapped(one.comment, "// ")]
+    if one.kind == "enum":
+        rows = [(value.comment, [one.name + exported(value.name), one.name, f'= "{value.word}"'])
+                for value in one.values]
+        return [*lines, f"type {one.name} string", "", "const (", *aligned(rows), ")"]
+    return [*lines, f"type {type_text(one)} struct {{", *aligned([field_row(each, is_input) for each in one.members]), "}"]
+
+
+def option_type(method: Method) -> str:
+    return method.options[0].name if len(method.options) == 1 else exported(method.name) + "Option"
+
+
+def option_interface(method: Method) -> list[str]:
+    name = option_type(method)
+    lines = ["", f"// {name} is {' or '.join(one.name for one in method.options)}.",
+             f"type {name} interface {{", f"\tis{name}()", "}"]
+    for one in method.options:
+        lines += ["", f"func ({one.name}) is{name}() {{}}"]
+    return lines
+
+
+def function(method: Method) -> list[str]:
+    name = exported(method.name)
+    parameters = ["ctx context.Context", *(f"{local(one.name)} {type_text(one.type)}" for one in method.required)]
+    given = "arguments{" + ", ".join(f'"{one.name}": {local(one.name)}' for one in method.required) + "}"
+    if method.options:
+        parameters.append(f"options ...{option_type(method)}")
+        given = f"withOptions({given}, options)"
+    call = f'(ctx, c, "{method.name}", given)'
+    result = type_text(method.result) if method.result else ""
+    if method.is_stream:
+        returned, body = f"(*Stream[{result}], error)", [f"\treturn openStream[{result}]{call}"]
+    elif result:
+        returned, body = f"({result}, error)", [f"\treturn invoke[{result}]{call}"]
+    else:
+        returned, body = "error", [f"\t_, err := invoke[any]{call}", "\treturn err"]
+    verb = "" if re.match(r"\w+s\b", method.comment) else "is "
+    return ["", *wrapped(f"{name} {verb}{method.comment[0].lower()}{method.comment[1:]}", "// "),
+            *listed(f"func (c *Client) {name}(", parameters, f") {returned} {{", "\t"), f"\tgiven := {given}", *body, "}"]
+
+
+def source(lines: list[str]) -> str:
+    code = "\n".join(line for line in lines if not line.lstrip().startswith("//"))
+    imports = [f'\t"{path}"' for use, path in IMPORTS.items() if use in code]
+    return file_text("//", ["", "package cluster", *(["", "import (", *imports, ")"] if imports else []), *lines])
+
+
+def files(api: Api) -> dict[str, str]:
+    made = {f"records_{subject}": source([line for one in types for line in definition(one, one.name in api.inputs)])
+            for subject, types in api.types_by_subject(api.used).items()}
+    made["records_call_options"] = source(
+        [line for method in api.methods if len(method.options) > 1 for line in option_interface(method)])
+    for subject, methods in api.methods_by_subject().items():
+        made[f"client_{subject}"] = source([line for method in methods for line in function(method)])
+    return {f"bindings/go/{name}.go": text for name, text in made.items()}

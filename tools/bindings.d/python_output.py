@@ -1,0 +1,151 @@
+"""Writes the dataclasses and enums of pylibcluster.api, and the methods of Python's `Client`."""
+import ast
+import json
+import keyword
+
+from api_model import Api, Member, Method, Type, reachable
+from output_text import file_text, listed, wrapped
+
+FOLDER = "bindings/python/pylibcluster"
+# The annotation and the zero value of each kind.
+SCALARS = {"bool": ("bool", "False"), "int": ("int", "0"), "int64": ("int", "0"), "uint64": ("int", "0"),
+           "float": ("float", "0"), "duration": ("Seconds", "0"), "time": ("datetime | None", "None"),
+           "string": ("str", '""'), "bytes": ("bytes", 'b""'), "resources": ("Resources", "None")}
+FACTORIES = {"list": "list", "map": "dict", "resources": "dict"}
+BASES = {"JobSpec": "(JobFile)"}  # These add handwritten methods.
+IMPORTS = {"collections.abc": ["Mapping", "Sequence"], "dataclasses": ["dataclass", "field"], "datetime": ["datetime"],
+           "typing": ["Any", "overload"], "pylibcluster": ["api"], "pylibcluster._connection": ["Caller", "Stream"],
+           "pylibcluster._job_files": ["JobFile"], "pylibcluster._options": ["show_fields"],
+           "pylibcluster._records": ["OpenEnum", "Resources", "Seconds", "as_bytes"]}
+INDENT = "    "
+
+
+def name_of(member: Member) -> str:
+    return member.name + "_" * keyword.iskeyword(member.name)
+
+
+def annotation(one: Type, package: str = "") -> str:
+    if one.kind in SCALARS:
+        return SCALARS[one.kind][0]
+    if not one.items:
+        return package + one.name
+    item = annotation(one.items[0], package).replace("datetime | None", "datetime")
+    return {"list": f"list[{item}]", "map": f"dict[str, {item}]", "optional": f"{item} | None"}[one.kind]
+
+
+def default(member: Member, package: str = "") -> str:
+    if member.type.kind == "enum":
+        name = next(value.name for value in member.type.values if value.word == member.default)
+        return f"{package}{member.type.name}.{name.upper()}"
+    if member.default is None:
+        return SCALARS.get(member.type.kind, ("", "None"))[1]
+    return json.dumps(member.default) if isinstance(member.default, str) else repr(member.default)
+
+
+def docstring(comment: str, indent: str, members: list[Member]) -> list[str]:
+    lines = wrapped('"""' + comment, indent)
+    notes = [line for one in members if one.comment for line in wrapped(f"`{name_of(one)}`: {one.comment}", indent)]
+    lines = [line.replace("\\", "\\\\") for line in lines + [""] * bool(notes) + notes]
+    return [lines[0] + '"""'] if len(lines) == 1 and not comment.endswith('"') else [*lines, indent + '"""']
+
+
+def definition(one: Type) -> list[str]:
+    lines = [f"class {one.name}(OpenEnum):"] if one.kind == "enum" else [
+        "@dataclass(slots=True, kw_only=True)", f"class {one.name}{BASES.get(one.name, '')}:"]
+    if one.comment:
+        lines += docstring(one.comment, INDENT, [])
+    for value in one.values:
+        lines += [*wrapped(value.comment, "    #: "), f'    {value.name.upper()} = "{value.word}"']
+    for member in one.members:
+        factory = member.type.name if member.type.kind == "record" else FACTORIES.get(member.type.kind)
+        initial = f"field(default_factory={factory})" if factory else default(member)
+        lines += [*wrapped(member.comment, "    #: "), f"    {name_of(member)}: {annotation(member.type)} = {initial}"]
+    return ["", "", *lines]
+
+
+def parameter(member: Member, is_required: bool) -> str:
+    accepted = annotation(member.type, "api.").replace("list[", "Sequence[").replace("dict[", "Mapping[")
+    if member.type.kind == "bytes":
+        accepted += " | str"
+    if is_required:
+        return f"{name_of(member)}: {accepted}"
+    initial = default(member, "api.")
+    if initial == "None" and not accepted.endswith("None"):
+        accepted += " | None"
+    return f"{name_of(member)}: {accepted} = {initial}"
+
+
+def result_of(method: Method) -> str:
+    return annotation(method.result, "api.") if method.result else "None"
+
+
+def function(method: Method) -> list[str]:
+    parameters = ["self", *(parameter(one, True) for one in method.required), "*",
+                  *(parameter(one, False) for one in method.optional()), "timeout: Seconds | None = None"]
+    arguments = [f'"{one.name}": ' + (f"as_bytes({name_of(one)})" if one.type.kind == "bytes" else name_of(one))
+                 for one in method.required + method.optional()]
+    result = result_of(method)
+    if method.is_stream:
+        start, returned, action = "def", f"Stream[{result}]", f"return self._stream({result}"
+    elif method.result:
+        start, returned, action = "async def", result, f"return await self._call({result}"
+    else:
+        start, returned, action = "async def", result, "await self._call(object"
+    return ["", *listed(f"    {start} {method.name}(", parameters, f") -> {returned}:", INDENT),
+            *docstring(method.comment, INDENT * 2, method.optional()),
+            *listed(f'        {action}, "{method.name}", timeout, {{', arguments, "})", INDENT)]
+
+
+def wait_function(overloads: list[Method]) -> list[str]:
+    def head(taken: str, result: str) -> list[str]:
+        return listed("    async def wait(", ["self", f"what: {taken}", "/", "*", "timeout: Seconds | None = None"],
+                      f") -> {result}", INDENT)
+
+    lines, body = [], []
+    for method in overloads:
+        taken = annotation(method.required[0].type, "api.")
+        lines += ["", "    @overload", *head(taken, result_of(method) + ": ...")]
+        body += [f"        if isinstance(what, {taken}):",
+                 f"            return await self.{method.name}(what, timeout=timeout)"]
+    names = ", ".join(f"`{method.name}`" for method in overloads)
+    return [*lines, "", *head("object", "Any:"),
+            *docstring(f"Waits for what a change has returned, with one of {names}.", INDENT * 2, []), *body,
+            '        raise TypeError(f"wait() takes what a change has returned, not {what!r}")']
+
+
+def module(summary: str, lines: list[str], imports: dict[str, list[str]], exported: list[str] | None = None) -> str:
+    """Adds those of the imports that the lines need."""
+    used = {node.id for node in ast.walk(ast.parse("\n".join(lines))) if isinstance(node, ast.Name)}
+    head = [f'"""{summary}"""', "from __future__ import annotations", ""]
+    for source, names in (IMPORTS | imports).items():
+        if needed := sorted(name for name in names if name in used or name in (exported or [])):
+            parts = listed(f"from {source} import (", needed, ")", INDENT)
+            head += parts if len(parts) > 1 else [f"from {source} import {', '.join(needed)}"]
+    return file_text("#", head + lines)
+
+
+def files(api: Api) -> dict[str, str]:
+    # Options are keyword arguments, so they need no classes.
+    types = api.types_by_subject(reachable(
+        [member.type for method in api.methods for member in method.required + method.optional()] +
+        [method.result for method in api.methods if method.result]))
+    made: dict[str, str] = {}
+    records: dict[str, list[str]] = {}
+    for subject, own in types.items():
+        made[f"api/_{subject}"] = module(f"The records of {subject}.hpp.",
+                                         [line for one in own for line in definition(one)], records)
+        records[f"pylibcluster.api._{subject}"] = [one.name for one in own]
+    names = sorted(["Resources", "Seconds", *(name for own in records.values() for name in own)])
+    made["api/__init__"] = module("The records and enums that `Client` takes and returns.", [
+        "", "__all__ = [", *wrapped(", ".join(map(json.dumps, names)), INDENT), "]", "",
+        "show_fields({name: globals()[name] for name in __all__})"], records, names)
+    classes = {}
+    for subject, methods in api.methods_by_subject().items():
+        name = subject.title() + "Calls"
+        classes[f"pylibcluster._calls.{subject}"] = [name]
+        made[f"_calls/{subject}"] = module(methods[0].section + ".", [
+            "", "", f"class {name}(Caller):", *(line for method in methods for line in function(method))], {})
+    made["_calls/__init__"] = module("The methods that `Client` inherits.", [
+        "", "", *listed("class Calls(", [name for [name] in classes.values()], "):", INDENT),
+        *wait_function([method for method in api.methods if method.cpp_name == "wait"])], classes)
+    return {f"{FOLDER}/{name}.py": text for name, text in made.items()}
