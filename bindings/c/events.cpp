@@ -39,6 +39,15 @@ Result<KeyCallOptions> taken_call(const cluster_call* given) {
   return options;
 }
 
+Result<Duration> taken_duration(std::int64_t milliseconds, const std::string& name) {
+  constexpr std::int64_t century = std::int64_t{100} * 365 * 24 * 3600 * 1000;
+  if (milliseconds < 0) {
+    return Error{Errc::invalid_argument, name + " is " + std::to_string(milliseconds) +
+                                             "; give a time, or 0 for the default"};
+  }
+  return Duration(std::chrono::milliseconds(std::min(milliseconds, century)));
+}
+
 Result<Resources> taken_resources(const char* given, const char* name) {
   if (given == nullptr) return Resources();
   auto resources = Resources::parse(given);

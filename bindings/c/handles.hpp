@@ -15,6 +15,7 @@
 
 #include "bindings/c/queue.hpp"
 #include "cluster/c.h"
+#include "cluster/credentials.hpp"
 #include "cluster/log.hpp"
 #include "cluster/recipes.hpp"
 #include "cluster/registry.hpp"
@@ -66,6 +67,7 @@ Result<T> taken(const T* given, const T& defaults, const char* name) {
 Result<KeyCallOptions> taken_call(const cluster_call*);
 // `name` is the field's name for errors. NULL gives no resources.
 Result<Resources> taken_resources(const char* given, const char* name);
+Result<Duration> taken_duration(std::int64_t milliseconds, const std::string& name);
 Result<std::vector<Endpoint>> taken_endpoints(const char* given, const char* name);
 Result<std::map<std::string, std::string>> taken_pairs(const cluster_pair*, std::size_t count,
                                                        const char* name);
@@ -149,6 +151,8 @@ struct cluster_runtime {
   std::optional<cluster::Runtime> own;  // None: the runtime belongs to a simulated machine.
   cluster::Runtime* runtime = nullptr;
   cluster::testing::Node* node = nullptr;  // The simulated machine.
+  bool is_managed = false;                 // Its certificates come from the cluster's own CA.
+  std::optional<cluster::Credentials> credentials{};
 };
 
 struct cluster_log {

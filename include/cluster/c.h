@@ -54,7 +54,7 @@ extern "C" {
 #endif
 
 /* Grows by one with each addition. A binding compares it with the version that it was made for. */
-#define CLUSTER_ABI_VERSION 5
+#define CLUSTER_ABI_VERSION 6
 CLUSTER_API uint32_t cluster_abi_version(void);
 
 /* ---- Errors: the codes of cluster::Errc; never renumbered ---- */
@@ -177,8 +177,9 @@ enum {
       113,                      /* items: the task's id, text; a: its time to end in milliseconds */
   CLUSTER_EVENT_SHUTDOWN = 114, /* a: the executor is killed after this time in milliseconds */
 
-  CLUSTER_EVENT_STATE = 128 /* items: one cluster_state_changes; a: the log's position; flags:
+  CLUSTER_EVENT_STATE = 128, /* items: one cluster_state_changes; a: the log's position; flags:
                                CLUSTER_FLAG_FIRST, _MORE */
+  CLUSTER_EVENT_JSON = 129 /* items: text with item_count bytes and a 0; flags: CLUSTER_FLAG_ENDED */
 };
 
 enum {
@@ -243,12 +244,21 @@ typedef struct cluster_runtime_options {
   const char* key;
   const char* authorities;
   int32_t insecure; /* 1: plain text; then give no files. */
+  /* For a cluster with its own CA, instead of files and `insecure`: */
+  const char* credentials; /* Takes the certificates in this directory of cluster_login. */
+  int32_t managed; /* 1: takes those of the one node that is opened with a cluster_enrollment. */
+  int32_t reserved;
 } cluster_runtime_options;
 #define CLUSTER_RUNTIME_OPTIONS_INIT \
-  { sizeof(cluster_runtime_options), NULL, NULL, NULL, NULL, 0 }
+  { sizeof(cluster_runtime_options), NULL, NULL, NULL, NULL, 0, NULL, 0, 0 }
 
 CLUSTER_API int32_t cluster_runtime_open(const cluster_runtime_options*, cluster_runtime** out);
 CLUSTER_API void cluster_runtime_close(cluster_runtime*);
+
+/* Stores a user's credentials in the directory, or brings them up to date. Call it at each start;
+ * after the first, `token` may be NULL. It blocks while it asks the masters, and fails like
+ * Credentials::enroll (cluster/credentials.hpp). */
+CLUSTER_API int32_t cluster_login(const char* directory, const char* token);
 
 /* ---- Calls ---- */
 
@@ -688,6 +698,48 @@ typedef struct cluster_agent_options {
 #define CLUSTER_AGENT_OPTIONS_INIT \
   { sizeof(cluster_agent_options), NULL, NULL, NULL, NULL, NULL, NULL, 0, 0 }
 
+/* The web UI, its HTTP API and the metrics for Prometheus: see docs/ui.md. */
+typedef struct cluster_web_options {
+  size_t size;
+  const char* listen;    /* NULL: 127.0.0.1:5050. Port 0 selects a free port. */
+  const char* advertise; /* Where other members redirect to. NULL: `listen`. */
+  const char* cluster_name;
+  /* PEM files for HTTPS: all three or none. Clients need a certificate of these authorities. */
+  const char* certificate;
+  const char* key;
+  const char* authorities;
+  int32_t allows_logins; /* 1: HTTPS also admits clients with a token or a login instead. */
+  int32_t insecure;      /* 1: allows plain HTTP on an address that other machines reach. */
+  /* Logins with OpenID Connect, as in cluster::OidcProvider. NULL: none, or the default. */
+  const char* oidc_issuer;
+  const char* oidc_client_id;
+  const char* oidc_client_secret;
+  const char* oidc_scopes;
+  const char* oidc_name_claim;
+  const char* oidc_groups_claim;
+  const char* oidc_callback;
+  const char* oidc_authorities;
+} cluster_web_options;
+#define CLUSTER_WEB_OPTIONS_INIT { sizeof(cluster_web_options), NULL, NULL, NULL, NULL, NULL, NULL, 0, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL }
+
+/* Creates or joins a cluster that has its own CA: see cluster/enrollment.hpp. Set one of `create`,
+ * `token` and `adopt`. The runtime must be `managed`. */
+typedef struct cluster_enrollment {
+  size_t size;
+  int32_t create; /* 1: creates a CA and a cluster of one master that enforces permissions. */
+  int32_t reserved;
+  const char* token;     /* From the method "create_join_token". It decides `is_no_member`. */
+  const char* adopt;     /* A folder with cert.pem, key.pem and ca.pem. */
+  const char* advertise; /* Where the others reach this master. NULL: the node's `listen`. */
+  const char* const* hosts; /* Further names and addresses for its HTTPS certificate. */
+  size_t host_count;
+  const char* secrets_key_file;    /* For `create` and `adopt`: the secrets key to copy. */
+  int64_t certificate_lifetime_ms; /* For `create`. 0: 90 days. */
+  int64_t timeout_ms;              /* How long cluster_node_open may wait to join. 0: 8 seconds. */
+} cluster_enrollment;
+#define CLUSTER_ENROLLMENT_INIT \
+  { sizeof(cluster_enrollment), 0, 0, NULL, NULL, NULL, NULL, 0, NULL, 0, 0 }
+
 typedef struct cluster_node_options {
   size_t size;
   const char* directory; /* Used by this node only. Once it belongs to a member, the fields below
@@ -715,12 +767,11 @@ typedef struct cluster_node_options {
   const char* secrets_key_file;
   /* For requests that tools make through the socket of a node that is no member. NULL: none. */
   const char* token;
+  const cluster_web_options* web; /* Members only. NULL: no HTTP. */
+  /* Replaces the fields that form a cluster. An enrolled directory needs none. */
+  const cluster_enrollment* enrollment;
 } cluster_node_options;
-#define CLUSTER_NODE_OPTIONS_INIT                                                             \
-  {                                                                                           \
-    sizeof(cluster_node_options), NULL, NULL, 0, 0, NULL, NULL, NULL, 0, 0, 0, 0, NULL, NULL, \
-        NULL, NULL, NULL                                                                      \
-  }
+#define CLUSTER_NODE_OPTIONS_INIT { sizeof(cluster_node_options), NULL, NULL, 0, 0, NULL, NULL, NULL, 0, 0, 0, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL }
 
 enum {
   CLUSTER_NODE_FORMING =
@@ -783,6 +834,85 @@ CLUSTER_API int32_t cluster_node_leave(cluster_node*, const cluster_call*, uint6
  * format. The text is copied as by cluster_log_metrics. */
 CLUSTER_API size_t cluster_node_masters(cluster_node*, char* to, size_t capacity);
 CLUSTER_API size_t cluster_node_metrics(cluster_node*, char* to, size_t capacity);
+/* Returns in the same way where the web UI listens, "http://127.0.0.1:5050", or "". */
+CLUSTER_API size_t cluster_node_web_url(cluster_node*, char* to, size_t capacity);
+
+/* ---- A client: services, jobs, logs and all else that operators do; see cluster/client.hpp ----
+ *
+ *   cluster_client_call(client, "scale", "{\"name\": \"web\", \"instances\": 5}", NULL, 7);
+ *
+ * Methods have their names from C++. cluster/client/json.hpp describes arguments and results. */
+
+typedef struct cluster_client cluster_client;
+typedef struct cluster_stream cluster_stream;
+
+typedef struct cluster_client_options {
+  size_t size;
+  const char* masters; /* "10.0.0.1:5050,..."; NULL: those of the runtime's `credentials`. */
+  const char* socket;  /* Replaces `masters`: the directory of a node on this machine. */
+  const char* token;   /* An access token. NULL: the runtime's certificate names the caller. */
+  int64_t timeout_ms;  /* How long each request waits for a leader. 0: 15 seconds. */
+} cluster_client_options;
+#define CLUSTER_CLIENT_OPTIONS_INIT \
+  { sizeof(cluster_client_options), NULL, NULL, NULL, 0 }
+
+/* Options of one call or stream; NULL selects the defaults. */
+typedef struct cluster_method_options {
+  size_t size;
+  int64_t timeout_ms; /* Limits the whole call, or each read of a stream. 0: no limit. */
+  const char* token;  /* The call has only this access token's permissions. NULL: the client's. */
+} cluster_method_options;
+#define CLUSTER_METHOD_OPTIONS_INIT \
+  { sizeof(cluster_method_options), 0, NULL }
+
+/* Returns without waiting for the network. */
+CLUSTER_API int32_t cluster_client_connect(cluster_runtime*, const cluster_client_options*,
+                                           cluster_client** out);
+/* Opens a client with the node's permissions. It may be closed before or after the node. */
+CLUSTER_API int32_t cluster_node_client(cluster_node*, cluster_client** out);
+/* Its streams stay open until they are closed themselves. */
+CLUSTER_API void cluster_client_close(cluster_client*);
+
+/* Yields CLUSTER_EVENT_JSON with the result, or "null" if the method has none. `arguments` is a
+ * JSON object or NULL. Errors in it and in `method` also arrive as this event. */
+CLUSTER_API int32_t cluster_client_call(cluster_client*, const char* method, const char* arguments,
+                                        const cluster_method_options*, uint64_t tag);
+/* Ends the open calls that have this tag with CLUSTER_E_CANCELLED, unless they complete first. */
+CLUSTER_API void cluster_client_cancel(cluster_client*, uint64_t tag);
+
+/* Opens the stream of a method such as "logs". */
+CLUSTER_API int32_t cluster_client_stream(cluster_client*, const char* method,
+                                          const char* arguments, const cluster_method_options*,
+                                          cluster_stream** out);
+/* Yields CLUSTER_EVENT_JSON with the next value, or at the end with no text and CLUSTER_FLAG_ENDED.
+ * Only one such call may be open at a time. */
+CLUSTER_API int32_t cluster_stream_next(cluster_stream*, uint64_t tag);
+/* Cancels the stream's work. */
+CLUSTER_API void cluster_stream_close(cluster_stream*);
+
+typedef struct cluster_exec_output {
+  cluster_slice output;
+  cluster_slice error;
+  const char* message; /* Why the command could not run or did not end by itself, or a warning. */
+  int32_t has_exit;    /* 1: the next two say how it has ended. */
+  int32_t exit_code;
+  int32_t exit_signal;
+} cluster_exec_output;
+
+/* The methods "write_exec" and "exec_output" without JSON, for much data. `session` is the id that
+ * "start_exec" or "attach" has returned. Both yield CLUSTER_EVENT_DONE. That of a read has one
+ * cluster_exec_output, and the last one has CLUSTER_FLAG_ENDED. */
+CLUSTER_API int32_t cluster_exec_write(cluster_client*, const char* session, cluster_slice data, uint64_t tag);
+CLUSTER_API int32_t cluster_exec_read(cluster_client*, const char* session, uint64_t tag);
+
+/* These four implement the methods of JobSpec (cluster/job_spec.hpp), and need no runtime. Specs
+ * are JSON, and `options` is a JobFileOptions in JSON or NULL. Free `out` with cluster_text_free.
+ */
+CLUSTER_API int32_t cluster_job_parse(cluster_slice job_file, const char* options, char** out);
+CLUSTER_API int32_t cluster_job_read(const char* path, const char* options, char** out);
+CLUSTER_API int32_t cluster_job_normalize(const char* spec, char** out);
+CLUSTER_API int32_t cluster_job_to_toml(const char* spec, char** out);
+CLUSTER_API void cluster_text_free(char*);
 
 /* ---- Shared work: distributes a program's work among its copies; see cluster/work.hpp ---- */
 
@@ -1167,6 +1297,113 @@ CLUSTER_API void cluster_sim_fail(cluster_sim*, const char* what);
 CLUSTER_API size_t cluster_sim_report(cluster_sim*, char* to, size_t capacity);
 /* Returns a digest of the run; equal for equal runs. */
 CLUSTER_API uint64_t cluster_sim_digest(cluster_sim*);
+
+/* ---- The allocator: fair sharing of resources, without a cluster ----
+ *
+ * It decides who gets which resources, by weighted dominant-resource fairness within the guarantees
+ * and limits of roles; cluster/allocator.hpp has the rules. It needs no runtime, and every call
+ * completes at once. Only one thread may use an allocator at a time. Returned rows are valid until it
+ * returns rows again, and likewise texts. Resources are texts such as "cpus:4;mem:8192". Times are milliseconds
+ * on a clock of your choice. Unknown ids are ignored. */
+
+typedef struct cluster_allocator cluster_allocator;
+
+typedef struct cluster_allocator_options {
+  size_t size;
+  const char* offer_min; /* An offer reaches this amount in at least one resource. NULL: any. */
+} cluster_allocator_options;
+#define CLUSTER_ALLOCATOR_OPTIONS_INIT { sizeof(cluster_allocator_options), NULL }
+
+typedef struct cluster_amount {
+  const char* name;
+  double value;
+} cluster_amount;
+
+/* Resources of one agent that a framework wants or holds. */
+typedef struct cluster_claim {
+  size_t size;
+  const char* framework;
+  const char* agent;
+  const char* resources;
+  const char* role; /* NULL: the framework's own. */
+  int32_t is_evictable; /* 1: it may use what other roles are guaranteed. */
+  int32_t reserved;
+} cluster_claim;
+#define CLUSTER_CLAIM_INIT { sizeof(cluster_claim), NULL, NULL, NULL, NULL, 0, 0 }
+
+typedef struct cluster_rows {
+  const void* items;
+  size_t item_count;
+  size_t item_size;
+} cluster_rows;
+
+typedef struct cluster_allocation {
+  const char* framework;
+  const char* agent;
+  const char* resources;
+} cluster_allocation;
+
+typedef struct cluster_role_use {
+  const char* role;
+  const char* used;
+  double share; /* The dominant share, 0 to 1, unweighted. */
+} cluster_role_use;
+
+CLUSTER_API int32_t cluster_allocator_open(const cluster_allocator_options*, cluster_allocator** out);
+CLUSTER_API void cluster_allocator_close(cluster_allocator*);
+/* A role's weight is 1 until it is set. */
+CLUSTER_API int32_t cluster_allocator_set_weight(cluster_allocator*, const char* role, double weight);
+/* A resource that `limit` does not list has no limit. */
+CLUSTER_API int32_t cluster_allocator_set_quota(cluster_allocator*, const char* role, const cluster_amount* guarantee, size_t guarantee_count, const cluster_amount* limit, size_t limit_count);
+/* Adds an agent, or replaces a known one. Then charge what its tasks already hold. */
+CLUSTER_API int32_t cluster_allocator_add_agent(cluster_allocator*, const char* agent, const char* total);
+CLUSTER_API int32_t cluster_allocator_remove_agent(cluster_allocator*, const char* agent);
+/* Nothing of an inactive agent is offered or claimed. */
+CLUSTER_API int32_t cluster_allocator_set_agent_active(cluster_allocator*, const char* agent, int32_t active);
+/* A kept agent can be claimed, but is not offered. */
+CLUSTER_API int32_t cluster_allocator_set_kept(cluster_allocator*, const char* agent, int32_t is_kept);
+/* Offers the agent only within this role. "": to nobody. NULL: to everybody. */
+CLUSTER_API int32_t cluster_allocator_set_offered_to(cluster_allocator*, const char* agent, const char* role);
+/* Adds a framework, or moves a known one to the role. */
+CLUSTER_API int32_t cluster_allocator_add_framework(cluster_allocator*, const char* framework, const char* role);
+/* Its resources stay in use until they are recovered. */
+CLUSTER_API int32_t cluster_allocator_remove_framework(cluster_allocator*, const char* framework);
+/* An inactive framework keeps what it holds, gets no offers and loses its filters. */
+CLUSTER_API int32_t cluster_allocator_set_framework_active(cluster_allocator*, const char* framework, int32_t active);
+/* Makes no offers to the framework until it is revived, which also drops its filters. */
+CLUSTER_API int32_t cluster_allocator_suppress(cluster_allocator*, const char* framework);
+CLUSTER_API int32_t cluster_allocator_revive(cluster_allocator*, const char* framework);
+/* Bounds what the framework is offered of one agent. NULL: no bound. */
+CLUSTER_API int32_t cluster_allocator_set_offer_size(cluster_allocator*, const char* framework, const char* least, const char* most);
+/* Returns the offers that are due, as cluster_allocation. They count as used until recovered. */
+CLUSTER_API int32_t cluster_allocator_allocate(cluster_allocator*, int64_t now_ms, cluster_rows* out);
+/* Returns when the next filter ends, or INT64_MAX. Allocate again then. */
+CLUSTER_API int32_t cluster_allocator_deadline(cluster_allocator*, int64_t* out);
+/* Takes resources without an offer, or only checks that. CLUSTER_E_INSUFFICIENT means a refusal, with
+ * the reason as the error's text; `is_of_agent`, which may be NULL, is then 1 if another agent may do. */
+CLUSTER_API int32_t cluster_allocator_claim(cluster_allocator*, const cluster_claim*, int32_t is_dry_run, int32_t* is_of_agent);
+/* Records resources that a framework already holds. */
+CLUSTER_API int32_t cluster_allocator_charge(cluster_allocator*, const cluster_claim*);
+/* Returns resources. They are not offered to this framework before `refuse_until_ms`; 0: at once. */
+CLUSTER_API int32_t cluster_allocator_recover(cluster_allocator*, const cluster_claim*, int64_t refuse_until_ms);
+/* Returns the agents whose free resources have changed since the last call, as cluster_allocation
+ * without a framework. */
+CLUSTER_API int32_t cluster_allocator_take_changed_rooms(cluster_allocator*, cluster_rows* out);
+/* For preemption: whether `more` is within the unused guarantee of `role`, whether `role` keeps its
+ * guarantee without `less`, and whether its share puts it before the other role. */
+CLUSTER_API int32_t cluster_allocator_is_guaranteed(cluster_allocator*, const char* role, const char* more, const char* against, int32_t* out);
+CLUSTER_API int32_t cluster_allocator_can_spare(cluster_allocator*, const char* role, const char* less, const char* to, int32_t* out);
+CLUSTER_API int32_t cluster_allocator_goes_before(cluster_allocator*, const char* role, const char* other, int32_t* out);
+/* Says why the framework was offered nothing the last time. */
+CLUSTER_API int32_t cluster_allocator_explain(cluster_allocator*, const char* framework, const char** out);
+/* Return what is free on an agent, and what a framework holds on all agents. */
+CLUSTER_API int32_t cluster_allocator_available(cluster_allocator*, const char* agent, const char** out);
+CLUSTER_API int32_t cluster_allocator_allocated(cluster_allocator*, const char* framework, const char** out);
+CLUSTER_API int32_t cluster_allocator_dominant_share(cluster_allocator*, const char* framework, double* out);
+/* Returns a cluster_role_use for each role that uses something, or has a weight or a quota. */
+CLUSTER_API int32_t cluster_allocator_role_uses(cluster_allocator*, cluster_rows* out);
+/* Returns the metrics in Prometheus' text format. */
+CLUSTER_API int32_t cluster_allocator_metrics(cluster_allocator*, const char** out);
 
 #ifdef __cplusplus
 }
