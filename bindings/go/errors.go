@@ -39,6 +39,7 @@ const (
 	ErrCancelled       Code = 22
 	ErrDiskFull        Code = 23
 	ErrReadOnly        Code = 24
+	ErrConflict        Code = 25 // The object does not have the expected revision. Read it again.
 )
 
 func (c Code) Error() string { return C.GoString(C.cluster_error_name(C.int32_t(c))) }

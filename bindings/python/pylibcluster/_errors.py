@@ -34,6 +34,10 @@ class NotFound(ClusterError, LookupError):
     code = 2
 
 
+class AlreadyExists(ClusterError):
+    code = 3
+
+
 class Fenced(ClusterError):
     """A newer writer or owner has taken over. Stop acting as one."""
     code = 4
@@ -78,14 +82,23 @@ class Unsupported(ClusterError):
     code = 16
 
 
+class PermissionDenied(ClusterError):
+    code = 17
+
+
 class Cancelled(ClusterError):
     """The operation was given up. (A cancelled task gets asyncio's own exception instead.)"""
     code = 22
 
 
+class Conflict(ClusterError):
+    """The object does not have the expected revision. Read it again."""
+    code = 25
+
+
 _classes: dict[int, type[ClusterError]] = {kind.code: kind for kind in (
     InvalidArgument, NotFound, Fenced, NoLeader, TimedOut, Closed, Overloaded, TooLarge, Truncated,
-    StorageFailed, WrongCluster, Unsupported, Cancelled)}
+    StorageFailed, WrongCluster, Unsupported, Cancelled, AlreadyExists, PermissionDenied, Conflict)}
 _classes.update({11: StorageFailed, 23: StorageFailed, 24: StorageFailed})
 
 
