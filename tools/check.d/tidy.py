@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Runs clang-tidy on the C++ files that were added after tree.BASELINE: `tidy.py ROOT BUILD`.
 
-Each source and header is checked alone, with the definitions and include paths of the nearest source of the
-build. A file that has passed is checked again when it, .clang-tidy or the version of clang-tidy changes.
+Each file is checked with the definitions and include paths of the nearest source of the build. Files that a unity
+build compiles together are checked together, because parsing their includes takes most of the time. A file that has
+passed is checked again when it, .clang-tidy or the version of clang-tidy changes.
 """
 import concurrent.futures
 import hashlib
@@ -34,24 +35,36 @@ def commands_by_source(database: pathlib.Path) -> dict[str, str]:
     return commands
 
 
-def flags_for(path: pathlib.Path, commands: dict[str, str]) -> list[str]:
+def nearest_command(path: pathlib.Path, commands: dict[str, str]) -> str:
+    return commands[max(commands, key=lambda source: len(os.path.commonprefix([source, str(path)])))]
+
+
+def flags_of(command: str) -> list[str]:
     """Leaves out gcc's warnings, optimizations and precompiled headers, which clang rejects."""
-    nearest = max(commands, key=lambda source: len(os.path.commonprefix([source, str(path)])))
-    words = shlex.split(commands[nearest])
+    words = shlex.split(command)
     return [word for previous, word in zip(words, words[1:])
             if word.startswith(("-D", "-I", "-isystem", "-std=")) or previous == "-isystem"]
 
 
-def problems_of(program: str, path: pathlib.Path, commands: dict[str, str], stamp: pathlib.Path) -> list[str]:
-    done = subprocess.run([program, "--quiet", str(path), "--", "-xc++", "-w", *flags_for(path, commands)],
+def problems_of(program: str, command: str, stamps: dict[pathlib.Path, pathlib.Path]) -> list[str]:
+    """Checks the files as one translation unit, and touches their stamps if they pass."""
+    path, *others = stamps
+    shown = "^(" + "|".join(re.escape(str(file)) for file in stamps) + ")$"
+    unit = stamps[path].with_suffix(".cpp")
+    unit.write_text("".join(f'#include "{file}"\n' for file in stamps))
+    done = subprocess.run([program, "--quiet", f"--header-filter={shown}", str(unit), "--", "-w", *flags_of(command)],
                           capture_output=True, text=True, check=False)
+    unit.unlink()
+    errors = [line for line in done.stdout.splitlines() if ": error: " in line]
+    own = [line for line in errors if not FOREIGN_ERROR.match(line)]
+    if others and any("clang-diagnostic-error" in line for line in own):  # They do not compile together.
+        return [line for file, stamp in stamps.items() for line in problems_of(program, command, {file: stamp})]
     if missing := re.search(r"'[^']+' file not found", done.stdout):  # Not generated yet, or not installed.
         tree.skip(f"{path}: {missing[0]}")
         return []
-    errors = [line for line in done.stdout.splitlines() if ": error: " in line]
-    own = [line for line in errors if not FOREIGN_ERROR.match(line)]
     if done.returncode == 0 or (errors and not own):
-        stamp.touch()
+        for stamp in stamps.values():
+            stamp.touch()
         return []
     return own or [f"{path}: clang-tidy failed: {done.stderr[-1000:]}"]
 
@@ -69,10 +82,13 @@ def check(root: str, build: str) -> list[str]:
     settings = subprocess.check_output([PROGRAM, "--version"]) + (top / ".clang-tidy").read_bytes()
     cache = top / "build/check/tidy"
     cache.mkdir(parents=True, exist_ok=True)
-    stamps = {path: cache / hashlib.sha256(settings + bytes(path) + path.read_bytes()).hexdigest() for path in paths}
+    groups: dict[str, dict[pathlib.Path, pathlib.Path]] = {}
+    for path in paths:
+        stamp = cache / hashlib.sha256(settings + bytes(path) + path.read_bytes()).hexdigest()
+        if not stamp.exists():
+            groups.setdefault(nearest_command(path, commands), {})[path] = stamp
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        results = [pool.submit(problems_of, PROGRAM, path, commands, stamp)
-                   for path, stamp in stamps.items() if not stamp.exists()]
+        results = [pool.submit(problems_of, PROGRAM, command, stamps) for command, stamps in groups.items()]
     return [problem for result in results for problem in result.result()]
 
 
