@@ -67,6 +67,13 @@ std::string problem_of_source(const ServiceVolumes& volumes, const VolumeMove& m
   return {};
 }
 
+bool has_unplaced(const ServiceVolumes& volumes, std::uint32_t instances) {
+  for (std::uint32_t instance = 0; instance < instances; ++instance) {
+    if (home_agent(volumes, instance).empty()) return true;
+  }
+  return false;
+}
+
 // The copy that has arrived becomes the next generation, which makes the source stale.
 void record_arrival(VolumeHome& home, const VolumeCopy* source) {
   home.csi.node.clear();  // The task has ended, so its agent has detached the volume.
@@ -201,6 +208,7 @@ bool ServiceCore::continue_move(Round& round, const VolumeMove& move) {
   }
   logger_.info("volumes moved", "service", round.name, "instance", move.instance, "from", move.from,
                "to", move.to);
+  round.live.supersede_at = {};  // The source is marked as stale at once.
   return save(round, moved);
 }
 
@@ -227,8 +235,17 @@ bool ServiceCore::copy_while_running(Round& round, const VolumeMove& move, LiveM
   if (std::ranges::any_of(moves, holds_back)) return false;
   const bool is_spared = can_spare(round, move.instance);
   if (!is_spared) {
+    // The room that this move reserves may be the only room for an instance that it waits for.
+    const bool is_drain = is_leaving(*state_.find(AgentId(move.from)));
+    if (!is_drain && has_unplaced(homes_.of(round.name).volumes, round.service.instances)) {
+      const Time give_way_at = live.copy_began + round.settings().deployment.deadline;
+      if (round.at.now >= give_way_at) {
+        return set_step(round, move, MoveStep::failed, "another instance still needs an agent");
+      }
+      round.wake(give_way_at);
+    }
     // A drain waits for this instance no longer than for others.
-    if (!is_leaving(*state_.find(AgentId(move.from)))) return false;
+    if (!is_drain) return false;
     if (round.at.now < live.copy_began + tuning_.drain_max) {
       round.wake(live.copy_began + tuning_.drain_max);
       return false;
@@ -272,7 +289,8 @@ bool ServiceCore::has_done(Round& round, const VolumeMove& move, LiveMove& live,
                     .action = action,
                     .move = move.number,
                     .other = from == nullptr ? "" : to_string(from->endpoint),
-                    .wait = volume_answer_wait}});
+                    .wait = volume_answer_wait,
+                    .other_agent = move.from}});
     return false;
   }
   return true;

@@ -233,6 +233,9 @@ std::vector<StaleCopy> find_stale_copies(const ServiceVolumes& volumes, const Vo
       const bool is_older =
           std::max(generation_of(found, home.id), found.superseded_by) < home.generation;
       if (!is_older || !copy->exists || agent.value() == home.agent) continue;
+      // A copy that is just arriving gets its generation when the instance starts on it.
+      const VolumeMove* move = move_under_way(volumes, home.instance);
+      if (move != nullptr && move->to == agent.value() && found.generation == 0) continue;
       stale.push_back({.agent = agent, .volume = home.volume, .generation = home.generation});
     }
   }

@@ -5,6 +5,7 @@
 
 #include "base/check.hpp"
 #include "registry/state/format.hpp"
+#include "registry/state/resumption.hpp"
 #include "registry/state/task_volumes.hpp"
 #include "services/round.hpp"
 #include "services/volume_reconciliation.hpp"
@@ -14,6 +15,16 @@ namespace {
 
 // A document has to fit into an entry of the log, also with the homes of further instances.
 constexpr std::size_t identities_size_max = 600u << 10;
+
+// Agents may have finished a move of the backup long ago. They would confirm each step again, and
+// their outdated copy would become the newest generation.
+void cancel_restored_moves(ServiceVolumes& volumes, std::uint64_t revision, std::uint64_t restore) {
+  for (VolumeMove& move : volumes.moves) {
+    if (!is_under_way(move) || std::min(move.number, revision) >= restore) continue;
+    move.step = MoveStep::failed;
+    move.problem = "the masters were restored from a backup";
+  }
+}
 
 }  // namespace
 
@@ -47,6 +58,7 @@ bool ServiceCore::check_volumes(Round& round) {
           [&](const AgentId& agent) { return reports != nullptr && round.is_connected(agent); },
       .is_full = document != nullptr && document->value.size() > identities_size_max};
   ServiceVolumes next = reconcile_volumes(stored.volumes, facts);
+  cancel_restored_moves(next, stored.revision, registry::restored_at(state_));
   if (next != stored.volumes) return save(round, next);
   if (stop_on_other_copies(round)) return true;
 

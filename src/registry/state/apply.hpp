@@ -127,6 +127,7 @@ struct RegistryApply {
   void review_stages(const JobId&, const std::string& named, WallTime);
 
   void skip_attempts_if_restored(ClusterUid log);  // apply_recovery.cpp
+  void skip_attempts_of_version(const JobId&);
 
   // Lost outputs (apply_outputs.cpp).
   // If the task has failed for lack of its inputs, lets their tasks run again and returns true.

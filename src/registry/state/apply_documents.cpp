@@ -42,6 +42,7 @@ void RegistryApply::on(const SetDocument& command) {
   events_.push_back(ClusterEvent{.kind = Kind::document_changed, .document = command.name});
   for (const JobSpec& job : command.jobs) {
     add_job(job, command.at, job.kind != JobKind::service);
+    if (job.kind == JobKind::service) skip_attempts_of_version(job.id);
   }
   trim_ended_jobs();  // A job that can't begin has ended already.
 }

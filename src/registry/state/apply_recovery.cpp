@@ -17,6 +17,11 @@ constexpr std::uint32_t attempts_skipped = 1000;
 
 }  // namespace
 
+std::uint64_t registry::restored_at(const ClusterState& state) {
+  const DocumentRecord* document = state.documents().get(restored_log_document);
+  return document == nullptr ? 0 : document->revision;
+}
+
 bool registry::is_resumable(const ClusterState& state, const TaskRecord& task) {
   if (task.status.state != TaskState::lost || task.status.reason != reason_agent_lost ||
       task.key.framework != jobs_framework() || !task.job || task.kill_requested ||
@@ -104,6 +109,12 @@ void RegistryApply::skip_attempts_if_restored(ClusterUid log) {
       job.attempt_base = last + attempts_skipped;
     });
   }
+}
+
+// Restored masters use the numbers of versions again, and agents may still have those tasks.
+void RegistryApply::skip_attempts_of_version(const JobId& id) {
+  if (registry::restored_at(state_) == 0) return;
+  change(tables_.jobs, id, [](JobRecord& job) { job.attempt_base = attempts_skipped; });
 }
 
 }  // namespace cluster

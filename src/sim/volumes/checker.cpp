@@ -126,17 +126,18 @@ void VolumeChecker::check_start(const SimAgent& agent, const TaskKey& key, const
   }
   if (is_external) return;
   const VolumeStamp found = disks_.volume(agent, volume.source);
-  if (is_right_contents(found, task, volume.source)) return;
+  if (is_right_contents(agent, found, task, volume.source)) return;
   cluster_.checker().violated("task " + key.task.value() + " on " + agent.name + " finds write " +
                               std::to_string(found) + " in " + volume.source +
                               ", which is not the last");
 }
 
-bool VolumeChecker::is_right_contents(VolumeStamp found, const Task& task,
+bool VolumeChecker::is_right_contents(const SimAgent& agent, VolumeStamp found, const Task& task,
                                       const std::string& volume) {
   if (is_restored_) {
     coverage_.count("an instance started after the masters were restored");
-    const bool is_stale = found != 0 && disks_.was_superseded(found) && continued_.contains(found);
+    const bool is_stale =
+        found != 0 && disks_.was_superseded(agent, found) && continued_.contains(found);
     return !is_stale || chosen_.contains(task.instance);
   }
   if (const auto last = written_.find({volume, task.life}); last != written_.end()) {

@@ -5,8 +5,8 @@
 //     machine. It begins anew only if its agent was declared gone, or `volume_lost` allows it, and
 //     then finds an empty volume, never a stale copy.
 //   - Masters that were restored from a backup cannot know all moves. Still no task starts on
-//     outdated contents that an agent was told are stale, and in the end each instance has the
-//     newest generation.
+//     outdated contents that its agent, or the source of its copy, was told are stale, and in the
+//     end each instance has the newest generation.
 //
 // Each task writes when it starts and at its very end, so a copy from its lifetime is out of date.
 #pragma once
@@ -50,7 +50,8 @@ class VolumeChecker {
   std::string claim_volumes(SimAgent&, const TaskKey&);
   void on_process(const SimAgent&, const TaskKey&, bool is_running);
   void check_start(const SimAgent&, const TaskKey&, const Task&, const VolumeMount&);
-  bool is_right_contents(VolumeStamp found, const Task&, const std::string& volume);
+  bool is_right_contents(const SimAgent&, VolumeStamp found, const Task&,
+                         const std::string& volume);
 
   TaskCluster& cluster_;
   VolumeDisks& disks_;

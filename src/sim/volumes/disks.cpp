@@ -52,7 +52,9 @@ class VolumeDisks::Receiver final : public agentlib::ArrivalDisk {
     change([this, volume, note] { return own_.notes[volume] = note, Result<void>(); },
            std::move(done));
   }
-  void copy(const std::string& volume, const Endpoint& from, bool is_last, Done done) override {
+  void copy(const std::string& volume, const admin::AgentTarget& source, bool is_last,
+            Done done) override {
+    const Endpoint& from = source.endpoint;
     cancelled_.erase(volume);
     own_.copies[volume] = ~VolumeStamp{0};  // Until its end, a copy is a mixture.
     later(
@@ -69,6 +71,8 @@ class VolumeDisks::Receiver final : public agentlib::ArrivalDisk {
           if (!volumes.contains(volume))
             return Error{agentlib::volume_is_unused, "no task has had it"};
           own_.copies[volume] = volumes.at(volume);
+          if (all_.was_superseded(*source, volumes.at(volume)))
+            all_.superseded_.emplace(agent_.name, volumes.at(volume));
           return {};
         },
         std::move(done));
@@ -166,7 +170,7 @@ void VolumeDisks::mark_stale(SimAgent& agent, const wire::ChangeVolume& change) 
   if (!own.volumes.contains(change.name) || agent.disk.is_full) return;
   VolumeIdentity& identity = own.identities[change.name];
   supersede(identity, change.move);
-  if (identity.superseded_by != 0) superseded_.insert(own.volumes.at(change.name));
+  if (identity.superseded_by != 0) superseded_.emplace(agent.name, own.volumes.at(change.name));
   send_report(agent);
 }
 

@@ -34,7 +34,9 @@ class VolumeDisks {
   std::string claim(SimAgent&, const std::string& name, const VolumeClaim&);
   VolumeReport report_of(const SimAgent&);
   // True if an agent was told that its copy with these contents is stale.
-  bool was_superseded(VolumeStamp stamp) const { return superseded_.contains(stamp); }
+  bool was_superseded(const SimAgent& agent, VolumeStamp stamp) const {
+    return superseded_.contains({agent.name, stamp});
+  }
   void ask(const SimMaster&, const services::VolumeRequest&,
            services::ServiceSurroundings::OnProgress);
   void end_faults() { has_faults_ = false; }
@@ -61,7 +63,7 @@ class VolumeDisks {
   const IsUsed is_used_;
   bool has_faults_ = true;
   std::uint64_t last_id_ = 0;
-  std::set<VolumeStamp> superseded_;
+  std::set<std::pair<std::string, VolumeStamp>> superseded_;
   std::map<AgentId, Directory> directories_;
   std::map<const SimAgent*, std::unique_ptr<Receiver>> receivers_;
 };

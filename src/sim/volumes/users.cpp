@@ -114,7 +114,7 @@ void VolumeUsers::act_on(const ClusterState& state, WallTime now) {
   }
   if (!known) return deploy(state, now);
   if (is_stopped_) {
-    if (is_restored_ && choose_copy(state, now)) return;
+    if (is_restored_ && (choose_copy(state, now) || declare_gone_again(state, now))) return;
     if (known->record.deployment->state == DeploymentState::failed) deploy(state, now);
     return make_room(state, known->record.instances, now);
   }
@@ -130,6 +130,18 @@ void VolumeUsers::act_on(const ClusterState& state, WallTime now) {
   if (choice < 9)
     moved.agent = cluster_.agents()[any(cluster_.agents().size())].disk.identity.agent.value();
   if (choice < 13) change(state, {.action = Action::move_volumes, .volume = moved}, now);
+}
+
+// Restored masters wait for agents that were declared gone after the backup.
+bool VolumeUsers::declare_gone_again(const ClusterState& state, WallTime now) {
+  std::set<AgentId> existing;
+  for (const SimAgent& agent : cluster_.agents()) existing.insert(agent.disk.identity.agent);
+  for (const auto& [id, agent] : state.agents()) {
+    if (agent.state != AgentRecord::State::unreachable || existing.contains(id)) continue;
+    cluster_.propose(DeclareGone{.agent = id, .reason = "the operator said so", .at = now});
+    return true;
+  }
+  return false;
 }
 
 // Gives an instance that waits for an operator the newest copy that is left. Returns false if none

@@ -31,6 +31,7 @@ class VolumeUsers final : public ServiceWorkload {
   bool is_used(const SimAgent&, const std::string& volume) const;
   void act();
   void act_on(const ClusterState&, WallTime now);
+  bool declare_gone_again(const ClusterState&, WallTime now);
   bool choose_copy(const ClusterState&, WallTime now);
   void make_room(const ClusterState&, std::uint32_t instances, WallTime now);
   void deploy(const ClusterState&, WallTime now);

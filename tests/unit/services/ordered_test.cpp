@@ -325,6 +325,31 @@ TEST_CASE("an instance starts where it was if any step of its move fails") {
   CHECK(is_discarded);
 }
 
+TEST_CASE("restored masters cancel the moves of the backup, and reuse no task id") {
+  OrderedWorld world;
+  world.apply(RaiseFormat{.format = registry::format_of_volume_identities});
+  world.apply(BeginTerm{.term = 1, .leader = NodeId(1), .cluster = ClusterUid(1)});
+  world.start(1);
+  const std::string home = world.agent_of(0);
+  bool is_restored = false;
+  world.on_volume = [&](const VolumeRequest& request) {
+    return wire::VolumeProgress{.is_done = is_restored ||
+                                           request.change.action != wire::VolumeAction::adopt};
+  };
+  REQUIRE(world.ask_about(0, Action::move_volumes).empty());
+  world.run(30);
+
+  world.apply(BeginTerm{.term = 2, .leader = NodeId(1), .cluster = ClusterUid(2)});
+  is_restored = true;
+  world.run(30);
+
+  CHECK(world.agent_of(0) == home);
+  REQUIRE(world.moves().size() == 1);
+  CHECK_THAT(world.moves().front().problem, Contains("restored"));
+  REQUIRE(world.deploy(world.database("two", 1)).empty());
+  CHECK(world.state.find(JobId("db.2"))->attempt_base == 1000);
+}
+
 TEST_CASE("a move leaves the room of an instance that is stopped for its own move") {
   OrderedWorld world;
   JobSpec large = world.database("one", 2);
