@@ -25,7 +25,7 @@
 #include "bench/service/cluster.hpp"
 #include "cluster/gateway.hpp"
 #include "cluster/node.hpp"
-#include "job_files/job_file.hpp"
+#include "jobfile/job_file.hpp"
 #include "wire/admin_messages.hpp"
 
 using namespace cluster;
@@ -34,7 +34,7 @@ using namespace bench;
 namespace {
 
 Result<wire::DeployRequest> read_job_text(std::string_view text) {
-  auto file = app::parse_job_file(text, "job", app::JobUse::submit);
+  auto file = jobfile::parse_job_file(text, "job", jobfile::JobUse::submit);
   if (!file) return std::move(file).error();
   file->job.id = JobId(file->job.name);
   return wire::DeployRequest{

@@ -8,66 +8,17 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/job_spec.hpp"
 #include "cluster/task.hpp"
 #include "model/job_settings.hpp"
 
 namespace cluster {
-
-enum class JobKind : std::uint8_t { batch = 0, service = 1 };
-
-// A group of tasks of one kind. With empty `commands` the stage runs `instances` copies of
-// `command`. Otherwise it runs one task for each entry of `commands` (`instances` must equal their
-// number), and `command` only provides their common environment. Each task has CLUSTER_JOB,
-// CLUSTER_STAGE, CLUSTER_TASK, CLUSTER_INDEX (from 0), CLUSTER_INSTANCES and CLUSTER_ATTEMPT (from
-// 1) in its environment.
-struct StageSpec {
-  std::string name{};
-  std::vector<std::string> after{};  // Stages that must succeed first; batch only.
-  Command command{};
-  std::vector<Command> commands{};
-  std::uint32_t instances = 1;
-  Resources resources{};  // For each task.
-  // The job fails when one of its batch tasks has failed this many times. A task that is lost with
-  // its agent runs again without counting, until it was lost `losses_max(attempts_max)` times.
-  // Launches that fail because of the agent never count. Services have no limit.
-  std::uint32_t attempts_max = 1;
-  Duration kill_grace = std::chrono::seconds(5);
-  TaskSettings settings{};  // For each task.
-
-  friend bool operator==(const StageSpec&, const StageSpec&) = default;
-};
-
-struct JobSpec {
-  // Chosen by the submitter and unique among stored jobs. Submitting the same job again is not an
-  // error.
-  JobId id{};
-  std::string name{};
-  JobKind kind = JobKind::batch;
-  std::vector<StageSpec> stages{};  // A service has exactly one.
-  // Set if the job is a version of a service (service.hpp). Since format 8 of the state.
-  std::string service{};
-  std::uint32_t version = 0;
-  JobSettings settings{};  // Batches only. Since format 9.
-
-  friend bool operator==(const JobSpec&, const JobSpec&) = default;
-};
-
-enum class JobState : std::uint8_t {
-  active = 0,    // Running or waiting to run.
-  stopping = 1,  // An operator stopped it or it failed; its tasks are being killed.
-  succeeded = 2,
-  failed = 3,
-  stopped = 4,
-};
 
 // How often a batch task may be lost before its job fails. The limit exists because a task that is
 // lost repeatedly may be what kills the agents.
 constexpr std::uint32_t losses_max(std::uint32_t attempts_max) {
   return attempts_max > 5 ? attempts_max : 5;
 }
-
-std::string_view to_string(JobState);
-bool is_terminal(JobState);
 
 inline constexpr std::size_t stages_max = 10'000;
 

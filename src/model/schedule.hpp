@@ -4,7 +4,6 @@
 // The state stores a schedule as a document (`DocumentRecord`) that only src/schedules understands.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -13,36 +12,11 @@
 #include <vector>
 
 #include "cluster/fields.hpp"
+#include "cluster/job_spec.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster {
-
-// Says which times get a run that have passed while no master led.
-enum class MissedRuns : std::uint8_t {
-  latest = 0,  // Only the latest one is run.
-  skip = 1,
-  all = 2,  // They are run one after the other.
-};
-
-// Decides about a run that is due while earlier ones still go on.
-enum class RunOverlap : std::uint8_t {
-  skip = 0,     // There is no run.
-  wait = 1,     // The run begins when they have ended.
-  replace = 2,  // They are stopped first.
-  allow = 3,    // The run begins at once.
-};
-
-// The names of the fields are also the keys in job files (docs/batch.md).
-struct ScheduleSettings {
-  // "0 2 * * *", "R/2026-01-01T02:00:00Z/P1D", "every 15m" or "after extract, load".
-  std::string times{};
-  std::string time_zone{};  // "Europe/Berlin". Empty: UTC.
-  MissedRuns missed = MissedRuns::latest;
-  RunOverlap overlap = RunOverlap::skip;
-  CLUSTER_FIELDS(times | named("schedule"), time_zone, missed, overlap)
-  friend bool operator==(const ScheduleSettings&, const ScheduleSettings&) = default;
-};
 
 // Says which runs of another schedule are dealt with by one that follows it. All times are nominal.
 struct FollowedSchedule {
@@ -97,12 +71,3 @@ std::string document_of_schedule(std::string_view schedule);
 std::optional<std::string> schedule_of_document(std::string_view document);
 
 }  // namespace cluster
-
-template <>
-struct cluster::Words<cluster::MissedRuns> {
-  static constexpr std::array<std::string_view, 3> all{"latest", "skip", "all"};
-};
-template <>
-struct cluster::Words<cluster::RunOverlap> {
-  static constexpr std::array<std::string_view, 4> all{"skip", "wait", "replace", "allow"};
-};

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "base/task/spec_rules.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "model/cron.hpp"
-#include "model/service_fields.hpp"
+#include "model/service.hpp"
 #include "services/record.hpp"
 
 namespace cluster::services {

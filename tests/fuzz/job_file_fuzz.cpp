@@ -10,7 +10,8 @@
 #include <vector>
 
 #include "base/check.hpp"
-#include "job_files/job_file.hpp"
+#include "cluster/setting_text.hpp"
+#include "jobfile/job_file.hpp"
 #include "key_text.hpp"
 #include "registry/keys/keys_command.hpp"
 #include "sim/history_file.hpp"
@@ -29,20 +30,30 @@ bool is_good(const Result<T>& read) {
 }
 
 void read_job(ByteView text) {
-  auto job = app::parse_job(text, "a.toml");
+  auto job = jobfile::parse_job(text, "a.toml");
   if (!is_good(job)) return;
   auto again = wire::decode_job_spec(wire::encode(*job).view());
   CLUSTER_CHECK(again && *again == *job, "a job can be sent");
+  const auto spec = JobSpec::parse(text, {.any_service_name = true});
+  if (!is_good(spec)) return;  // Its deadline has just passed.
+  const auto normalized = spec->normalized();
+  CLUSTER_CHECK(normalized && *normalized == *spec, "a parsed spec is complete and valid");
 }
 
 void read_values(ByteView text) {
-  static_cast<void>(is_good(app::parse_duration(text)));
-  static_cast<void>(is_good(app::parse_whole_number(text, 1, 9)));
-  static_cast<void>(is_good(app::parse_size(text)));
-  static_cast<void>(is_good(app::parse_space(text)));
-  auto amount = app::parse_amount(text);
+  if (const std::size_t equals = text.find('='); equals != text.npos) {
+    const SettingText setting{.key = std::string(text.substr(0, equals)),
+                              .value = std::string(text.substr(equals + 1)),
+                              .is_item = text.size() % 2 == 0};
+    static_cast<void>(is_good(parse_setting_texts({setting})));
+  }
+  static_cast<void>(is_good(parse_duration(text)));
+  static_cast<void>(is_good(parse_whole_number(text, 1, 9)));
+  static_cast<void>(is_good(parse_size(text)));
+  static_cast<void>(is_good(parse_space(text)));
+  auto amount = parse_amount(text);
   if (!is_good(amount)) return;
-  auto again = app::parse_amount(amount->to_string());
+  auto again = parse_amount(amount->to_string());
   CLUSTER_CHECK(again && *again == *amount, "an amount can be said again");
 }
 
@@ -63,7 +74,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   switch (data[0] % 5) {
     case 0: read_job(text); break;
     case 1: read_values(text); break;
-    case 2: static_cast<void>(is_good(app::parse_cluster_uid(text))); break;
+    case 2: static_cast<void>(is_good(parse_cluster_uid(text))); break;
     case 3: static_cast<void>(is_good(app::parse_history(text))); break;
     default: read_transaction(text); break;
   }
@@ -86,6 +97,7 @@ std::vector<std::string> fuzz_corpus() {
   std::string utf16 = "\xff\xfe";
   for (char c : std::string_view("kind = 'Batch'\r\nshell = 'x'")) (utf16 += c) += '\0';
   add(0, utf16);
+  add(1, "network.ports=[{ port = 80 }]");
   add(1, "1.5s");
   add(1, "0.25");
   add(1, "64MiB");

@@ -1,4 +1,4 @@
-#include "job_files/job_parameters.hpp"
+#include "jobfile/job_parameters.hpp"
 
 #include <fmt/format.h>
 
@@ -13,10 +13,9 @@
 #include "base/task/spec_rules.hpp"
 #include "base/text/json_text.hpp"
 #include "base/text/lower_case.hpp"
-#include "base/text/text_encoding.hpp"
-#include "text.hpp"
+#include "cluster/text.hpp"
 
-namespace cluster::app {
+namespace cluster::jobfile {
 namespace {
 
 Error wrong_parameter(std::string what) { return {Errc::invalid_argument, std::move(what)}; }
@@ -85,15 +84,6 @@ Result<DeclaredParameter> read_declaration(const std::string& place, const nlohm
 }
 
 }  // namespace
-
-void add_parameters(CliCommand command, ParameterValues& given) {
-  const auto take = [&given](const std::string& text) {
-    const std::size_t equals = text.find('=');
-    given[text.substr(0, equals)] = text.substr(equals + 1);
-  };
-  command.each("-p,--param", take, "NAME=VALUE of a parameter of the file; may be repeated")
-      .assignment();
-}
 
 Result<JobParameters> JobParameters::read(const std::string& declared,
                                           const ParameterValues& given) {
@@ -191,4 +181,4 @@ Result<void> JobParameters::replace_in(std::string& text) {
   return {};
 }
 
-}  // namespace cluster::app
+}  // namespace cluster::jobfile

@@ -1,9 +1,10 @@
 // Tests what job files say about batches: conditions, arrays, limits, deadlines and failures.
-#include "job_files/job_file.hpp"
-#include "job_files/job_toml.hpp"
+#include "cluster/text.hpp"
+#include "jobfile/job_defaults.hpp"
+#include "jobfile/job_file.hpp"
+#include "jobfile/job_toml.hpp"
 #include "schedules/times.hpp"
 #include "tests/catch.hpp"
-#include "text.hpp"
 
 using namespace cluster;
 using Catch::Contains;
@@ -11,8 +12,8 @@ using Catch::StartsWith;
 
 namespace {
 
-app::JobFile batch_file(std::string_view text) {
-  auto file = app::parse_job_file(text, "job.toml");
+jobfile::JobFile batch_file(std::string_view text) {
+  auto file = jobfile::parse_job_file(text, "job.toml");
   INFO((file ? "" : file.error().context));
   REQUIRE(file);
   return *std::move(file);
@@ -21,14 +22,15 @@ app::JobFile batch_file(std::string_view text) {
 JobSpec batch(std::string_view text) { return batch_file(text).job; }
 
 std::string refused_batch(std::string_view text) {
-  auto file = app::parse_job_file(text, "job.toml");
+  auto file = jobfile::parse_job_file(text, "job.toml");
   REQUIRE_FALSE(file);
   return file.error().context;
 }
 
 }  // namespace
 
-TEST_CASE("conditions, repetitions, limits and outputs are keys of a stage", "[app][batch_file]") {
+TEST_CASE("conditions, repetitions, limits and outputs are keys of a stage",
+          "[jobfile][batch_file]") {
   const JobSpec job = batch(R"(
 [[stage]]
 name = "check"
@@ -63,7 +65,7 @@ when = "ended"
   CHECK(job.stages[2].settings.when == StageCondition::ended);
 }
 
-TEST_CASE("an array and a list of inputs say how many tasks there are", "[app][batch_file]") {
+TEST_CASE("an array and a list of inputs say how many tasks there are", "[jobfile][batch_file]") {
   CHECK(batch("shell = 'x'\narray = '1-1000:2'\nrunning_max = 100").stages[0].instances == 500);
   CHECK(batch("shell = 'x'\narray = '1,5,10-20'").stages[0].instances == 13);
   CHECK(batch("shell = 'x'\narray = '1-100000'").stages[0].instances == 100'000);
@@ -79,7 +81,7 @@ TEST_CASE("an array and a list of inputs say how many tasks there are", "[app][b
              StartsWith("job.toml:1:9: the number of instances"));
 }
 
-TEST_CASE("a condition that cannot be met is refused at its place", "[app][batch_file]") {
+TEST_CASE("a condition that cannot be met is refused at its place", "[jobfile][batch_file]") {
   const std::string first =
       "[[stage]]\nname = 'a'\nshell = 'x'\n[[stage]]\nname = 'b'\nshell = 'x'\n";
   CHECK_THAT(refused_batch(first + "run_if = { a = 'yes' }"),
@@ -91,7 +93,7 @@ TEST_CASE("a condition that cannot be met is refused at its place", "[app][batch
              StartsWith("job.toml:7:12: retry_on has \"exit 300\""));
 }
 
-TEST_CASE("a batch may have limits and come after other jobs", "[app][batch_file]") {
+TEST_CASE("a batch may have limits and come after other jobs", "[jobfile][batch_file]") {
   const JobSettings settings =
       batch(
           "shell = 'x'\nafter_jobs = ['load', 'check:failed']\njob_time_max = '2h'\n"
@@ -113,13 +115,13 @@ TEST_CASE("a batch may have limits and come after other jobs", "[app][batch_file
              StartsWith("job.toml:4:16: job_time_max is only for batches"));
 }
 
-TEST_CASE("a deadline is the next such time of its time zone", "[app][batch_file]") {
+TEST_CASE("a deadline is the next such time of its time zone", "[jobfile][batch_file]") {
   const auto deadline_in = [](std::string_view rest) {
     return batch("shell = 'x'\n" + std::string(rest)).settings.deadline;
   };
   const std::string next = deadline_in("deadline = '06:00'");
   CHECK_THAT(next, Catch::EndsWith("T06:00:00Z"));
-  CHECK(next > schedules::iso_time(app::wall_now()));
+  CHECK(next > schedules::iso_time(jobfile::system_time()));
   CHECK(deadline_in("deadline = 06:00:00") == next);
   // This zone has no summer time.
   CHECK_THAT(deadline_in("deadline = '06:00'\ntime_zone = 'Asia/Tokyo'"),
@@ -127,7 +129,7 @@ TEST_CASE("a deadline is the next such time of its time zone", "[app][batch_file
   CHECK(deadline_in("deadline = '2099-01-31T06:00:00Z'") == "2099-01-31T06:00:00Z");
   CHECK(deadline_in("deadline = 2099-01-31T06:00:00Z") == "2099-01-31T06:00:00Z");
 
-  const app::JobFile scheduled =
+  const jobfile::JobFile scheduled =
       batch_file("name = 'a'\nshell = 'x'\nschedule = '@daily'\ndeadline = '06:00'");
   CHECK(scheduled.job.settings.deadline == "06:00");  // That of each run is another one.
   CHECK(scheduled.schedule.times == "@daily");
@@ -152,7 +154,7 @@ TEST_CASE("a deadline is the next such time of its time zone", "[app][batch_file
              StartsWith("job.toml:2:13: time_zone needs a schedule"));
 }
 
-TEST_CASE("a command for failures becomes the last stage", "[app][batch_file]") {
+TEST_CASE("a command for failures becomes the last stage", "[jobfile][batch_file]") {
   const JobSpec job = batch(R"(
 on_failure = "mail-the-team"
 role = "eng"
@@ -182,13 +184,13 @@ region = "eu"
              StartsWith("job.toml:1:14: on_failure makes a stage named on-failure"));
 }
 
-TEST_CASE("the job file of a batch can be printed and read again", "[app][batch_file]") {
+TEST_CASE("the job file of a batch can be printed and read again", "[jobfile][batch_file]") {
   for (const char* text :
        {"name = 'a'\nshell = 'x'\narray = '1-4'\njob_time_max = '2h'\nretry_on = ['exit 75']",
         "name = 'a'\non_failure = 'tidy'\nshell = 'x'\nafter_jobs = ['load']",
         "name = 'a'\nshell = 'x'\nschedule = '@daily'\ndeadline = '06:00'"}) {
-    const app::JobFile file = batch_file(text);
-    const app::JobFile again = batch_file(app::job_toml(file.job, {}, file.schedule));
+    const jobfile::JobFile file = batch_file(text);
+    const jobfile::JobFile again = batch_file(jobfile::job_toml(file.job, {}, file.schedule));
     CHECK(again.job.stages == file.job.stages);
     CHECK(again.job.settings == file.job.settings);
   }

@@ -1,4 +1,4 @@
-#include "job_files/job_file.hpp"
+#include "jobfile/job_file.hpp"
 
 #include <fmt/format.h>
 
@@ -12,37 +12,52 @@
 #include "base/task/task_disk.hpp"
 #include "base/task/task_settings_json.hpp"
 #include "base/text/json_text.hpp"
-#include "base/text/text_encoding.hpp"
-#include "input_file.hpp"
-#include "job_files/batch_settings.hpp"
-#include "job_files/run_settings.hpp"
-#include "job_files/toml_reader.hpp"
-#include "job_files/volume_targets.hpp"
-#include "json/json_job.hpp"
+#include "base/text/lower_case.hpp"
+#include "cluster/text.hpp"
+#include "jobfile/batch_settings.hpp"
+#include "jobfile/job_defaults.hpp"
+#include "jobfile/job_id.hpp"
+#include "jobfile/json_job.hpp"
+#include "jobfile/toml_reader.hpp"
+#include "jobfile/volume_targets.hpp"
 #include "schedules/times.hpp"
-#include "text.hpp"
 
-namespace cluster::app {
+namespace cluster::jobfile {
 namespace {
 
-const std::vector<std::string> job_keys = [] {
-  std::vector<std::string> keys{"name", "kind", "stage", "parameters"};
-  keys.insert(keys.end(), service_setting_names().begin(), service_setting_names().end());
-  keys.insert(keys.end(), schedule_setting_names().begin(), schedule_setting_names().end());
-  keys.insert(keys.end(), job_setting_names().begin(), job_setting_names().end());
-  return keys;
-}();
+const std::vector<std::string>& job_keys() {
+  static const auto all = [] {
+    std::vector<std::string> keys{"name", "kind", "stage", "parameters"};
+    keys.insert(keys.end(), service_setting_names().begin(), service_setting_names().end());
+    keys.insert(keys.end(), schedule_setting_names().begin(), schedule_setting_names().end());
+    keys.insert(keys.end(), job_setting_names().begin(), job_setting_names().end());
+    return keys;
+  }();
+  return all;
+}
+
 // The settings of tasks are keys of a stage, too.
-const std::vector<std::string> stage_keys = [] {
-  std::vector<std::string> keys{"name",      "after",      "command", "shell", "env",
-                                "instances", "cpus",       "mem",     "disk",  "resources",
-                                "attempts",  "kill_grace", "task"};
-  keys.insert(keys.end(), setting_names().begin(), setting_names().end());
-  return keys;
-}();
+const std::vector<std::string>& stage_keys() {
+  static const auto all = [] {
+    std::vector<std::string> keys{"name",      "after",      "command", "shell", "env",
+                                  "instances", "cpus",       "mem",     "disk",  "resources",
+                                  "attempts",  "kill_grace", "task"};
+    keys.insert(keys.end(), setting_names().begin(), setting_names().end());
+    return keys;
+  }();
+  return all;
+}
+
 // In a job with [[stage]], these are for all stages that have none of their own.
-const std::vector<std::string> common_keys{"role", "class", "priority", "uploads"};
-const std::vector<std::string> task_keys{"command", "shell", "env"};
+const std::vector<std::string>& common_keys() {
+  static const std::vector<std::string> all{"role", "class", "priority", "uploads"};
+  return all;
+}
+
+const std::vector<std::string>& task_keys() {
+  static const std::vector<std::string> all{"command", "shell", "env"};
+  return all;
+}
 
 // Reads the file's tables.
 class JobReader : public TomlReader {
@@ -92,21 +107,22 @@ class JobReader : public TomlReader {
                 "the job has {} stages; the most is {}. For many similar tasks use array or inputs",
                 stages->size(), stages_max));
       }
-      auto keys = job_keys;
-      keys.insert(keys.end(), common_keys.begin(), common_keys.end());
+      auto keys = job_keys();
+      keys.insert(keys.end(), common_keys().begin(), common_keys().end());
       allow(root, keys, "a job with [[stage]] has them in its stages");
       root_ = &root;
       for (const auto& entry : *stages) job.stages.push_back(stage(*entry.as_table()));
     } else {
-      auto keys = stage_keys;
-      keys.insert(keys.end(), job_keys.begin(), job_keys.end());
+      auto keys = stage_keys();
+      keys.insert(keys.end(), job_keys().begin(), job_keys().end());
       allow(root, keys, "");
       job.stages.push_back(stage(root, "main"));
     }
     file.service = service(root, job.kind);
     file.schedule = schedule(root, job);
     check_order(job);
-    const std::string deadline = set_job_settings(root, job);
+    file.deadline = set_job_settings(root, job);
+    file.time_zone = text(root, "time_zone");
     if (job.kind == JobKind::service && use_ == JobUse::deploy) check_name(root, job.name);
     if (error()) return *std::move(error());
     file.warnings = std::move(warnings_);
@@ -120,7 +136,7 @@ class JobReader : public TomlReader {
       return error_at(value_at(root, problem).source().begin, problem);
     }
     // Each run has a deadline of its own.
-    if (!file.schedule.times.empty()) job.settings.deadline = deadline;
+    if (!file.schedule.times.empty()) job.settings.deadline = file.deadline;
     return file;
   }
 
@@ -236,7 +252,7 @@ class JobReader : public TomlReader {
     }
     if (object.empty()) return {};
     const auto settings = parse_job_settings(printed(object));
-    const auto set = settings ? set_settings(job, *settings, text(root, "time_zone"), wall_now())
+    const auto set = settings ? set_settings(job, *settings, text(root, "time_zone"), system_time())
                               : Result<void>(settings.error());
     if (!set) refuse(value_at(root, set.error().context), set.error().context);
     const bool is_date = settings && settings->deadline.size() > std::string_view("06:00").size();
@@ -254,7 +270,7 @@ class JobReader : public TomlReader {
   StageSpec stage(const toml::table& table, std::string name = {}) {
     StageSpec stage;
     if (name.empty()) {
-      allow(table, stage_keys, "");
+      allow(table, stage_keys(), "");
       name = text(table, "name");
       if (name.empty()) refuse(table, "the stage has no name; write name = \"...\"");
     }
@@ -278,7 +294,7 @@ class JobReader : public TomlReader {
       }
       for (const auto& entry : *tasks) {
         const auto& task = *entry.as_table();
-        allow(task, task_keys, "");
+        allow(task, task_keys(), "");
         stage.commands.push_back(command(task));
         if (stage.commands.back().argv.empty() && stage.commands.back().shell.empty()) {
           refuse(task, "the task has no command; write command = [\"...\"] or shell = \"...\"");
@@ -403,8 +419,8 @@ class JobReader : public TomlReader {
     if (table.is_inline()) return;
     for (const auto& [key, value] : table) {
       const std::string name(key.str());
-      const bool is_key = std::ranges::find(stage_keys, name) != stage_keys.end() ||
-                          std::ranges::find(job_keys, name) != job_keys.end();
+      const bool is_key = std::ranges::find(stage_keys(), name) != stage_keys().end() ||
+                          std::ranges::find(job_keys(), name) != job_keys().end();
       if (!is_key || !is_doubtful(name)) continue;
       warnings_.push_back(
           error_at(
@@ -491,9 +507,10 @@ class JobReader : public TomlReader {
       std::string what = "unknown key '" + name + "'";
       std::string meant = nearest(name, keys);
       if (!meant.empty()) what += "; did you mean '" + meant + "'?";
-      bool is_stage_key = std::find(stage_keys.begin(), stage_keys.end(), name) != stage_keys.end();
+      bool is_stage_key =
+          std::find(stage_keys().begin(), stage_keys().end(), name) != stage_keys().end();
       if (is_stage_key && !remark.empty()) what = fmt::format("'{}' stands here: {}", name, remark);
-      if (!is_stage_key && std::ranges::find(job_keys, name) != job_keys.end()) {
+      if (!is_stage_key && std::ranges::find(job_keys(), name) != job_keys().end()) {
         what = fmt::format("'{}' is a key of the job; write it above the first [[stage]]", name);
       }
       refuse_at(key.source().begin, what);
@@ -501,7 +518,7 @@ class JobReader : public TomlReader {
   }
 
   static bool is_common(const std::string& key) {
-    return std::ranges::find(common_keys, key) != common_keys.end();
+    return std::ranges::find(common_keys(), key) != common_keys().end();
   }
 
   const JobUse use_;
@@ -567,14 +584,4 @@ std::string json_of_value(std::string_view toml) {
   return value == nullptr ? "" : printed(json_of_toml(*value));
 }
 
-Result<JobFile> read_job_file(const std::string& path, JobUse use,
-                              const ParameterValues& parameters) {
-  auto bytes = read_bytes(path);
-  if (!bytes) return std::move(bytes).error();
-  auto file = parse_job_file(*bytes, file_name_of(path), use, parameters);
-  if (!file) return file;
-  for (const std::string& warning : file->warnings) complain(warning);
-  return file;
-}
-
-}  // namespace cluster::app
+}  // namespace cluster::jobfile

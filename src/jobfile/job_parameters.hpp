@@ -9,15 +9,11 @@
 #include <set>
 #include <string>
 
-#include "cli.hpp"
 #include "cluster/result.hpp"
 
-namespace cluster::app {
+namespace cluster::jobfile {
 
 using ParameterValues = std::map<std::string, std::string>;  // By the names of the parameters.
-
-// Adds the option that gives parameters their values.
-void add_parameters(CliCommand, ParameterValues& given);
 
 class JobParameters {
  public:
@@ -41,4 +37,4 @@ class JobParameters {
   std::size_t inserted_ = 0;  // Bytes.
 };
 
-}  // namespace cluster::app
+}  // namespace cluster::jobfile

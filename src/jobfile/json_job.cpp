@@ -1,4 +1,4 @@
-#include "json_job.hpp"
+#include "jobfile/json_job.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -7,7 +7,7 @@
 
 #include "base/text/json_text.hpp"
 
-namespace cluster::app {
+namespace cluster::jobfile {
 namespace {
 
 using Json = nlohmann::ordered_json;
@@ -100,4 +100,4 @@ Result<JobFile> parse_json_job(std::string_view json, std::string_view file_name
   return wrong((is_in_value ? keys[line - 1] + ": " : "") + std::string(why));
 }
 
-}  // namespace cluster::app
+}  // namespace cluster::jobfile

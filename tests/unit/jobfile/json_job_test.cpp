@@ -1,5 +1,5 @@
 // Tests job files that are written as JSON.
-#include "json/json_job.hpp"
+#include "jobfile/json_job.hpp"
 
 #include "tests/catch.hpp"
 
@@ -9,7 +9,7 @@ using Catch::Contains;
 namespace {
 
 std::string refusal_of_json(std::string_view text) {
-  const auto file = app::parse_job_file(text, "job.json");
+  const auto file = jobfile::parse_job_file(text, "job.json");
   REQUIRE_FALSE(file);
   CHECK(file.error().code == Errc::invalid_argument);
   return file.error().context;
@@ -17,12 +17,12 @@ std::string refusal_of_json(std::string_view text) {
 
 }  // namespace
 
-TEST_CASE("a job file in JSON means the same as in TOML", "[app][job_file]") {
-  const auto json = app::parse_job_file(R"(
+TEST_CASE("a job file in JSON means the same as in TOML", "[jobfile][job_file]") {
+  const auto json = jobfile::parse_job_file(R"(
 {"name": "web", "kind": "service", "instances": 2, "command": ["serve", "a\tb"],
  "env": {"A": "1"}, "cpus": 0.5, "mem": 64, "deployment": {"batches": ["1"]}})",
-                                        "job.json");
-  const auto toml = app::parse_job_file(R"(
+                                            "job.json");
+  const auto toml = jobfile::parse_job_file(R"(
 name = "web"
 kind = "service"
 instances = 2
@@ -32,7 +32,7 @@ cpus = 0.5
 mem = 64
 deployment = { batches = ["1"] }
 )",
-                                        "job.toml");
+                                            "job.toml");
   INFO((json ? "" : json.error().context));
   REQUIRE(json);
   REQUIRE(toml);
@@ -40,8 +40,8 @@ deployment = { batches = ["1"] }
   CHECK(json->service == toml->service);
 }
 
-TEST_CASE("every text of JSON arrives, however it is written", "[app][job_file]") {
-  const auto file = app::parse_job_file(
+TEST_CASE("every text of JSON arrives, however it is written", "[jobfile][job_file]") {
+  const auto file = jobfile::parse_job_file(
       "{\"name\": \"party\", \"shell\": \"echo \\ud83c\\udf89 \xf0\x9f\x8e\x89 \\u007f \x7f \\/\"}",
       "job.json");
   INFO((file ? "" : file.error().context));
@@ -50,7 +50,8 @@ TEST_CASE("every text of JSON arrives, however it is written", "[app][job_file]"
         "echo \xf0\x9f\x8e\x89 \xf0\x9f\x8e\x89 \x7f \x7f /");
 }
 
-TEST_CASE("a mistake in a job file in JSON is named by its place or its key", "[app][job_file]") {
+TEST_CASE("a mistake in a job file in JSON is named by its place or its key",
+          "[jobfile][job_file]") {
   CHECK_THAT(refusal_of_json("{\"name\": \"web\",\n \"shell\": tru}"),
              Contains("job.json: line 2, "));
   CHECK_THAT(refusal_of_json(R"({"name": "web", "shell": "true", "instances": "many"})"),

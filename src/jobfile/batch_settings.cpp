@@ -1,15 +1,15 @@
-#include "job_files/batch_settings.hpp"
+#include "jobfile/batch_settings.hpp"
 
 #include <algorithm>
 #include <string_view>
 #include <utility>
 
 #include "base/task/array_numbers.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "model/failure_hook.hpp"
 #include "schedules/deadline.hpp"
 
-namespace cluster::app {
+namespace cluster::jobfile {
 namespace {
 
 Error wrong_setting(std::string what) { return {Errc::invalid_argument, std::move(what)}; }
@@ -56,4 +56,4 @@ Result<void> set_settings(JobSpec& job, JobSettings settings, const std::string&
   return {};
 }
 
-}  // namespace cluster::app
+}  // namespace cluster::jobfile

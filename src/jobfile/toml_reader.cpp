@@ -1,4 +1,4 @@
-#include "job_files/toml_reader.hpp"
+#include "jobfile/toml_reader.hpp"
 
 #include <fmt/format.h>
 
@@ -8,9 +8,10 @@
 #include <sstream>
 
 #include "base/text/duration_form.hpp"
-#include "text.hpp"
+#include "base/text/number_text.hpp"
+#include "cluster/text.hpp"
 
-namespace cluster::app {
+namespace cluster::jobfile {
 namespace {
 
 std::string text_of_time(const auto& time) {
@@ -152,4 +153,4 @@ const toml::array* TomlReader::tables(const toml::table& table, const char* key)
   return array;
 }
 
-}  // namespace cluster::app
+}  // namespace cluster::jobfile

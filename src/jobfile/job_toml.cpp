@@ -1,4 +1,4 @@
-#include "job_files/job_toml.hpp"
+#include "jobfile/job_toml.hpp"
 
 #include <fmt/format.h>
 
@@ -9,9 +9,9 @@
 
 #include "base/task/usual_resources.hpp"
 #include "base/text/json_text.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 
-namespace cluster::app {
+namespace cluster::jobfile {
 namespace {
 
 using Table = nlohmann::ordered_json;
@@ -125,8 +125,8 @@ Table stage_table(const StageSpec& stage, bool is_alone) {
   const bool has_usual_count =
       stage.instances == usual.instances || !stage.commands.empty() || is_array(stage);
   if (!has_usual_count) table["instances"] = stage.instances;
-  Resources rest = stage.resources;
   const Resources usual_amounts = usual_resources();
+  Resources rest = stage.resources.empty() ? usual_amounts : stage.resources;
   for (const char* name : {"cpus", "mem", "disk"}) {
     const Scalar amount = rest.scalar(name);
     if (amount != usual_amounts.scalar(name)) table[name] = Table::parse(amount.to_string());
@@ -167,4 +167,4 @@ std::string job_toml(const JobSpec& job, const ServiceSettings& settings,
   return out;
 }
 
-}  // namespace cluster::app
+}  // namespace cluster::jobfile

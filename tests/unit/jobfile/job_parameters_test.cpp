@@ -1,26 +1,26 @@
 // Tests the parameters of job files.
-#include "job_files/job_parameters.hpp"
+#include "jobfile/job_parameters.hpp"
 
-#include "job_files/job_file.hpp"
+#include "jobfile/job_file.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;
-using app::JobUse;
-using app::ParameterValues;
 using Catch::Contains;
+using jobfile::JobUse;
+using jobfile::ParameterValues;
 
 namespace {
 
-app::JobFile file_with(const std::string& text, const ParameterValues& values = {},
-                       const char* name = "job.toml") {
-  auto file = app::parse_job_file(text, name, JobUse::submit, values);
+jobfile::JobFile file_with(const std::string& text, const ParameterValues& values = {},
+                           const char* name = "job.toml") {
+  auto file = jobfile::parse_job_file(text, name, JobUse::submit, values);
   INFO((file ? "" : file.error().context));
   REQUIRE(file);
   return *std::move(file);
 }
 
 std::string refusal_with(const std::string& text, const ParameterValues& values = {}) {
-  const auto file = app::parse_job_file(text, "job.toml", JobUse::submit, values);
+  const auto file = jobfile::parse_job_file(text, "job.toml", JobUse::submit, values);
   REQUIRE_FALSE(file);
   CHECK(file.error().code == Errc::invalid_argument);
   return file.error().context;
@@ -42,8 +42,8 @@ is_locked = true
 
 }  // namespace
 
-TEST_CASE("parameters stand in all texts of a job file", "[app][job_file]") {
-  const app::JobFile file = file_with(report, {{"date", "2026-01-31"}, {"mem", "1GiB"}});
+TEST_CASE("parameters stand in all texts of a job file", "[jobfile][job_file]") {
+  const jobfile::JobFile file = file_with(report, {{"date", "2026-01-31"}, {"mem", "1GiB"}});
   CHECK(file.job.name == "report-eu");
   const StageSpec& stage = file.job.stages.front();
   CHECK(stage.command.argv ==
@@ -59,8 +59,8 @@ TEST_CASE("parameters stand in all texts of a job file", "[app][job_file]") {
   CHECK(file.warnings.empty());
 }
 
-TEST_CASE("parameters work in stages, schedules and JSON", "[app][job_file]") {
-  const app::JobFile file = file_with(
+TEST_CASE("parameters work in stages, schedules and JSON", "[jobfile][job_file]") {
+  const jobfile::JobFile file = file_with(
       "name = 'a'\nschedule = '{{minute}} 2 * * *'\n"
       "[[stage]]\nname = 'one'\ninstances = '{{count}}'\nshell = 'x'\n"
       "[[stage]]\nname = 'two'\nafter = ['one']\n[[stage.task]]\nshell = 'echo {{day}}'\n"
@@ -70,14 +70,14 @@ TEST_CASE("parameters work in stages, schedules and JSON", "[app][job_file]") {
   CHECK(file.job.stages[1].commands.front().shell == "echo 2026-01-31");
   CHECK(file.job.stages[1].command.environment.at("CLUSTER_PARAM_DAY") == "2026-01-31");
 
-  const app::JobFile json = file_with(
+  const jobfile::JobFile json = file_with(
       R"({"name": "a", "shell": "echo {{x}}", "parameters": {"x": {}}})", {{"x", "1"}}, "job.json");
   CHECK(json.job.stages.front().command.shell == "echo 1");
 }
 
-TEST_CASE("a value stays text", "[app][job_file]") {
+TEST_CASE("a value stays text", "[jobfile][job_file]") {
   const std::string value = "\"\nkind = 'service'\n[env]\nA = '{{b}}' \\ \xc3\xbc";
-  const app::JobFile file =
+  const jobfile::JobFile file =
       file_with("shell = 'x {{a}}'\r\n[parameters]\r\na = {}\r\nb = ''\r\n", {{"a", value}});
   CHECK(file.job.kind == JobKind::batch);
   CHECK(file.job.stages.front().command.shell == "x " + value);
@@ -85,9 +85,9 @@ TEST_CASE("a value stays text", "[app][job_file]") {
              Contains("job.toml:3:5: parameters.a: its value is not UTF-8"));
 }
 
-TEST_CASE("texts of shells and of other programs stay as they are", "[app][job_file]") {
+TEST_CASE("texts of shells and of other programs stay as they are", "[jobfile][job_file]") {
   const std::string text = "echo $a ${a} {{.a}} {{range .}} {{-a}} {{a {{ {a} }} {{{a}}} \"{{}}\"";
-  const app::JobFile file = file_with("shell = '''" + text + "'''\n[parameters]\na = 1\n");
+  const jobfile::JobFile file = file_with("shell = '''" + text + "'''\n[parameters]\na = 1\n");
   CHECK(file.job.stages.front().command.shell ==
         "echo $a ${a} {{.a}} {{range .}} {{-a}} {{a {{ {a} }} {1} \"{{}}\"");
   // Without parameters, nothing is replaced.
@@ -97,7 +97,7 @@ TEST_CASE("texts of shells and of other programs stay as they are", "[app][job_f
             .command.shell == "{{end}}");
 }
 
-TEST_CASE("a missing or unknown parameter is named with its place", "[app][job_file]") {
+TEST_CASE("a missing or unknown parameter is named with its place", "[jobfile][job_file]") {
   CHECK(refusal_with(report) ==
         "job.toml:9:8: parameters.date has no value; add -p date=VALUE, or a default to the file");
   CHECK(refusal_with("shell = 'x'\n[parameters]\na = { description = 'the day' }") ==
@@ -114,7 +114,7 @@ TEST_CASE("a missing or unknown parameter is named with its place", "[app][job_f
         "program reads it, add dat = \"{{dat}}\" to [parameters]");
 }
 
-TEST_CASE("a wrong declaration says what is right", "[app][job_file]") {
+TEST_CASE("a wrong declaration says what is right", "[jobfile][job_file]") {
   const auto refused = [](const std::string& line) {
     return refusal_with("shell = 'x'\n[parameters]\n" + line);
   };
@@ -125,7 +125,7 @@ TEST_CASE("a wrong declaration says what is right", "[app][job_file]") {
   CHECK_THAT(refused("a-b = 1\na_b = 2"), Contains("has the variable CLUSTER_PARAM_A_B, too"));
 }
 
-TEST_CASE("a key of the job below [parameters] is noticed", "[app][job_file]") {
+TEST_CASE("a key of the job below [parameters] is noticed", "[jobfile][job_file]") {
   CHECK_THAT(refusal_with("[parameters]\na = 1\nname = 'b'\nshell = 'x'"),
              Contains("nothing to run") && Contains("the shell below [parameters] belongs to"));
   const auto warned = file_with("shell = 'x'\n[parameters]\nmem = 512").warnings;
@@ -134,7 +134,7 @@ TEST_CASE("a key of the job below [parameters] is noticed", "[app][job_file]") {
   CHECK(file_with("shell = 'x'\nmem = '{{mem}}'\n[parameters]\nmem = 512").warnings.empty());
 }
 
-TEST_CASE("a short file cannot make a huge job", "[app][job_file]") {
+TEST_CASE("a short file cannot make a huge job", "[jobfile][job_file]") {
   std::string shell;
   for (int i = 0; i < 2000; ++i) shell += "{{a}}";
   CHECK_THAT(refusal_with("shell = '" + shell + "'\n[parameters]\na = {}",

@@ -15,13 +15,18 @@
 // The parser asserts that a key follows '['. If none does, as in "[?]", it reports the error a line
 // later anyway.
 #define TOML_ASSERT(expr) static_cast<void>(0)
+// A namespace of its own lets programs link another version of toml++.
+#define toml cluster_toml
 #include <toml++/toml.h>
+#undef toml
 
 #include "cluster/resources.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 
-namespace cluster::app {
+namespace cluster::jobfile {
+
+namespace toml = cluster_toml;
 
 nlohmann::json json_of_toml(const toml::node&);
 
@@ -59,4 +64,4 @@ class TomlReader {
   std::optional<Error> error_;
 };
 
-}  // namespace cluster::app
+}  // namespace cluster::jobfile

@@ -7,9 +7,9 @@
 #include "model/schedule.hpp"
 #include "model/service.hpp"
 
-namespace cluster::app {
+namespace cluster::jobfile {
 
 // Leaves out what has its default value.
 std::string job_toml(const JobSpec&, const ServiceSettings&, const ScheduleSettings& = {});
 
-}  // namespace cluster::app
+}  // namespace cluster::jobfile

@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "cluster/result.hpp"
-#include "job_files/job_parameters.hpp"
+#include "jobfile/job_parameters.hpp"
 #include "model/job.hpp"
 #include "model/schedule.hpp"
 #include "model/service.hpp"
 
-namespace cluster::app {
+namespace cluster::jobfile {
 
 // A job file may also say how a service is deployed and scaled, or when a batch runs.
 struct JobFile {
@@ -22,6 +22,9 @@ struct JobFile {
   ScheduleSettings schedule{};  // Without `times`, there is none.
   // These are valid but probably not meant. Each begins with "NAME:LINE:COLUMN: ".
   std::vector<std::string> warnings{};
+  // As the file has them; the deadline of `job` is a point in time unless it has a schedule.
+  std::string deadline{};
+  std::string time_zone{};
 };
 
 enum class JobUse : std::uint8_t {
@@ -36,12 +39,8 @@ Result<JobFile> parse_job_file(std::string_view bytes, std::string_view file_nam
                                JobUse use = JobUse::deploy, const ParameterValues& parameters = {});
 Result<JobSpec> parse_job(std::string_view bytes, std::string_view file_name);  // To be submitted.
 
-// Reads a file for a command, and prints its warnings. "-" is standard input.
-Result<JobFile> read_job_file(const std::string& path, JobUse use = JobUse::deploy,
-                              const ParameterValues& parameters = {});
-
 // Converts a value as job files have it, such as `[{ kind = "tmpfs" }]`, to JSON. Returns "" if it
 // is no such value.
 std::string json_of_value(std::string_view toml);
 
-}  // namespace cluster::app
+}  // namespace cluster::jobfile

@@ -1,13 +1,13 @@
 // Tests which job files are accepted, and the error for each mistake.
-#include "job_files/job_file.hpp"
+#include "jobfile/job_file.hpp"
 
 #include "base/text/duration_form.hpp"
 #include "tests/catch.hpp"
 
 using namespace cluster;
-using cluster::app::JobUse;
-using cluster::app::parse_job;
-using cluster::app::parse_job_file;
+using cluster::jobfile::JobUse;
+using cluster::jobfile::parse_job;
+using cluster::jobfile::parse_job_file;
 
 namespace {
 
@@ -20,7 +20,7 @@ std::string refusal_of(std::string_view text) {
 
 }  // namespace
 
-TEST_CASE("a file without stages is a job of one stage", "[app][job_file]") {
+TEST_CASE("a file without stages is a job of one stage", "[jobfile][job_file]") {
   auto job = parse_job(R"(
 name = "web"
 kind = "service"
@@ -48,7 +48,7 @@ kill_grace = "1500ms"
   CHECK(stage.attempts_max == 1);
 }
 
-TEST_CASE("stages keep their order, their commands and what they wait for", "[app][job_file]") {
+TEST_CASE("stages keep their order, their commands and what they wait for", "[jobfile][job_file]") {
   auto job = parse_job(R"(
 name = "sums"
 [[stage]]
@@ -83,7 +83,7 @@ shell = "cat"
   CHECK(job->stages[1].after == std::vector<std::string>{"map"});
 }
 
-TEST_CASE("values mean the same however people type them", "[app][job_file]") {
+TEST_CASE("values mean the same however people type them", "[jobfile][job_file]") {
   auto typed = parse_job(
       "kind = \"SERVICE\"\ninstances = \"3\"\nattempts = 2.0\nshell = 'x'\ncpus = \"0.5\"\n"
       "mem = \"64\"\nkill_grace = \" 10s \"\nenv = { ON = true }\n",
@@ -99,7 +99,7 @@ TEST_CASE("values mean the same however people type them", "[app][job_file]") {
   CHECK(stage.command.environment.at("ON") == "true");
 }
 
-TEST_CASE("a file may be in any encoding that marks itself", "[app][job_file]") {
+TEST_CASE("a file may be in any encoding that marks itself", "[jobfile][job_file]") {
   const std::string text = "name = \"a\"\r\nshell = \"true\"\r\n";
   std::string utf16 = "\xff\xfe";
   for (char c : text) (utf16 += c) += '\0';
@@ -115,7 +115,7 @@ TEST_CASE("a file may be in any encoding that marks itself", "[app][job_file]") 
         "as UTF-8");
 }
 
-TEST_CASE("two readings of one file are two jobs", "[app][job_file]") {
+TEST_CASE("two readings of one file are two jobs", "[jobfile][job_file]") {
   auto one = parse_job("shell = 'true'", "job.toml");
   auto other = parse_job("shell = 'true'", "job.toml");
 
@@ -124,20 +124,20 @@ TEST_CASE("two readings of one file are two jobs", "[app][job_file]") {
   CHECK(one->id != other->id);
 }
 
-TEST_CASE("what is no TOML is refused with its place", "[app][job_file]") {
+TEST_CASE("what is no TOML is refused with its place", "[jobfile][job_file]") {
   CHECK(refusal_of("name = \"a\nshell = 1").starts_with("job.toml:1:"));
   CHECK(refusal_of("shell = 'true'\n= 4").starts_with("job.toml:2:"));
   CHECK(refusal_of("shell = 'a'\nshell = 'b'").starts_with("job.toml:2:"));
 }
 
-TEST_CASE("a heading that is no key is refused, wherever it goes wrong", "[app][job_file]") {
+TEST_CASE("a heading that is no key is refused, wherever it goes wrong", "[jobfile][job_file]") {
   for (const char* heading : {"[?]", "[=x]", "[[ . ]]", "[a.]", "[a.?]", "[", "[[", "[a"}) {
     INFO(heading);
     CHECK(refusal_of("name = \"a\"\n" + std::string(heading) + "\n").starts_with("job.toml:"));
   }
 }
 
-TEST_CASE("common mistakes in TOML are answered with the way out", "[app][job_file]") {
+TEST_CASE("common mistakes in TOML are answered with the way out", "[jobfile][job_file]") {
   auto ends = [](const std::string& text, const std::string& advice) {
     INFO(refusal_of(text));
     CHECK(refusal_of(text).ends_with(advice));
@@ -150,7 +150,8 @@ TEST_CASE("common mistakes in TOML are answered with the way out", "[app][job_fi
   ends("shell = 'x'\nkill_grace = 5", "kill_grace is " + std::string(duration_form));
 }
 
-TEST_CASE("an unknown key is refused, with the one that was probably meant", "[app][job_file]") {
+TEST_CASE("an unknown key is refused, with the one that was probably meant",
+          "[jobfile][job_file]") {
   CHECK(refusal_of("shell = 'true'\ninstnces = 3") ==
         "job.toml:2:1: unknown key 'instnces'; did you mean 'instances'?");
   CHECK(refusal_of("shell = 'true'\nzzzzzzzz = 3") == "job.toml:2:1: unknown key 'zzzzzzzz'");
@@ -158,7 +159,7 @@ TEST_CASE("an unknown key is refused, with the one that was probably meant", "[a
         "job.toml:1:1: 'cpus' stands here: a job with [[stage]] has them in its stages");
 }
 
-TEST_CASE("a value of the wrong kind is refused where it stands", "[app][job_file]") {
+TEST_CASE("a value of the wrong kind is refused where it stands", "[jobfile][job_file]") {
   CHECK(refusal_of("shell = 4").starts_with("job.toml:1:9: shell is a string"));
   CHECK(refusal_of("command = 'ls'").starts_with("job.toml:1:11: command is a list of strings"));
   CHECK(refusal_of("shell = 'x'\ncpus = 'two'").starts_with("job.toml:2:8: cpus is a number"));
@@ -177,7 +178,7 @@ TEST_CASE("a value of the wrong kind is refused where it stands", "[app][job_fil
   CHECK(refusal_of("stage = 4").starts_with("job.toml:1:9: stage is a list of tables"));
 }
 
-TEST_CASE("durations and sizes may be written as people type them", "[app][job_file]") {
+TEST_CASE("durations and sizes may be written as people type them", "[jobfile][job_file]") {
   const auto job = parse_job(
       "shell = 'x'\nmem = '512M'\ndisk = '1.5 GiB'\ntime_max = '1h30m'\nkill_grace = '1 min'\n"
       "limits = { fsize = '1GiB' }\n"
@@ -194,7 +195,7 @@ TEST_CASE("durations and sizes may be written as people type them", "[app][job_f
   CHECK(stage.settings.volumes.front().size_max == 64u << 20);
 }
 
-TEST_CASE("the size of a volume counts towards the disk of its task", "[app][job_file]") {
+TEST_CASE("the size of a volume counts towards the disk of its task", "[jobfile][job_file]") {
   const std::string volumes = "shell = 'x'\nvolumes = ['data:/data:10GiB']\n";
   const auto job = parse_job(volumes, "job.toml");
   INFO((job ? "" : job.error().context));
@@ -207,13 +208,13 @@ TEST_CASE("the size of a volume counts towards the disk of its task", "[app][job
   CHECK(small.error().context.find("set disk to 10240 or more") != std::string::npos);
 }
 
-TEST_CASE("a task may ask for nothing but a resource of its program's own", "[app][job_file]") {
+TEST_CASE("a task may ask for nothing but a resource of its program's own", "[jobfile][job_file]") {
   const auto job = parse_job("shell = 'x'\ncpus = 0\nmem = 0\nresources = 'functions:1'", "a");
   REQUIRE(job);
   CHECK(job->stages.front().resources == *Resources::parse("functions:1"));
 }
 
-TEST_CASE("a batch may have a schedule", "[app][job_file]") {
+TEST_CASE("a batch may have a schedule", "[jobfile][job_file]") {
   const std::string text =
       "name = 'report'\nschedule = '0 2 * * *'\ntime_zone = 'Europe/Berlin'\nmissed = 'all'\n"
       "shell = 'x'";
@@ -230,7 +231,7 @@ TEST_CASE("a batch may have a schedule", "[app][job_file]") {
             .starts_with("job.toml:1:8: the schedule's name"));
 }
 
-TEST_CASE("the name of a service is checked as `cluster deploy` needs it", "[app][job_file]") {
+TEST_CASE("the name of a service is checked as `cluster deploy` needs it", "[jobfile][job_file]") {
   const std::string text = "kind = 'service'\nname = 'My Shop'\nshell = 'x'";
   const auto deployed = parse_job_file(text, "job.toml");
   REQUIRE_FALSE(deployed);
@@ -245,7 +246,8 @@ TEST_CASE("the name of a service is checked as `cluster deploy` needs it", "[app
   CHECK(parse_job_file("name = 'My sums'\nshell = 'x'", "job.toml"));
 }
 
-TEST_CASE("where a service is published is checked together with its ports", "[app][job_file]") {
+TEST_CASE("where a service is published is checked together with its ports",
+          "[jobfile][job_file]") {
   const std::string web =
       "name = 'web'\nkind = 'service'\nshell = 'x'\n"
       "network = { ports = [{ name = 'http' }] }\n[expose]\n";
@@ -272,7 +274,7 @@ TEST_CASE("where a service is published is checked together with its ports", "[a
             .starts_with("job.toml:4:1: expose needs a port"));
 }
 
-TEST_CASE("what an ordered service cannot have is refused", "[app][job_file]") {
+TEST_CASE("what an ordered service cannot have is refused", "[jobfile][job_file]") {
   const std::string db = "name = 'db'\nkind = 'service'\nshell = 'x'\n";
   const auto ordered = parse_job_file(db + "ordered = true\nvolume_lost = '30m'", "job.toml");
   REQUIRE(ordered);
@@ -284,7 +286,7 @@ TEST_CASE("what an ordered service cannot have is refused", "[app][job_file]") {
   CHECK(refusal_of("shell = 'x'\nordered = true").find("only for kind") != std::string::npos);
 }
 
-TEST_CASE("a key of the job below [env] gets a warning", "[app][job_file]") {
+TEST_CASE("a key of the job below [env] gets a warning", "[jobfile][job_file]") {
   const auto warnings_of = [](const std::string& text) {
     const auto file = parse_job_file(text, "job.toml");
     REQUIRE(file);
@@ -301,7 +303,7 @@ TEST_CASE("a key of the job below [env] gets a warning", "[app][job_file]") {
   CHECK(warnings_of("shell = 'x'\n[env]\nMEM = 512").empty());
 }
 
-TEST_CASE("what is wrong with a job as a whole has a place too", "[app][job_file]") {
+TEST_CASE("what is wrong with a job as a whole has a place too", "[jobfile][job_file]") {
   CHECK(refusal_of("").starts_with("job.toml:1:1: nothing to run"));
   CHECK(refusal_of("kind = 'service'\n[[stage]]\nname = 'a'\nshell = 'x'\n"
                    "[[stage]]\nname = 'b'\nshell = 'x'")
@@ -320,16 +322,16 @@ TEST_CASE("what is wrong with a job as a whole has a place too", "[app][job_file
                        "this job; did you mean 'map'?"));
 }
 
-TEST_CASE("a file that cannot be read is refused with the reason", "[app][job_file]") {
-  auto directory = cluster::app::read_job_file("/");
+TEST_CASE("a file that cannot be read is refused with the reason", "[jobfile][job_file]") {
+  auto directory = JobSpec::read("/");
   REQUIRE_FALSE(directory);
   CHECK(directory.error().context == "/: cannot be read: Is a directory");
-  auto absent = cluster::app::read_job_file("/no/such/job.toml");
+  auto absent = JobSpec::read("/no/such/job.toml");
   REQUIRE_FALSE(absent);
   CHECK(absent.error().context == "/no/such/job.toml: cannot be read: No such file or directory");
 }
 
-TEST_CASE("a job that makes no sense is refused", "[app][job_file]") {
+TEST_CASE("a job that makes no sense is refused", "[jobfile][job_file]") {
   CHECK(refusal_of("name = 'x'").find("nothing to run") != std::string::npos);
   CHECK(refusal_of("shell = 'a'\ncommand = ['b']").find("both") != std::string::npos);
   CHECK(refusal_of("[[stage]]\nshell = 'a'").find("no name") != std::string::npos);
@@ -339,7 +341,7 @@ TEST_CASE("a job that makes no sense is refused", "[app][job_file]") {
         std::string::npos);
 }
 
-TEST_CASE("the settings of tasks are keys of their stage", "[app][job_file]") {
+TEST_CASE("the settings of tasks are keys of their stage", "[jobfile][job_file]") {
   auto job = parse_job(R"(
 image = "nginx:1"
 user = 33
@@ -368,7 +370,7 @@ interval = "5s"
 }
 
 TEST_CASE("mapped ports choose a task's network like the options of `cluster run`",
-          "[app][job_file]") {
+          "[jobfile][job_file]") {
   const auto mode_in = [](const std::string& network) {
     return parse_job("image = 'nginx'\n[network]\n" + network, "job.toml")
         .value()
@@ -380,7 +382,7 @@ TEST_CASE("mapped ports choose a task's network like the options of `cluster run
   CHECK(mode_in("ports = [{ name = 'http' }]") == NetworkMode::host);
 }
 
-TEST_CASE("a wrong setting is refused at its place", "[app][job_file]") {
+TEST_CASE("a wrong setting is refused at its place", "[jobfile][job_file]") {
   CHECK(refusal_of("shell = 'x'\n[[checks]]\nkind = 'tcp'\ninterval = 5") ==
         "job.toml:4:12: checks[0].interval: write " + std::string(duration_form) + ", not 5");
   CHECK(refusal_of("shell = 'x'\n[network]\nmode = 'none'\nport = 80") ==
@@ -395,7 +397,7 @@ TEST_CASE("a wrong setting is refused at its place", "[app][job_file]") {
             .starts_with("job.toml:4:21: volumes[1]: write"));
 }
 
-TEST_CASE("a file has templates, and a wrong one is refused at its place", "[app][job_file]") {
+TEST_CASE("a file has templates, and a wrong one is refused at its place", "[jobfile][job_file]") {
   const std::string begin =
       "name = 'ring'\nkind = 'service'\nshell = 'x'\n[[templates]]\npath = '/etc/a'\n";
   auto job = parse_job(begin +

@@ -5,9 +5,9 @@
 #include <string_view>
 
 #include "cluster/result.hpp"
-#include "job_files/job_file.hpp"
+#include "jobfile/job_file.hpp"
 
-namespace cluster::app {
+namespace cluster::jobfile {
 
 // True for text that begins like a JSON object, which no TOML document does.
 bool is_json_job(std::string_view text);
@@ -16,4 +16,4 @@ bool is_json_job(std::string_view text);
 Result<JobFile> parse_json_job(std::string_view json, std::string_view file_name, JobUse use,
                                const ParameterValues& parameters);
 
-}  // namespace cluster::app
+}  // namespace cluster::jobfile

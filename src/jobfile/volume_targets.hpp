@@ -6,10 +6,10 @@
 
 #include "cluster/task_settings.hpp"
 
-namespace cluster::app {
+namespace cluster::jobfile {
 
 // For such a task, rewrites the targets "data" and "./data" to the stored form "/data". Returns a
 // warning for each absolute target, because nothing is mounted at that path.
 std::vector<std::string> resolve_volume_targets(TaskSettings&);
 
-}  // namespace cluster::app
+}  // namespace cluster::jobfile

@@ -7,7 +7,7 @@
 #include "cluster/result.hpp"
 #include "model/job.hpp"
 
-namespace cluster::app {
+namespace cluster::jobfile {
 
 // Returns the number of tasks that `array` or `inputs` ask for; 0: the stage has neither. Errors
 // begin with the place.
@@ -17,4 +17,4 @@ Result<std::uint32_t> count_inputs(const TaskSettings&);
 // `on_failure` a command, which becomes a last stage. Errors begin with the place.
 Result<void> set_settings(JobSpec&, JobSettings, const std::string& time_zone, WallTime now);
 
-}  // namespace cluster::app
+}  // namespace cluster::jobfile

@@ -1,4 +1,4 @@
-#include "job_files/volume_targets.hpp"
+#include "jobfile/volume_targets.hpp"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 
 #include "base/field_json.hpp"
 
-namespace cluster::app {
+namespace cluster::jobfile {
 
 std::vector<std::string> resolve_volume_targets(TaskSettings& settings) {
   std::vector<std::string> warnings;
@@ -34,4 +34,4 @@ std::vector<std::string> resolve_volume_targets(TaskSettings& settings) {
   return warnings;
 }
 
-}  // namespace cluster::app
+}  // namespace cluster::jobfile
