@@ -1,4 +1,4 @@
-// link: cluster_app cluster::import
+// link: cluster::jobfile cluster::import
 // runs: 20000
 // Converts files of Marathon, Nomad, Kubernetes and others, which people write. Whatever
 // they contain, each converted job can be submitted, and the reason for a refusal is told.
@@ -11,8 +11,8 @@
 
 #include "adapters/import/import.hpp"
 #include "base/check.hpp"
-#include "job_files/job_file.hpp"
-#include "job_files/job_toml.hpp"
+#include "jobfile/job_file.hpp"
+#include "jobfile/job_toml.hpp"
 
 using namespace cluster;
 
@@ -32,7 +32,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   for (const importing::ImportedJob& one : imported.jobs) {
     const auto read =
-        app::parse_job_file(app::job_toml(one.job, one.settings, one.schedule), "a.toml");
+        jobfile::parse_job_file(jobfile::job_toml(one.job, one.settings, one.schedule), "a.toml");
     CLUSTER_CHECK(read, "the job file is accepted", read ? "" : read.error().context);
     CLUSTER_CHECK(read->job.stages == one.job.stages, "nothing is lost in the job file");
   }

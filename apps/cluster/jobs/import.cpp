@@ -13,11 +13,9 @@
 #include <memory>
 #include <set>
 
-#include "adapters/import/import.hpp"
 #include "cli.hpp"
+#include "cluster/import.hpp"
 #include "input_file.hpp"
-#include "job_files/job_toml.hpp"
-#include "shell_word.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -32,10 +30,6 @@ struct ImportOptions {
 };
 
 namespace fs = std::filesystem;
-using importing::Format;
-using importing::Imported;
-using importing::ImportRequest;
-using importing::Remark;
 
 // The folder of a file, as an absolute path.
 std::string folder_of(const std::string& file) {
@@ -85,15 +79,16 @@ Result<void> add_input(const std::string& path, ImportRequest& request) {
 }
 
 Result<ImportRequest> request_of(const ImportOptions& options) {
-  static const std::map<std::string, Format> formats{{"", Format::unknown},
-                                                     {"marathon", Format::marathon},
-                                                     {"nomad", Format::nomad},
-                                                     {"kubernetes", Format::kubernetes},
-                                                     {"compose", Format::compose},
-                                                     {"crontab", Format::crontab},
-                                                     {"slurm", Format::slurm},
-                                                     {"chronos", Format::chronos},
-                                                     {"system-crontab", Format::system_crontab}};
+  static const std::map<std::string, ImportFormat> formats{
+      {"", ImportFormat::unknown},
+      {"marathon", ImportFormat::marathon},
+      {"nomad", ImportFormat::nomad},
+      {"kubernetes", ImportFormat::kubernetes},
+      {"compose", ImportFormat::compose},
+      {"crontab", ImportFormat::crontab},
+      {"slurm", ImportFormat::slurm},
+      {"chronos", ImportFormat::chronos},
+      {"system-crontab", ImportFormat::system_crontab}};
   ImportRequest request{.format = formats.at(options.format)};
   for (const std::string& path : options.files) {
     if (auto added = add_input(path, request); !added) return std::move(added).error();
@@ -134,16 +129,16 @@ std::string without_numbers(std::string place) {
 }
 
 // Every loss has a line of its own. What has no effect is told once, with all places.
-void print_remarks(const std::vector<Remark>& remarks) {
+void print_remarks(const std::vector<ImportRemark>& remarks) {
   constexpr std::size_t shown_max = 20;
   std::map<std::string, std::vector<int>> repeated;
-  const auto key_of = [](const Remark& remark) {
+  const auto key_of = [](const ImportRemark& remark) {
     return remark.file + '\n' + without_numbers(remark.place) + '\n' + remark.what;
   };
-  for (const Remark& remark : remarks) {
+  for (const ImportRemark& remark : remarks) {
     if (!remark.is_loss) repeated[key_of(remark)].push_back(remark.line);
   }
-  for (const Remark& remark : remarks) {
+  for (const ImportRemark& remark : remarks) {
     std::string more;
     if (!remark.is_loss) {
       std::vector<int>& lines = repeated[key_of(remark)];
@@ -173,11 +168,10 @@ Result<void> write_new_file(const std::string& path, const std::string& text) {
 }
 
 // Writes the values of secrets that the imported files contain, and says how to store them.
-Result<void> write_values(const std::vector<importing::ImportedJob>& jobs,
-                          const std::string& directory) {
+Result<void> write_values(const std::vector<ConvertedJob>& jobs, const std::string& directory) {
   std::map<std::string, std::string> values;
-  for (const importing::ImportedJob& job : jobs) {
-    for (const StageSpec& stage : job.job.stages) {
+  for (const ConvertedJob& job : jobs) {
+    for (const StageSpec& stage : job.spec.stages) {
       for (const SecretUse& use : stage.settings.secrets) {
         const auto value = job.values.find(use.name);
         if (value != job.values.end()) values.insert(*value);
@@ -201,24 +195,23 @@ Result<void> write_values(const std::vector<importing::ImportedJob>& jobs,
 }
 
 // Returns the commands that start the jobs, each after those that it needs.
-std::string start_commands(const std::vector<importing::ImportedJob>& jobs,
-                           const std::string& directory) {
-  std::vector<const importing::ImportedJob*> rest;
+std::string start_commands(const std::vector<ConvertedJob>& jobs, const std::string& directory) {
+  std::vector<const ConvertedJob*> rest;
   std::set<std::string> open;  // The names of these.
   std::set<std::string> awaited;
-  for (const importing::ImportedJob& job : jobs) {
+  for (const ConvertedJob& job : jobs) {
     rest.push_back(&job);
-    open.insert(job.job.name);
+    open.insert(job.spec.name);
     awaited.insert(job.starts_after.begin(), job.starts_after.end());
   }
   std::string commands;
   while (!rest.empty()) {
-    auto next = std::ranges::find_if(rest, [&](const importing::ImportedJob* one) {
+    auto next = std::ranges::find_if(rest, [&](const ConvertedJob* one) {
       return std::ranges::none_of(one->starts_after,
                                   [&](const std::string& name) { return open.contains(name); });
     });
     if (next == rest.end()) next = rest.begin();  // They need each other.
-    const JobSpec& job = (*next)->job;
+    const JobSpec& job = (*next)->spec;
     commands += job.kind == JobKind::service ? "  cluster deploy " : "  cluster submit ";
     if (awaited.contains(job.name)) commands += "--wait ";
     commands += shell_word(directory + "/" + job.name + ".toml");
@@ -235,10 +228,10 @@ std::string start_commands(const std::vector<importing::ImportedJob>& jobs,
 int cmd_import(const ImportOptions& options) {
   const auto request = request_of(options);
   if (!request) return fail(request.error());
-  const Imported imported = importing::import_files(*request);
+  const ImportResult imported = import_jobs(*request);
   print_remarks(imported.remarks);
   int code = 0;
-  for (const importing::FileError& error : imported.errors) {
+  for (const ImportError& error : imported.errors) {
     code = fail(Error{Errc::invalid_argument, error.file + ":" + error.what});
   }
   if (imported.jobs.empty() && code != 0) return code;
@@ -254,9 +247,9 @@ int cmd_import(const ImportOptions& options) {
     }
   }
   const bool has_several = imported.jobs.size() > 1;
-  for (const importing::ImportedJob& job : imported.jobs) {
-    const std::string toml = job_toml(job.job, job.settings, job.schedule) + parameters_toml(job);
-    const std::string file = job.job.name + ".toml";
+  for (const ConvertedJob& job : imported.jobs) {
+    const std::string& toml = job.job_file;
+    const std::string file = job.spec.name + ".toml";
     if (options.directory.empty()) {
       if (has_several) std::printf("# ---- %s\n", file.c_str());
       std::printf("%s%s", toml.c_str(), has_several ? "\n" : "");

@@ -48,7 +48,7 @@ TEST_CASE("services of Docker Compose become job files", "[import]") {
         return Error{Errc::not_found, path};
       }});
   CHECK(shop.imported.errors.empty());
-  const app::JobFile& web = shop.file("web");
+  const jobfile::JobFile& web = shop.file("web");
   const StageSpec& stage = web.job.stages.front();
   CHECK(web.job.kind == JobKind::service);
   CHECK(stage.settings.image == "shop:2.0");
@@ -76,7 +76,7 @@ TEST_CASE("services of Docker Compose become job files", "[import]") {
   CHECK(shop.stage("db").settings.unreachable_max == 8760h);
   CHECK(shop.stage("db").resources.mem() == Scalar::whole(1024));
 
-  const app::JobFile& migrate = shop.file("migrate");
+  const jobfile::JobFile& migrate = shop.file("migrate");
   CHECK(migrate.job.kind == JobKind::batch);
   CHECK(migrate.job.stages.front().command.argv == Lines{"/bin/migrate", "--all"});
   CHECK_FALSE(migrate.job.stages.front().settings.image_entrypoint);

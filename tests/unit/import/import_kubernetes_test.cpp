@@ -53,7 +53,7 @@ std::string workload(const std::string& kind, const std::string& spec, const std
 
 TEST_CASE("a Deployment of Kubernetes becomes a service", "[import]") {
   const Converted result = convert(manifests);
-  const app::JobFile& file = result.file("web");
+  const jobfile::JobFile& file = result.file("web");
   const StageSpec& stage = file.job.stages.front();
   CHECK(stage.instances == 3);
   CHECK(stage.command.argv == Lines{"-g", "blue"});
@@ -90,7 +90,7 @@ spec:
   - host: www.example.org
     http: {paths: [{path: /api, pathType: Prefix, backend: {service: {name: web, port: {number: 81}}}}]}
 )yaml");
-  const app::JobFile& file = result.file("web");
+  const jobfile::JobFile& file = result.file("web");
   CHECK(file.service.expose == ExposeSettings{.hosts = {"shop.example.org", "www.example.org"},
                                               .path = "/api",
                                               .port = "port81"});
@@ -100,7 +100,7 @@ spec:
 TEST_CASE("a manifest without resources has no limit of its memory", "[import]") {
   const Converted web = convert(workload("Deployment", "replicas: 1", "volumes: []", "ports: []"));
   CHECK(web.only().resources.to_string() == "cpus:0.1");
-  const std::string toml = app::job_toml(web.imported.jobs.front().job, {});
+  const std::string toml = jobfile::job_toml(web.imported.jobs.front().job, {});
   CHECK(toml.find("cpus") == std::string::npos);
   CHECK(web.says("without a limit of its memory"));
 }

@@ -73,7 +73,7 @@ TEST_CASE("groups of a batch of Nomad are its stages", "[import]") {
       " config {\n command = \"/bin/a\"\n }\n }\n }\n group \"b\" {\n task \"t\" {\n"
       " driver = \"exec\"\n config {\n command = \"/bin/b\"\n args = [\"${NOMAD_TASK_DIR}\"]\n }\n"
       " }\n }\n}\n");
-  const app::JobFile& file = sum.file("sum");
+  const jobfile::JobFile& file = sum.file("sum");
   CHECK(file.job.kind == JobKind::batch);
   REQUIRE(file.job.stages.size() == 2);
   CHECK(file.job.stages[1].name == "b");

@@ -13,7 +13,7 @@ std::string error_of(const char* text, Format format = Format::unknown) {
 }  // namespace
 
 TEST_CASE("a written job file has the commands and variables of each task", "[import]") {
-  const auto file = app::parse_job_file(
+  const auto file = jobfile::parse_job_file(
       "name = \"sums\"\n[[stage]]\nname = \"map\"\nattempts = 2\nenv = { A = \"1\" }\n"
       "[[stage.task]]\ncommand = [\"seq\", \"3\"]\n[[stage.task]]\nshell = \"echo $B\"\n"
       "env = { B = \"two \\\"words\\\"\" }\n[[stage]]\nname = \"reduce\"\nafter = [\"map\"]\n"
@@ -21,7 +21,7 @@ TEST_CASE("a written job file has the commands and variables of each task", "[im
       "a.toml");
   REQUIRE(file);
   CHECK(file->job.stages.front().commands.size() == 2);
-  const auto again = app::parse_job_file(app::job_toml(file->job, file->service), "b.toml");
+  const auto again = jobfile::parse_job_file(jobfile::job_toml(file->job, file->service), "b.toml");
   REQUIRE(again);
   CHECK(again->job.stages == file->job.stages);
 }
@@ -32,7 +32,7 @@ TEST_CASE("groups of Marathon become job files", "[import]") {
      "tty": true, "labels": {"TEAM": "a"},
      "secrets": {"pw": {"source": "/shop/db"}}, "env": {"PASSWORD": {"secret": "pw"}}},
     {"id": "/shop/db", "args": ["db"], "instances": 0}]})json");
-  const app::JobFile& web = shop.file("shop_web");
+  const jobfile::JobFile& web = shop.file("shop_web");
   CHECK(web.job.stages.front().command.shell == "run \"$PORT0\"");
   CHECK(web.job.stages.front().command.environment.at("MARATHON_APP_LABEL_TEAM") == "a");
   CHECK(web.service.depends_on == Lines{"shop_db"});

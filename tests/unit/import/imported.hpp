@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "adapters/import/import.hpp"
-#include "job_files/job_file.hpp"
-#include "job_files/job_toml.hpp"
+#include "jobfile/job_file.hpp"
+#include "jobfile/job_toml.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::importing {
@@ -17,11 +17,11 @@ using Lines = std::vector<std::string>;
 
 struct Converted {
   Imported imported;
-  std::vector<app::JobFile> files;
+  std::vector<jobfile::JobFile> files;
 
-  const app::JobFile& file(std::string_view name) const {
-    const auto found =
-        std::ranges::find_if(files, [&](const app::JobFile& one) { return one.job.name == name; });
+  const jobfile::JobFile& file(std::string_view name) const {
+    const auto found = std::ranges::find_if(
+        files, [&](const jobfile::JobFile& one) { return one.job.name == name; });
     INFO("the job " << name);
     REQUIRE(found != files.end());
     return *found;
@@ -51,8 +51,8 @@ struct Converted {
 inline Converted convert(const ImportRequest& request) {
   Converted result{.imported = import_files(request), .files = {}};
   for (const ImportedJob& job : result.imported.jobs) {
-    const std::string toml = app::job_toml(job.job, job.settings, job.schedule);
-    auto file = app::parse_job_file(toml, job.job.name + ".toml");
+    const std::string toml = jobfile::job_toml(job.job, job.settings, job.schedule);
+    auto file = jobfile::parse_job_file(toml, job.job.name + ".toml");
     INFO(toml << "\n" << (file ? "" : file.error().context));
     REQUIRE(file);
     CHECK(file->job.stages == job.job.stages);

@@ -1,0 +1,87 @@
+// Converts files of other systems to jobs: apps, pods and groups of Marathon, jobs of Nomad,
+// manifests of Kubernetes, services of Docker Compose, crontabs, scripts of Slurm, and jobs of
+// Chronos. docs/marathon.md describes them.
+//
+// A field of such a file is converted, or a remark names it with its line. Every job that is
+// returned can be submitted.
+//
+// Link `cluster::import`, which needs libyaml, and is missing in builds without adapters.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/job_spec.hpp"
+#include "cluster/result.hpp"
+
+namespace cluster {
+
+enum class ImportFormat {
+  unknown,
+  marathon,
+  nomad,
+  kubernetes,
+  compose,
+  crontab,
+  slurm,
+  chronos,
+  system_crontab,  // It has a column of users, as in /etc/cron.d.
+};
+
+struct ImportFile {
+  std::string name;
+  std::string bytes;
+  std::string directory{};  // Its absolute path, to which the file's own paths are relative.
+  bool is_found = false;    // It was found in a folder, where other files may be as well.
+};
+
+struct ImportRequest {
+  std::vector<ImportFile> files{};
+  ImportFormat format = ImportFormat::unknown;  // Usually the files' contents say it.
+  // Values for the variables that Nomad's and Compose's files use, by name.
+  std::map<std::string, std::string> variables{};
+  std::map<std::string, std::string> environment{};  // This program's; it has the same purpose.
+  std::vector<ImportFile> variable_files{};          // As `nomad job run -var-file` reads them.
+  // Reads what a file refers to, relative to that file. Missing: nothing can be read.
+  std::function<Result<std::string>(const std::string& file, const std::string& path)> read_file{};
+};
+
+// Something that was not converted, or only in part.
+struct ImportRemark {
+  std::string file{};
+  int line = 1;
+  std::string place{};  // "spec.template.spec.containers[0].lifecycle"
+  std::string what{};
+  bool is_loss = true;  // False: the field has no effect here.
+};
+
+struct ImportError {
+  std::string file{};
+  std::string what{};  // Begins with "LINE:COLUMN: ".
+};
+
+struct ConvertedJob {
+  JobSpec spec{};          // If it has parameters, parse `job_file` with their values instead.
+  std::string job_file{};  // The same in TOML, with the declarations of its parameters.
+  // Values of its secrets that the files contain, because the other system does not keep them
+  // secret: files of ConfigMaps, configs and templates.
+  std::map<std::string, std::string> values{};
+  std::vector<std::string> starts_after{};  // Jobs of the same file; a batch must have ended.
+  // Values that are given when it is submitted, with their defaults. None: it must be given. Texts
+  // of the job name them as {{NAME}}.
+  std::map<std::string, std::optional<std::string>> parameters{};
+};
+
+struct ImportResult {
+  std::vector<ConvertedJob> jobs{};     // Their names differ.
+  std::vector<ImportRemark> remarks{};  // In the order of the files and lines.
+  std::vector<ImportError> errors{};  // Files, or parts of them, from which nothing was converted.
+};
+
+// Reads files in any common encoding, whose objects may refer to each other.
+ImportResult import_jobs(const ImportRequest&);
+
+}  // namespace cluster
