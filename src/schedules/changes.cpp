@@ -143,7 +143,9 @@ Result<ChangedSchedule> change(const ClusterState& state, ScheduleRecord record,
       while (has_ended(time)) time += std::chrono::seconds(1);
       auto jobs = begin_run(state, record, time);
       if (!jobs) return std::move(jobs).error();
-      return ChangedSchedule{.record = std::move(record), .jobs = *std::move(jobs)};
+      std::string run = run_id(record.name, time);
+      return ChangedSchedule{
+          .record = std::move(record), .jobs = *std::move(jobs), .run = std::move(run)};
     }
     case wire::ScheduleAction::remove: break;
   }

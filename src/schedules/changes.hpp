@@ -20,6 +20,7 @@ inline constexpr std::size_t runs_max = 100;
 struct ChangedSchedule {
   ScheduleRecord record;
   std::vector<JobSpec> jobs{};  // To submit together with the record.
+  std::string run{};            // The id of the run that an operator has asked for.
 };
 
 // `known` is null if there is no such schedule yet. If the schedule may follow others, call

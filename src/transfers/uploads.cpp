@@ -14,7 +14,6 @@
 #include "agentlib/files/owned_file.hpp"
 #include "base/bytes/sha256.hpp"
 #include "model/uploads.hpp"
-#include "wire/input_messages.hpp"
 
 namespace cluster::transfers {
 namespace {
@@ -89,22 +88,6 @@ Result<std::vector<Bytes>> pack_uploads(JobSpec& job, const std::string& directo
     }
   }
   return chunks;
-}
-
-Result<void> send_uploads(const AskLeader& ask, const JobSpec& job, const std::string& name,
-                          const std::vector<Bytes>& chunks) {
-  const std::string role = role_of(job);
-  // One chunk at a time leaves room in the log for everything else.
-  for (const Bytes& chunk : chunks) {
-    const auto stored = ask(wire::PutUploadChunk{.role = role, .job = name, .data = chunk});
-    if (stored) continue;
-    Error error = stored.error();
-    error.context = "cannot upload the job's files: " + error.context;
-    if (error.context.find("closed the session") != std::string::npos)
-      error.context += "; masters of a version without uploads do that";
-    return error;
-  }
-  return {};
 }
 
 }  // namespace cluster::transfers

@@ -1,4 +1,4 @@
-// link: cluster_app
+// link: cluster::client
 // runs: 50000
 // Reads what the rules of services depend on: schedules, metrics of instances, answers of
 // Prometheus and recorded history. Whatever arrives is refused with a reason or understood.
@@ -12,8 +12,8 @@
 
 #include "base/check.hpp"
 #include "base/metrics/prometheus.hpp"
+#include "client/services/scaling_history.hpp"
 #include "model/cron.hpp"
-#include "services/scaling_history.hpp"
 
 namespace {
 
@@ -51,7 +51,7 @@ void read_response(std::string_view text) {
 void read_history(std::string_view text) {
   const ScalingSettings settings{
       .rules = {{.metric = ScalingMetric::service, .target = 1, .query = "a"}}};
-  const auto history = app::parse_scaling_history(text, settings);
+  const auto history = calls::parse_scaling_history(text, settings);
   if (!is_good(history)) return;
   CLUSTER_CHECK(history->front().at < history->back().at, "the times differ and are sorted");
 }

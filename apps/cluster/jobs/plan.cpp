@@ -4,42 +4,38 @@
 
 #include "cli.hpp"
 #include "client.hpp"
-#include "job_files/job_file.hpp"
-#include "jobs/job_uploads.hpp"
+#include "cluster/client/listings.hpp"
+#include "jobs/job_file.hpp"
 #include "listing.hpp"
-#include "services/service_reach.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
 namespace {
 
-struct WhyOptions {
+struct WhyArguments {
   ConnectOptions client;
   std::string name;
   std::string from;  // A client of the service `name`.
   bool json = false;
 };
 
-struct PlanOptions {
+struct PlanArguments {
   ConnectOptions client;
   std::string file;  // Empty: only `drain`.
-  ParameterValues parameters;
+  JobFileOptions parameters;
   std::vector<std::string> drain;  // Ids of agents, or NAME=VALUE.
   bool json = false;
 };
 
 void print_answer(const std::string& line) { std::printf("%s\n", for_terminal(line).c_str()); }
 
-int cmd_why(const WhyOptions& options) {
+int cmd_why(const WhyArguments& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto answer = options.from.empty()
-                    ? (*client)->ask<wire::Explanation>(wire::GetExplanation{options.name})
-                    : explain_reach(**client, options.from, options.name);
+  const auto answer = (*client)->why(options.name, {.from = options.from}).get();
   if (!answer) return fail(answer.error());
-  if (options.from.empty()) answer->reach = ask_reach(**client, options.name);
   if (options.json) {
-    std::printf("%s\n", operators::to_json(*answer).c_str());
+    std::printf("%s\n", to_json(*answer).c_str());
     return 0;
   }
   print_answer(answer->summary);
@@ -51,50 +47,49 @@ int cmd_why(const WhyOptions& options) {
   return 0;
 }
 
-int cmd_plan(const PlanOptions& options) {
-  wire::PlanRequest request{.deploy = {}, .drain = options.drain};
+int cmd_plan(const PlanArguments& options) {
   if (options.file.empty() && options.drain.empty()) {
     return fail(Error{Errc::invalid_argument, "name a job file, or agents with --drain"});
   }
-  if (!options.file.empty()) {
-    auto file = read_job_file(options.file, JobUse::deploy, options.parameters);
-    if (!file) return fail(file.error());
-    if (auto packed = pack_files(file->job, options.file); !packed) return fail(packed.error());
-    file->job.settings = {};  // They say when a batch begins and ends, not where it runs.
-    request.deploy = wire::DeployRequest{.job = std::move(file->job), .settings = file->service};
-  }
+  const auto spec =
+      options.file.empty() ? JobSpec() : read_job_file(options.file, options.parameters);
+  if (!spec) return fail(spec.error());
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto answer = ask_when_able<wire::PlanAnswer>(**client, std::move(request));
+  auto answer = options.file.empty() ? (*client)->plan_drain(options.drain).get()
+                                     : (*client)->plan(*spec, {.drain = options.drain}).get();
   if (!answer) return fail(answer.error());
   if (options.json) {
-    std::printf("%s\n", operators::to_json(*answer).c_str());
+    std::printf("%s\n", to_json(*answer).c_str());
     return 0;
   }
   print_answer(answer->summary);
   if (answer->steps.empty()) return 0;
   Listing list(std::vector<Column>{
       {"action", "ACTION"}, {"task", "TASK"}, {"from", "FROM"}, {"to", "TO"}, {"why", "WHY"}});
-  for (const wire::PlannedStep& step : answer->steps) {
+  for (const PlannedStep& step : answer->steps) {
     list.add({step.action, step.task, step.from, step.to, step.why});
   }
-  list.print(false);
+  print(list, false);
   return 0;
 }
 
 }  // namespace
 
 void add_why(CliCommand program) {
-  const auto options = std::make_shared<WhyOptions>();
+  const auto options = std::make_shared<WhyArguments>();
   const CliCommand command = program.add(
       "why", "Explain why a task, a job or a service does not run, and who reaches a service",
       [options] { return cmd_why(*options); });
-  command.option("name", options->name, "Its name or id").not_empty().required();
+  command.option("name", options->name, "Its name or id")
+      .completes({Names::services, Names::jobs, Names::tasks})
+      .not_empty()
+      .required();
   command
       .option("--from", options->from,
               "Explain whether this service, job or task reaches the service")
       .shows_type("CLIENT");
-  command.flag("--json", options->json, "An object instead of text");
+  command.json(options->json);
   add_client(command, options->client);
   command.footer(
       "Each change that is listed would be enough by itself.\n"
@@ -102,7 +97,7 @@ void add_why(CliCommand program) {
 }
 
 void add_plan(CliCommand program) {
-  const auto options = std::make_shared<PlanOptions>();
+  const auto options = std::make_shared<PlanArguments>();
   const CliCommand command =
       program.add("plan", "Show what a job file or drained agents would change, without doing it",
                   [options] { return cmd_plan(*options); });
@@ -112,7 +107,7 @@ void add_plan(CliCommand program) {
       .option("--drain", options->drain,
               "An agent, or all agents with an attribute, as in rack=3; can be repeated")
       .shows_type("AGENT");
-  command.flag("--json", options->json, "An object instead of a table");
+  command.json(options->json);
   add_client(command, options->client);
   command.footer("Examples:\n  cluster plan web.toml\n  cluster plan --drain rack=3");
 }

@@ -7,7 +7,6 @@
 
 #include "cli.hpp"
 #include "client.hpp"
-#include "job_finder.hpp"
 #include "listing.hpp"
 #include "text.hpp"
 
@@ -21,33 +20,16 @@ struct ResultOptions {
   bool json = false;
 };
 
-struct JobResults {
-  std::size_t tasks = 0;
-  std::string last;  // The latest result in the list.
-  Listing list;
-};
-
-Listing empty_results(const JobSpec& job) {
-  const bool has_inputs = std::ranges::any_of(job.stages, is_array);
-  return Listing(std::vector<Column>{{"stage", "STAGE"},
-                                     {"index", "INDEX"},
-                                     {"input", has_inputs ? "INPUT" : ""},
-                                     {"result", "RESULT"}});
-}
-
-void add_results(const JobRecord& job, std::size_t stage, JobResults& results) {
-  if (stage >= job.tasks.size()) return;
-  const StageSpec& spec = job.spec.stages[stage];
-  std::uint32_t index = 0;
-  for (const JobTask& task : job.tasks[stage]) {
-    const std::string text(task.output->result.view());
-    if (!text.empty()) {
-      results.list.add({spec.name, Cell::number(index), input_of(spec, index), text});
-      results.last = text;
-    }
-    ++index;
-  }
-  results.tasks += index;
+Listing result_list(const std::vector<TaskResult>& results) {
+  const bool has_inputs =
+      std::ranges::any_of(results, [](const TaskResult& one) { return !one.input.empty(); });
+  Listing list({{"stage", "STAGE"},
+                {"index", "INDEX"},
+                {"input", has_inputs ? "INPUT" : ""},
+                {"result", "RESULT"}});
+  for (const TaskResult& one : results)
+    list.add({one.stage, Cell::number(one.index), one.input, std::string(one.result.view())});
+  return list;
 }
 
 void print_result(std::string text) {
@@ -59,30 +41,17 @@ void print_result(std::string text) {
 int cmd_result(const ResultOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto found = find_job_to_read(**client, options.job);
+  const auto found = (*client)->results(options.job, {.stage = options.stage}).get();
   if (!found) return fail(found.error());
-  const JobRecord& job = *found;
-  JobResults results{.list = empty_results(job.spec)};
-  if (!options.stage.empty()) {
-    const auto stage = find_stage(job.spec, options.stage);
-    if (!stage) return fail(stage.error());
-    add_results(job, *stage, results);
-  } else {
-    for (std::size_t stage = 0; stage < job.spec.stages.size(); ++stage) {
-      // Stages that deal with a failure have no part in the job's result.
-      const bool is_usual = job.spec.stages[stage].settings.when != StageCondition::failed;
-      if (is_usual) add_results(job, stage, results);
-    }
-  }
-  if (results.list.size() == 0 && !options.json) {
-    return fail(Error{Errc::not_found, "no task of " + job.spec.id.value() +
+  if (found->results.empty() && !options.json) {
+    return fail(Error{Errc::not_found, "no task of " + found->job +
                                            " has written a result; tasks write it to the file "
                                            "$CLUSTER_RESULT, and it is there once they succeeded"});
   }
-  if (results.tasks == 1 && !options.json) {
-    print_result(results.last);
+  if (found->tasks == 1 && !options.json) {
+    print_result(std::string(found->results.front().result.view()));
   } else {
-    results.list.print(options.json);
+    print(result_list(found->results), options.json);
   }
   return 0;
 }
@@ -97,7 +66,7 @@ void add_result(CliCommand program) {
       .not_empty()
       .required();
   command.option("stage", options->stage, "A stage of the job; default: all");
-  command.flag("--json", options->json, "An array of objects instead of text");
+  command.json(options->json);
   add_client(command, options->client);
   command.footer(
       "Prints only the text for one task, and a table for several. Tasks write results of up to\n"

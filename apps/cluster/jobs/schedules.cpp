@@ -1,20 +1,18 @@
 // `cluster schedules`: lists schedules, changes them, and shows when one would be due.
-#include "jobs/schedules.hpp"
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <array>
 #include <chrono>
 #include <cstdio>
 #include <memory>
 
 #include "cli.hpp"
-#include "job_files/job_toml.hpp"
+#include "client.hpp"
+#include "cluster/client/listings.hpp"
+#include "jobs/progress.hpp"
+#include "jobs/schedules.hpp"
+#include "json.hpp"
 #include "listing.hpp"
-#include "operator/lists/lists.hpp"
-#include "schedules/changes.hpp"
-#include "schedules/times.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -23,6 +21,8 @@ namespace {
 struct SchedulesOptions {
   ConnectOptions client;
   std::string name;
+  ChangeOptions change;
+  WaitOption wait;
   bool json = false;
 };
 
@@ -35,62 +35,78 @@ struct TestScheduleOptions {
 int cmd_schedules(const SchedulesOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto schedules = ask_when_able<wire::ScheduleRows>(**client, wire::GetSchedules{});
+  auto schedules = (*client)->schedules().get();
   if (!schedules) return fail(schedules.error());
-  Listing(operators::list_of(*schedules, wall_now())).print(options.json);
+  print(list_of(*schedules, wall_now()), options.json);
   return 0;
 }
 
-int cmd_change_schedule(const SchedulesOptions& options, wire::ScheduleAction action) {
-  auto client = CliClient::open(options.client);
-  if (!client) return fail(client.error());
-  auto done = ask_when_able<wire::Done>(
-      **client, wire::ChangeScheduleRequest{.name = options.name, .action = action});
-  if (!done) return fail(done.error());
-  constexpr std::array<const char*, 4> results{"paused", "resumed", "started a run of", "removed"};
-  std::printf("%s %s\n", results[static_cast<std::size_t>(action)], options.name.c_str());
+// Prints its row of `cluster schedules --json` with its revision, or `text`.
+int report_schedule(const Result<ScheduleInfo>& schedule, const std::string& text, bool as_json) {
+  if (!schedule) return fail(schedule.error());
+  if (as_json) {
+    Json row = parse_json(list_of(std::vector{*schedule}, wall_now()).json_row(0));
+    row["revision"] = schedule->revision;
+    print_json(row);
+  } else {
+    std::printf("%s\n", text.c_str());
+  }
+  std::fflush(stdout);
   return 0;
 }
 
-// "Sat 2026-01-31 02:00:00"
-std::string civil_text(CivilTime at) {
-  constexpr std::array<const char*, 7> weekdays{"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-  const auto day = std::chrono::floor<std::chrono::days>(at);
-  std::string text = schedules::iso_time(WallTime(at.time_since_epoch()));
-  text.replace(text.find('T'), 1, " ");
-  text.pop_back();
-  return fmt::format("{} {}", weekdays[std::chrono::weekday(day).c_encoding()], text);
+int cmd_pause_schedule(const Client& client, const SchedulesOptions& options) {
+  return report_schedule(client.pause_schedule(options.name, options.change).get(),
+                         "paused " + options.name, options.json);
+}
+
+int cmd_resume_schedule(const Client& client, const SchedulesOptions& options) {
+  return report_schedule(client.resume_schedule(options.name, options.change).get(),
+                         "resumed " + options.name, options.json);
+}
+
+int cmd_run_schedule(const Client& client, const SchedulesOptions& options) {
+  const auto run = client.run_schedule(options.name, options.change).get();
+  if (!run) return fail(run.error());
+  if (options.json || options.wait) return report_job(client, *run, options.wait, options.json);
+  std::printf("started a run of %s\n", options.name.c_str());
+  return 0;
+}
+
+int cmd_remove_schedule(const Client& client, const SchedulesOptions& options) {
+  const auto removed = client.remove_schedule(options.name, options.change).get();
+  if (!removed) return fail(removed.error());
+  if (options.json) {
+    print_json({{"removed", options.name}});
+  } else {
+    std::printf("removed %s\n", options.name.c_str());
+  }
+  return 0;
 }
 
 int cmd_test_schedule(const TestScheduleOptions& options) {
-  const auto times = schedules::Times::parse(options.schedule);
-  if (!times) return fail(times.error());
-  const auto zone = schedules::TimeZone::find(options.schedule.time_zone);
-  if (!zone) return fail(zone.error());
+  const auto preview = preview_schedule(options.schedule, wall_now(), options.count);
+  if (!preview) return fail(preview.error());
   Listing list(std::vector<Column>{{"time", "TIME"}, {"local_time", "LOCAL TIME"}});
-  if (const std::vector<std::string> others = times->followed(); !others.empty()) {
-    if (options.json) list.print(true);
+  if (const std::vector<std::string>& others = preview->follows; !others.empty()) {
+    if (options.json) print(list, true);
     complain(
         fmt::format("this schedule has no times of its own: a run is due each time when {} {} "
                     "had a successful run since the last time",
                     fmt::join(others, " and "), others.size() == 1 ? "has" : "have"));
     return 0;
   }
-  auto next = times->next(wall_now());
-  for (std::uint32_t i = 0; i < options.count && next; ++i) {
-    const auto seconds = std::chrono::floor<std::chrono::seconds>(*next);
-    list.add({schedules::iso_time(*next), civil_text(zone->civil(seconds))});
-    next = times->next(*next);
-  }
-  list.print(options.json);
-  if (!times->next(wall_now())) complain("this schedule has ended: it has no further time");
+  for (const ScheduledTime& time : preview->times)
+    list.add({seconds_text(time.at), time.local_time});
+  print(list, options.json);
+  if (preview->times.empty()) complain("this schedule has ended: it has no further time");
   return 0;
 }
 
-std::string replacement_text(const ScheduleRecord& old) {
+std::string replacement_text(const ScheduleInfo& old) {
   std::string text =
       fmt::format("replaced the schedule {}, which was \"{}\"", old.name, old.settings.times);
-  if (const auto job = schedules::job_of(old); job && job->stages.size() == 1) {
+  if (const auto& job = old.spec; job && job->stages.size() == 1) {
     const Command& command = job->stages.front().command;
     const std::string line = fmt::format("{}{}", command.shell, fmt::join(command.argv, " "));
     if (!line.empty()) text += " and ran: " + for_terminal(line.substr(0, line.find('\n')));
@@ -98,12 +114,19 @@ std::string replacement_text(const ScheduleRecord& old) {
   return text;
 }
 
-void add_schedule_change(CliCommand schedules, const std::shared_ptr<SchedulesOptions>& options,
-                         const char* name, const char* help, wire::ScheduleAction action) {
-  const CliCommand command = schedules.add(
-      name, help, [options, action] { return cmd_change_schedule(*options, action); });
+CliCommand add_schedule_change(CliCommand schedules,
+                               const std::shared_ptr<SchedulesOptions>& options, const char* name,
+                               const char* help,
+                               int (*run)(const Client&, const SchedulesOptions&)) {
+  const CliCommand command = schedules.add(name, help, [options, run] {
+    const auto client = CliClient::open(options->client);
+    return client ? run(**client, *options) : fail(client.error());
+  });
   command.option("name", options->name, "The schedule's name").not_empty().required();
+  command.json(options->json);
+  add_change_options(command, options->change);
   add_client(command, options->client);
+  return command;
 }
 
 void add_schedule_test(CliCommand schedules) {
@@ -116,7 +139,7 @@ void add_schedule_test(CliCommand schedules) {
       .required();
   command.option("--time-zone", options->schedule.time_zone, "Such as Europe/Berlin; default: UTC");
   command.number("--count", options->count, "How many times to show", 1, 1000).shows_default();
-  command.flag("--json", options->json, "An array of objects instead of a table");
+  command.json(options->json);
   command.footer(
       "Examples:\n"
       "  cluster schedules test \"30 2 * * mon-fri\" --time-zone Europe/Berlin\n"
@@ -128,83 +151,63 @@ void add_schedule_test(CliCommand schedules) {
 
 }  // namespace
 
-std::string next_run_text(const ScheduleSettings& settings) {
-  const auto times = schedules::Times::parse(settings);
-  const std::vector<std::string> others = times ? times->followed() : std::vector<std::string>();
-  if (!others.empty()) {
-    return fmt::format("runs after successful runs of {}", fmt::join(others, " and "));
-  }
-  const WallTime now = wall_now();
-  const auto next = times ? times->next(now) : std::nullopt;
-  if (!next) return "has no further run";
-  return fmt::format("runs next at {} (in {})", schedules::iso_time(*next),
-                     age_text(std::chrono::duration_cast<Duration>(*next - now)));
+std::string seconds_text(WallTime at) {
+  const std::string text = utc_text(at);
+  return text.substr(0, text.find_first_of(".Z")) + "Z";
 }
 
-int submit_schedule(CliClient& client, const JobFile& file, bool waits) {
-  const std::string& name = file.job.name;
-  if (waits) {
+std::string next_run_text(const ScheduleSettings& settings) {
+  const WallTime now = wall_now();
+  const auto preview = preview_schedule(settings, now, 1);
+  if (preview && !preview->follows.empty()) {
+    return fmt::format("runs after successful runs of {}", fmt::join(preview->follows, " and "));
+  }
+  if (!preview || preview->times.empty()) return "has no further run";
+  const WallTime next = preview->times.front().at;
+  return fmt::format("runs next at {} (in {})", seconds_text(next),
+                     age_text(std::chrono::duration_cast<Duration>(next - now)));
+}
+
+int submit_schedule(const Client& client, const JobSpec& spec, WaitOption wait, bool as_json,
+                    const ChangeOptions& change) {
+  const std::string& name = spec.name;
+  if (wait) {
     return fail(Error{Errc::invalid_argument,
                       fmt::format("{} has a schedule, so there is no end to wait for; `cluster "
                                   "schedules run {}` starts a run now",
                                   name, name)});
   }
-  const auto before = client.ask<wire::ScheduleRows>(wire::GetSchedules{.name = name});
-  auto done = ask_when_able<wire::Done>(
-      client, wire::DeployRequest{.job = file.job, .settings = {}, .schedule = file.schedule});
-  if (!done) return fail(done.error());
-  std::printf("%s\n", name.c_str());
-  std::fflush(stdout);
-  const auto found = client.ask<wire::ScheduleRows>(wire::GetSchedules{.name = name});
-  if (before && !before->rows.empty() && found && !found->rows.empty()) {
-    const ScheduleRecord& old = before->rows.front().record;
-    const ScheduleRecord& now = found->rows.front().record;
-    const bool is_same = old.job == now.job && old.settings == now.settings;
-    complain(is_same ? name + " is unchanged" : replacement_text(old));
-  }
-  const bool is_paused = found && !found->rows.empty() && found->rows.front().record.is_paused;
-  complain(is_paused ? fmt::format("{} is still paused; `cluster schedules resume {}` starts its "
-                                   "runs again",
-                                   name, name)
-                     : fmt::format("{} {}", name, next_run_text(file.schedule)));
+  const auto before = client.schedule(name).get();
+  if (!before && before.error().code == Errc::no_leader) return fail(before.error());
+  const auto now = client.set_schedule(spec, change).get();
+  if (const int code = report_schedule(now, name, as_json); code != 0) return code;
+  if (before)
+    complain(before->spec == now->spec ? name + " is unchanged" : replacement_text(*before));
+  complain(now->is_paused
+               ? fmt::format("{} is still paused; `cluster schedules resume {}` starts its "
+                             "runs again",
+                             name, name)
+               : fmt::format("{} {}", name, next_run_text(spec.schedule)));
   return 0;
-}
-
-std::optional<std::string> scheduled_job_toml(CliClient& client, const std::string& schedule,
-                                              const JobSpec* job) {
-  const auto found = client.ask<wire::ScheduleRows>(wire::GetSchedules{.name = schedule});
-  if (!found || found->rows.empty()) return std::nullopt;
-  const ScheduleRecord& record = found->rows.front().record;
-  auto described = job == nullptr ? schedules::job_of(record) : Result<JobSpec>(*job);
-  if (!described) return std::nullopt;
-  // Each run has a deadline of its own.
-  if (const auto own = schedules::job_of(record)) {
-    described->settings.deadline = own->settings.deadline;
-  }
-  for (StageSpec& stage : described->stages) {
-    stage.command.environment.erase("CLUSTER_SCHEDULED_AT");
-  }
-  return job_toml(*described, {}, record.settings);
 }
 
 void add_schedules(CliCommand program) {
   const auto options = std::make_shared<SchedulesOptions>();
-  const auto list = [options] { return cmd_schedules(*options); };
-  const CliCommand schedules =
-      program.add("schedules", "List schedules with their last and next runs", list);
-  const CliCommand again = schedules.add("list", "The same", list);
-  for (const CliCommand& command : {schedules, again}) {
-    command.flag("--json", options->json, "An array of objects instead of a table");
-    add_client(command, options->client);  // Accepts these options before and after the subcommand.
-  }
-  using Action = wire::ScheduleAction;
-  add_schedule_change(schedules, options, "pause", "Start no further runs", Action::pause);
+  const CliCommand schedules = program.add_kind(
+      "schedules", "List schedules with their last and next runs",
+      [options] { return cmd_schedules(*options); },
+      [options](CliCommand command) {
+        command.json(options->json);
+        add_client(command, options->client);
+      });
+  add_schedule_change(schedules, options, "pause", "Start no further runs", cmd_pause_schedule);
   add_schedule_change(schedules, options, "resume",
                       "Start runs again; those that were due meanwhile are left out",
-                      Action::resume);
-  add_schedule_change(schedules, options, "run", "Start a run now", Action::run);
+                      cmd_resume_schedule);
+  add_schedule_change(schedules, options, "run", "Start a run now", cmd_run_schedule)
+      .wait(options->wait, "Print the run's id, and show progress until it ends");
   add_schedule_change(schedules, options, "remove", "Remove a schedule; its current run goes on",
-                      Action::remove);
+                      cmd_remove_schedule);
   add_schedule_test(schedules);
   schedules.footer(
       "`cluster submit` creates a schedule from a job file with a line such as\n"

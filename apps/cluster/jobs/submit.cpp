@@ -5,15 +5,13 @@
 
 #include "cli.hpp"
 #include "client.hpp"
-#include "job_files/job_file.hpp"
-#include "job_files/run_settings.hpp"
-#include "job_finder.hpp"
-#include "job_result.hpp"
-#include "jobs/job_uploads.hpp"
+#include "cluster/setting_text.hpp"
+#include "jobs/job_file.hpp"
+#include "jobs/progress.hpp"
+#include "jobs/run_settings.hpp"
 #include "jobs/schedules.hpp"
-#include "model/uploads.hpp"
+#include "json.hpp"
 #include "text.hpp"
-#include "wire/task_messages.hpp"
 
 namespace cluster::app {
 namespace {
@@ -21,23 +19,25 @@ namespace {
 struct SubmitOptions {
   ConnectOptions client;
   std::string file;
-  ParameterValues parameters;
+  JobFileOptions parameters;
   std::vector<std::string> after_jobs;
   std::vector<SettingOption> uploads;
-  bool wait = false;
+  ChangeOptions change;
+  WaitOption wait;
+  bool json = false;
   bool check = false;  // Only check the file.
 };
 
 // Adds what `--after` names.
-Result<void> add_after(JobFile& file, const std::vector<std::string>& jobs) {
+Result<void> add_after(JobSpec& job, const std::vector<std::string>& jobs) {
   if (jobs.empty()) return {};
-  JobSettings& settings = file.job.settings;
-  if (file.job.kind != JobKind::batch || !file.schedule.times.empty()) {
+  JobSettings& settings = job.settings;
+  if (job.kind != JobKind::batch || !job.schedule.times.empty()) {
     return Error{Errc::invalid_argument, "--after is only for batches without a schedule"};
   }
   settings.after_jobs.insert(settings.after_jobs.end(), jobs.begin(), jobs.end());
-  const std::string problem = problem_of(settings);
-  return problem.empty() ? Result<void>() : Error{Errc::invalid_argument, problem};
+  const auto checked = job.normalized();
+  return checked ? Result<void>() : checked.error();
 }
 
 // Adds what `--upload` names to all stages. Unlike in the file, sources begin in the working
@@ -46,53 +46,54 @@ Result<void> add_uploads(JobSpec& job, const std::vector<SettingOption>& options
   auto given = settings_of(options);
   if (!given) return std::move(given).error();
   for (Upload& upload : given->uploads) {
-    const std::string path = path_of(upload);
+    const std::string path = sandbox_path(upload);
     std::error_code ignored;
-    upload = {.source = std::filesystem::absolute(upload.source, ignored).string(),
-              .path = path.empty() ? "." : path};
+    upload = {.source = std::filesystem::absolute(upload.source, ignored).string(), .path = path};
     for (StageSpec& stage : job.stages) stage.settings.uploads.push_back(upload);
   }
   return {};
 }
 
-int cmd_submit(const SubmitOptions& options) {
-  auto file = read_job_file(options.file, options.check ? JobUse::deploy : JobUse::submit,
-                            options.parameters);
-  if (!file) return fail(file.error());
-  JobSpec* job = &file->job;
-  const bool is_scheduled = !file->schedule.times.empty();
-  if (auto added = add_after(*file, options.after_jobs); !added) return fail(added.error());
-  if (auto added = add_uploads(*job, options.uploads); !added) return fail(added.error());
-  if (options.check) {
-    if (auto packed = pack_files(*job, options.file); !packed) return fail(packed.error());
-    std::size_t tasks = 0;
-    for (const StageSpec& stage : job->stages) tasks += stage.instances;
-    std::printf("%s is right: a %s of %s in %s\n", options.file.c_str(),
-                job->kind == JobKind::service ? "service" : "batch",
-                count_of(tasks, "task").c_str(), count_of(job->stages.size(), "stage").c_str());
-    if (is_scheduled) {
-      std::printf("%s %s\n", job->name.c_str(), next_run_text(file->schedule).c_str());
-    }
+int check_job_file(const JobSpec& job, const SubmitOptions& options) {
+  if (const auto checked = job.check(); !checked) return fail(checked.error());
+  std::size_t tasks = 0;
+  for (const StageSpec& stage : job.stages) tasks += stage.instances;
+  const std::string kind(word_of(job.kind));
+  if (options.json) {
+    print_json({{"name", job.name},
+                {"kind", kind},
+                {"tasks", tasks},
+                {"stages", job.stages.size()},
+                {"warnings", job.warnings}});
     return 0;
   }
+  std::printf("%s is right: a %s of %s in %s\n", options.file.c_str(), kind.c_str(),
+              count_of(tasks, "task").c_str(), count_of(job.stages.size(), "stage").c_str());
+  if (!job.schedule.times.empty())
+    std::printf("%s %s\n", job.name.c_str(), next_run_text(job.schedule).c_str());
+  return 0;
+}
+
+int cmd_submit(SubmitOptions options) {
+  options.parameters.any_service_name = !options.check;
+  auto job = read_job_file(options.file, options.parameters);
+  if (!job) return fail(job.error());
+  if (auto added = add_after(*job, options.after_jobs); !added) return fail(added.error());
+  if (auto added = add_uploads(*job, options.uploads); !added) return fail(added.error());
+  if (options.check) return check_job_file(*job, options);
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  if (auto sent =
-          upload_files(**client, *job, is_scheduled ? job->name : job->id.value(), options.file);
-      !sent)
-    return fail(sent.error());
-  if (is_scheduled) return submit_schedule(**client, *file, options.wait);
-  if (auto found = find_jobs_before(**client, job->settings); !found) return fail(found.error());
-  auto submitted = ask_any_when_able(**client, wire::SubmitJobRequest{.job = *job});
+  if (!job->schedule.times.empty())
+    return submit_schedule(**client, *job, options.wait, options.json, options.change);
+  job->service_settings = {};  // Only `cluster deploy` uses them.
+  const auto submitted = (*client)->submit(*job, options.change).get();
   if (!submitted) return fail(submitted.error());
-  std::printf("%s\n", job->id.value().c_str());
-  std::fflush(stdout);
   if (job->kind == JobKind::service) {
     complain(
         "this service has no versions to go back to, and `cluster scale` does not know it; "
         "`cluster deploy` makes one that has them");
   }
-  return options.wait ? follow_job(**client, job->id) : 0;
+  return report_job(**client, *submitted, options.wait, options.json);
 }
 
 }  // namespace
@@ -117,9 +118,10 @@ void add_submit(CliCommand program) {
         options->uploads.push_back({"--upload", "uploads", value, true});
       },
       "SOURCE[:PATH]: a file or directory of this machine for every task; may be repeated");
-  command.flag("--wait", options->wait,
-               "Show progress until a batch ends or a service is launched");
+  command.wait(options->wait, "Show progress until a batch ends or a service is launched");
   command.flag("--check", options->check, "Only check the file");
+  command.json(options->json);
+  add_change_options(command, options->change);
   add_client(command, options->client);
   command.footer(
       "Prints the job's id, or the name of a schedule. Errors in the file name its line and "

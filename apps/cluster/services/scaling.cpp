@@ -2,15 +2,11 @@
 #include <cstdio>
 #include <memory>
 
-#include "base/metrics/prometheus.hpp"
 #include "cli.hpp"
 #include "client.hpp"
 #include "input_file.hpp"
-#include "job_files/job_file.hpp"
+#include "jobs/job_file.hpp"
 #include "listing.hpp"
-#include "model/service_fields.hpp"
-#include "scaling_history.hpp"
-#include "services/scaling_core.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -25,51 +21,33 @@ struct ScalingOptions {
 // Tests the rules of a job file on recorded metrics.
 struct TestScalingOptions {
   std::string file;
-  ParameterValues parameters;
+  JobFileOptions parameters{.any_service_name = true};
   std::string history;
   bool json = false;
 };
 
-// Returns the rules that apply to a service now.
-const ScalingSettings& scaling_of(const ServiceRecord& service) {
-  static const ScalingSettings none;
-  const bool is_active = service.deployment && !has_ended(service.deployment->state);
-  const ServiceVersion* version =
-      find_version(service, is_active ? service.deployment->to : service.current);
-  return version == nullptr ? none : version->settings.scaling;
-}
-
 Listing decisions_of(const std::vector<ScalingDecision>& decisions) {
   Listing list({{"at", "TIME"}, {"from", "FROM"}, {"to", "TO"}, {"why", "WHY"}});
   for (const ScalingDecision& one : decisions) {
-    list.add({iso_text(one.at), Cell::number(one.from), Cell::number(one.to), one.why});
+    list.add({utc_text(one.at), Cell::number(one.from), Cell::number(one.to), one.why});
   }
   return list;
 }
 
-// The leader's metrics have the latest value of each rule.
-Listing rules_of(const std::string& service, const ScalingSettings& scaling,
-                 const Metrics& metrics) {
+Listing rules_of(const ScalingInfo& scaling) {
   Listing list({{"rule", "RULE"},
                 {"metric", ""},
                 {"target", "TARGET"},
                 {"value", "VALUE"},
                 {"instances", "WANTS"}});
-  const std::string page = to_prometheus(metrics);
-  for (const ScalingRule& rule : scaling.rules) {
-    const std::string name = services::name_of(rule);
-    const auto latest = [&](const char* metric) {
-      const auto value =
-          sum_of_metric(page, {.name = metric, .labels = {{"service", service}, {"rule", name}}});
-      return value ? Cell::real(*value, Scalar::from_double(*value).to_string()) : Cell::none();
-    };
-    const bool is_schedule = rule.metric == ScalingMetric::schedule;
-    list.add(
-        {name, std::string(word_of(rule.metric)),
-         rule.target > 0 ? Cell::real(rule.target, Scalar::from_double(rule.target).to_string())
-                         : Cell::none(),
-         latest("cluster_service_scaling_value"),
-         is_schedule ? Cell::number(rule.instances) : latest("cluster_service_scaling_instances")});
+  const auto real = [](double value) {
+    return Cell::real(value, Scalar::from_double(value).to_string());
+  };
+  for (const ScalingRuleInfo& rule : scaling.rules) {
+    list.add({rule.name, std::string(word_of(rule.metric)),
+              rule.target > 0 ? real(rule.target) : Cell::none(),
+              rule.value ? real(*rule.value) : Cell::none(),
+              rule.instances ? Cell::number(*rule.instances) : Cell::none()});
   }
   return list;
 }
@@ -88,63 +66,55 @@ int cmd_scaling(const ScalingOptions& options) {
   }
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto answer = (*client)->ask<wire::ServiceRows>(wire::GetServices{.name = options.name});
+  const auto answer = (*client)->scaling(options.name).get();
   if (!answer) return fail(answer.error());
-  if (answer->rows.empty()) return fail(Error{Errc::not_found, "no service " + options.name});
-  const ServiceRecord& service = answer->rows.front().record;
-  const ScalingSettings& scaling = scaling_of(service);
-  // Whoever may not read the metrics still sees the decisions.
-  auto metrics = (*client)->ask<wire::MetricsAnswer>(wire::GetMetrics{});
-  const Listing rules = rules_of(service.name, scaling, metrics ? metrics->metrics : Metrics());
-  const Listing decisions = decisions_of(service.decisions);
+  const ScalingInfo& scaling = *answer;
+  const Listing rules = rules_of(scaling);
+  const Listing decisions = decisions_of(scaling.decisions);
   if (options.json) {
     std::printf(
         "{\"service\": \"%s\", \"instances\": %u, \"min\": %u, \"max\": %u,\n"
         "\"rules\": %s,\n\"decisions\": %s}\n",
-        service.name.c_str(), service.instances, scaling.instances_min, scaling.instances_max,
+        scaling.service.c_str(), scaling.instances, scaling.instances_min, scaling.instances_max,
         array_of(rules).c_str(), array_of(decisions).c_str());
     return 0;
   }
   if (scaling.rules.empty()) {
-    std::printf("%s has %s, and no rules that change this\n", service.name.c_str(),
-                count_of(service.instances, "instance").c_str());
+    std::printf("%s has %s, and no rules that change this\n", scaling.service.c_str(),
+                count_of(scaling.instances, "instance").c_str());
   } else {
-    std::printf("%s has %s; its rules may set %u to %u\n\n", service.name.c_str(),
-                count_of(service.instances, "instance").c_str(), scaling.instances_min,
+    std::printf("%s has %s; its rules may set %u to %u\n\n", scaling.service.c_str(),
+                count_of(scaling.instances, "instance").c_str(), scaling.instances_min,
                 scaling.instances_max);
-    rules.print(false);
+    print(rules, false);
   }
   if (decisions.size() == 0) return 0;
   std::printf("\n");
-  decisions.print(false);
+  print(decisions, false);
   return 0;
 }
 
 int cmd_test_scaling(const TestScalingOptions& options) {
-  auto file = read_job_file(options.file, JobUse::submit, options.parameters);
+  auto file = read_job_file(options.file, options.parameters);
   if (!file) return fail(file.error());
-  const ScalingSettings& scaling = file->service.scaling;
+  const ScalingSettings& scaling = file->service_settings.scaling;
   if (scaling.rules.empty()) {
     return fail(Error{Errc::invalid_argument,
                       file_name_of(options.file) + " has no [[scaling.rules]] to test"});
   }
   auto text = read_text(options.history);
   if (!text) return fail(text.error());
-  const auto history = parse_scaling_history(*text, scaling);
-  if (!history) {
-    return fail(Error{history.error().code,
-                      file_name_of(options.history) + ": " + history.error().context});
-  }
-  const services::ReplayReport report = services::replay(
-      scaling, history->front().instances.value_or(file->job.stages.front().instances), *history);
-  decisions_of(report.decisions).print(options.json);
+  const auto report = replay_scaling(*file, *text);
+  if (!report)
+    return fail(
+        Error{report.error().code, file_name_of(options.history) + ": " + report.error().context});
+  print(decisions_of(report->decisions), options.json);
   if (options.json) return 0;
-  std::printf("\n%u to %u instances, %s on average\n", report.least, report.most,
-              Scalar::from_double(report.average).to_string().c_str());
-  for (std::size_t i = 0; i < scaling.rules.size(); ++i) {
-    if (report.overloaded[i] == Duration::zero()) continue;
-    std::printf("%s was above its target for %s\n", services::name_of(scaling.rules[i]).c_str(),
-                age_text(report.overloaded[i]).c_str());
+  std::printf("\n%u to %u instances, %s on average\n", report->instances_min, report->instances_max,
+              Scalar::from_double(report->instances_average).to_string().c_str());
+  for (const ScalingOverload& overload : report->overloads) {
+    std::printf("%s was above its target for %s\n", overload.rule.c_str(),
+                age_text(overload.time).c_str());
   }
   return 0;
 }
@@ -157,7 +127,7 @@ void add_scaling(CliCommand program) {
       "scaling", "Show how a service scales itself, or test its rules on recorded metrics",
       [options] { return cmd_scaling(*options); });
   command.option("service", options->name, "Its name").not_empty();
-  command.flag("--json", options->json, "An object instead of tables");
+  command.json(options->json);
   add_client(command, options->client);
   command.footer(
       "Examples:\n"
@@ -173,7 +143,7 @@ void add_scaling(CliCommand program) {
   tester.option("file", test->file, "The job file of the service; -: standard input").required();
   add_parameters(tester, test->parameters);
   tester.option("--history", test->history, "The recorded metrics: CSV or JSON lines").required();
-  tester.flag("--json", test->json, "An array of objects instead of a table");
+  tester.json(test->json);
   tester.footer(
       "The first line of a CSV file names its columns: `time`, the rules, and perhaps "
       "`instances`:\n"

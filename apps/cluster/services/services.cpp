@@ -1,17 +1,15 @@
 // The commands that deploy, list and change services.
 #include <cstdio>
-#include <map>
 #include <memory>
-#include <optional>
 
 #include "cli.hpp"
 #include "client.hpp"
-#include "job_files/job_file.hpp"
-#include "job_finder.hpp"
-#include "jobs/job_uploads.hpp"
+#include "cluster/client/json.hpp"
+#include "cluster/client/listings.hpp"
+#include "jobs/job_file.hpp"
+#include "jobs/removal.hpp"
 #include "jobs/schedules.hpp"
 #include "listing.hpp"
-#include "operator/lists/lists.hpp"
 #include "service_wait.hpp"
 #include "text.hpp"
 
@@ -21,9 +19,10 @@ namespace {
 struct DeployOptions {
   ConnectOptions client;
   std::string file;
-  ParameterValues parameters;
-  bool is_forced = false;
-  bool wait = false;
+  JobFileOptions parameters;
+  ChangeOptions change;
+  WaitOption wait;
+  bool json = false;
 };
 
 // The commands that change a service: scale, rollback, pause, resume, promote, cancel, restart.
@@ -32,8 +31,9 @@ struct ChangeServiceOptions {
   std::string name;
   std::string action;
   std::uint32_t number = 0;
-  bool is_forced = false;
-  bool wait = false;
+  ChangeOptions change;
+  WaitOption wait;
+  bool json = false;
 };
 
 struct ServicesOptions {
@@ -43,16 +43,16 @@ struct ServicesOptions {
 };
 
 // Services of `cluster submit` are jobs without versions. Says so if one has this name.
-Error with_hint(CliClient& client, const std::string& name, Error error) {
+Error with_hint(const Client& client, const std::string& name, Error error) {
   if (error.code != Errc::not_found) return error;
-  const auto jobs = find_jobs(client, name);
+  const auto jobs = client.find_jobs(name).get();
   if (!jobs) return error;
-  for (const JobRecord& job : *jobs) {
+  for (const JobInfo& job : *jobs) {
     // A service that was removed may still have versions that stop.
-    const bool is_submitted = job.spec.kind == JobKind::service && job.spec.service.empty();
+    const bool is_submitted = job.kind == JobKind::service && job.service.empty();
     if (!is_submitted || is_terminal(job.state)) continue;
     error.context +=
-        "; " + job.spec.id.value() +
+        "; " + job.id +
         " was started by `cluster submit`; `cluster deploy` makes services that can change";
     break;
   }
@@ -60,77 +60,64 @@ Error with_hint(CliClient& client, const std::string& name, Error error) {
 }
 
 int cmd_deploy(const DeployOptions& options) {
-  auto file = read_job_file(options.file, JobUse::deploy, options.parameters);
-  if (!file) return fail(file.error());
+  const auto spec = read_job_file(options.file, options.parameters);
+  if (!spec) return fail(spec.error());
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  if (auto sent = upload_files(**client, file->job, file->job.name, options.file); !sent)
-    return fail(sent.error());
-  if (!file->schedule.times.empty()) return submit_schedule(**client, *file, options.wait);
-  const std::string name = file->job.name;
-  const auto deployed = ask_for_version(**client, name,
-                                        wire::DeployRequest{.job = file->job,
-                                                            .settings = file->service,
-                                                            .wants_version = true,
-                                                            .is_forced = options.is_forced});
+  if (!spec->schedule.times.empty())
+    return submit_schedule(**client, *spec, options.wait, options.json, options.change);
+  const auto deployed = (*client)->deploy(*spec, options.change).get();
   if (!deployed) return fail(deployed.error());
-  std::printf("%s\n", name.c_str());
+  std::printf("%s\n", (options.json ? record_to_json(*deployed, 2) : spec->name).c_str());
   std::fflush(stdout);
   for (const std::string& warning : deployed->warnings) complain("warning: " + warning);
-  if (deployed->is_same)
+  if (deployed->is_unchanged)
     complain("nothing has changed since version " + std::to_string(deployed->version));
-  return options.wait ? wait_for(**client, name, wish_of(*deployed)) : 0;
+  return options.wait ? wait_for(**client, *deployed, options.wait.limit) : 0;
+}
+
+Op<Deployment> begin_service_change(const Client& client, const ChangeServiceOptions& options) {
+  const std::string& name = options.name;
+  const ChangeOptions& change = options.change;
+  if (options.action == "scale") return client.scale(name, options.number, change);
+  if (options.action == "rollback") return client.rollback(name, {options.number}, change);
+  if (options.action == "pause") return client.pause_deployment(name, change);
+  if (options.action == "resume") return client.resume_deployment(name, change);
+  if (options.action == "promote") return client.promote(name, change);
+  if (options.action == "cancel") return client.cancel_deployment(name, change);
+  return client.restart(name, change);
 }
 
 int cmd_change_service(const ChangeServiceOptions& options) {
-  static const std::map<std::string, wire::ServiceAction> actions{
-      {"scale", wire::ServiceAction::scale},     {"rollback", wire::ServiceAction::rollback},
-      {"pause", wire::ServiceAction::pause},     {"resume", wire::ServiceAction::resume},
-      {"promote", wire::ServiceAction::promote}, {"cancel", wire::ServiceAction::cancel},
-      {"restart", wire::ServiceAction::restart}};
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto done = ask_for_version(**client, options.name,
-                              wire::ChangeServiceRequest{.name = options.name,
-                                                         .action = actions.at(options.action),
-                                                         .number = options.number,
-                                                         .is_forced = options.is_forced,
-                                                         .wants_version = true});
-  if (!done) return fail(with_hint(**client, options.name, done.error()));
-  if (!options.wait) return 0;
-  if (options.action == "scale") {
-    // The name may also be the id of a job that belongs to no service.
-    return record_of(**client, options.name)
-               ? wait_for(**client, options.name, {.instances = options.number})
-               : wait_for_instances(**client, JobId(options.name), options.number);
-  }
-  // All others begin, continue or end a deployment.
-  ServiceWish wish = wish_of(*done);
-  // Otherwise `cluster rollback` has begun a deployment of its own, which may fail.
-  wish.goes_back =
-      done->is_rolling_back && (options.action == "rollback" || options.action == "cancel");
-  return wait_for(**client, options.name, wish);
+  const auto begun = begin_service_change(**client, options).get();
+  if (!begun) return fail(with_hint(**client, options.name, begun.error()));
+  if (options.json) std::printf("%s\n", record_to_json(*begun, 2).c_str());
+  std::fflush(stdout);
+  return options.wait ? wait_for(**client, *begun, options.wait.limit) : 0;
 }
 
-Result<wire::ServiceRows> rows_of(const ServicesOptions& options) {
+Result<std::vector<ServiceInfo>> rows_of(const ServicesOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return std::move(client).error();
-  auto answer = (*client)->ask<wire::ServiceRows>(wire::GetServices{.name = options.name});
-  if (!answer || options.name.empty() || !answer->rows.empty()) return answer;
-  return with_hint(**client, options.name, {Errc::not_found, "no service " + options.name});
+  if (options.name.empty()) return (*client)->services().get();
+  const auto service = (*client)->service(options.name).get();
+  if (!service) return with_hint(**client, options.name, service.error());
+  return std::vector{*service};
 }
 
 int cmd_services(const ServicesOptions& options) {
   const auto services = rows_of(options);
   if (!services) return fail(services.error());
-  Listing(operators::list_of(*services, wall_now())).print(options.json);
+  print(list_of(*services, wall_now()), options.json);
   return 0;
 }
 
 int cmd_versions(const ServicesOptions& options) {
   const auto services = rows_of(options);
   if (!services) return fail(services.error());
-  Listing(operators::versions_of(services->rows.front().record, wall_now())).print(options.json);
+  print(versions_of(services->front(), wall_now()), options.json);
   return 0;
 }
 
@@ -171,13 +158,14 @@ void add_change(CliCommand program, const ChangeCommand& change) {
     if (change.needs_number) number.required();
   }
   if (options->action == "scale") {
-    command.flag("--force", options->is_forced,
+    command.flag("--force", options->change.force,
                  "Also if an ordered service loses most of its instances at once");
   } else if (options->action == "rollback" || options->action == "restart") {
-    command.flag("--force", options->is_forced, force_help);
+    command.flag("--force", options->change.force, force_help);
   }
-  command.flag("--wait", options->wait,
-               "Show progress until the service has what this command asks for");
+  command.wait(options->wait, "Show progress until the service has what this command asks for");
+  command.json(options->json);
+  add_change_options(command, options->change);
   add_client(command, options->client);
   command.footer(change.examples);
 }
@@ -186,11 +174,16 @@ void add_change(CliCommand program, const ChangeCommand& change) {
 
 void add_services(CliCommand program) {
   const auto options = std::make_shared<ServicesOptions>();
-  const CliCommand command = program.add("services", "List services and their deployments",
-                                         [options] { return cmd_services(*options); });
-  command.option("service", options->name, "Its name").not_empty();
-  command.flag("--json", options->json, "An array of objects instead of a table");
-  add_client(command, options->client);
+  const CliCommand command = program.add_kind(
+      "services", "List services and their deployments",
+      [options] { return cmd_services(*options); },
+      [options](CliCommand list) {
+        list.option("service", options->name, "Its name").not_empty();
+        list.json(options->json);
+        add_client(list, options->client);
+      });
+  add_removal(command, "Stop all instances of a service and remove it; its volumes stay",
+              "  cluster services remove web --wait", remove_service);
   command.footer("Examples:\n  cluster services\n  cluster services web --json");
 }
 
@@ -199,7 +192,7 @@ void add_versions(CliCommand program) {
   const CliCommand command = program.add("versions", "List the versions of a service",
                                          [options] { return cmd_versions(*options); });
   command.option("service", options->name, "Its name").not_empty().required();
-  command.flag("--json", options->json, "An array of objects instead of a table");
+  command.json(options->json);
   add_client(command, options->client);
   command.footer("Examples:\n  cluster versions web");
 }
@@ -212,9 +205,11 @@ void add_deploy(CliCommand program) {
   command.option("file", options->file, "The job file of the service; -: standard input")
       .required();
   add_parameters(command, options->parameters);
-  command.flag("--force", options->is_forced, force_help);
-  command.flag("--wait", options->wait,
+  command.flag("--force", options->change.force, force_help);
+  command.wait(options->wait,
                "Show progress until the file's version runs with so many instances as it says");
+  command.json(options->json);
+  add_change_options(command, options->change);
   add_client(command, options->client);
   command.footer(
       "Examples:\n"

@@ -23,6 +23,9 @@ Json list_json(const Values& values, Convert convert) {
   return list;
 }
 
+std::string command_text(const Command&);  // One text for people.
+void add_command(Json&, const Command&);
+Json settings_json(const TaskSettings&);
 // Sets `exit`, and `signal` if one has ended the task.
 void add_exit(Json&, const std::optional<TaskExit>&);
 Json step_json(const TaskDetails::Step&);

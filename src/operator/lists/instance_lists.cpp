@@ -2,30 +2,32 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text/json_text.hpp"
+#include "cluster/client/listings.hpp"
+#include "operator/lists/service_lists.hpp"
 #include "operator/queries/instance_rows.hpp"
 
-namespace cluster::operators {
+namespace cluster {
 namespace {
 
-std::string place_of(const wire::InstanceRow& row, const wire::InstancePort& port) {
+std::string instance_address(const InstanceInfo& row, const InstancePortInfo& port) {
   return to_string(Endpoint{row.address, port.port});
 }
 
 }  // namespace
 
-Listing list_of(const wire::InstanceRows& instances) {
+Listing list_of(const std::vector<InstanceInfo>& instances) {
   Listing list({{"service", "SERVICE"},
                 {"version", "VERSION"},
                 {"task", "TASK"},
                 {"hostname", "HOST"},
                 {"address", "ADDRESS"},
                 {"state", "STATE"}});
-  for (const wire::InstanceRow& row : instances.rows) {
+  for (const InstanceInfo& row : instances) {
     std::string places;
-    for (const wire::InstancePort& port : row.ports) {
+    for (const InstancePortInfo& port : row.ports) {
       places += places.empty() ? "" : ", ";
       if (!port.name.empty()) places += port.name + "=";
-      places += place_of(row, port) + (port.protocol == "tcp" ? "" : "/" + port.protocol);
+      places += instance_address(row, port) + (port.protocol == "tcp" ? "" : "/" + port.protocol);
     }
     list.add({row.service, row.version == 0 ? Cell::none() : Cell::number(row.version), row.task,
               row.hostname, places.empty() ? row.address : places,
@@ -34,12 +36,12 @@ Listing list_of(const wire::InstanceRows& instances) {
   return list;
 }
 
-std::string json_of(const wire::InstanceRows& instances) {
+std::string to_json(const std::vector<InstanceInfo>& instances) {
   using Json = nlohmann::ordered_json;
   Json list = Json::array();
-  for (const wire::InstanceRow& row : instances.rows) {
+  for (const InstanceInfo& row : instances) {
     Json ports = Json::array();
-    for (const wire::InstancePort& port : row.ports) {
+    for (const InstancePortInfo& port : row.ports) {
       ports.push_back({{"name", port.name},
                        {"port", port.port},
                        {"protocol", port.protocol},
@@ -58,6 +60,38 @@ std::string json_of(const wire::InstanceRows& instances) {
     if (!row.allow_from.empty()) list.back()["allow_from"] = row.allow_from;
   }
   return printed(list);
+}
+
+}  // namespace cluster
+
+namespace cluster::operators {
+
+std::vector<InstanceInfo> instances_in(const wire::InstanceRows& instances) {
+  std::vector<InstanceInfo> all;
+  all.reserve(instances.rows.size());
+  for (const wire::InstanceRow& row : instances.rows) {
+    all.push_back({.service = row.service,
+                   .version = row.version,
+                   .job = row.job,
+                   .task = row.task,
+                   .agent = row.agent,
+                   .hostname = row.hostname,
+                   .address = row.address,
+                   .is_ready = row.is_ready,
+                   .index = row.index,
+                   .allow_from = row.allow_from});
+    for (const wire::InstancePort& port : row.ports)
+      all.back().ports.push_back({port.name, port.port, port.protocol, port.service_port});
+  }
+  return all;
+}
+
+Listing list_of(const wire::InstanceRows& instances) {
+  return cluster::list_of(instances_in(instances));
+}
+
+std::string json_of(const wire::InstanceRows& instances) {
+  return cluster::to_json(instances_in(instances));
 }
 
 }  // namespace cluster::operators

@@ -13,10 +13,6 @@ namespace {
 // Tasks of later stages need nothing yet.
 constexpr std::string_view stage_reason = "waits for stage ";
 
-double whole_seconds(Duration time) {
-  return static_cast<double>(std::chrono::floor<std::chrono::seconds>(time).count());
-}
-
 }  // namespace
 
 void LatestEnds::add(const AgentId& agent, WallTime ended_at) {
@@ -32,9 +28,9 @@ Demand demand_of(const wire::AgentRows& agents, const std::vector<wire::TaskRow>
   for (const wire::AgentRow& row : agents.rows) {
     const AgentRecord& agent = row.record;
     if (!row.connected || agent.state != AgentRecord::State::registered) continue;
-    AgentUse use{.id = agent.id,
+    AgentUse use{.id = agent.id.value(),
                  .hostname = agent.hostname,
-                 .service = agent.service,
+                 .service = registry::to_string(agent.service),
                  .tasks = row.tasks,
                  .total = agent.total};
     if (row.tasks == 0) {
@@ -83,6 +79,17 @@ Demand demand_of(const View& view, const registry::CallerRights& rights, WallTim
   return demand_of(agents, waiting, ends, now);
 }
 
+}  // namespace cluster::operators
+
+namespace cluster {
+namespace {
+
+double whole_seconds(Duration time) {
+  return static_cast<double>(std::chrono::floor<std::chrono::seconds>(time).count());
+}
+
+}  // namespace
+
 Listing waiting_list(const Demand& demand) {
   Listing list({{"tasks", "WAITING"},
                 {"cpus", "CPUS EACH"},
@@ -107,8 +114,7 @@ Listing agent_list(const Demand& demand) {
                 {"cpus", "CPUS"},
                 {"mem", "MEM"}});
   for (const AgentUse& agent : demand.agents) {
-    list.add({agent.id.value(), agent.hostname, registry::to_string(agent.service),
-              Cell::number(agent.tasks),
+    list.add({agent.id, agent.hostname, agent.service, Cell::number(agent.tasks),
               agent.tasks > 0 ? Cell::none()
                               : Cell::real(whole_seconds(agent.idle), age_text(agent.idle)),
               Cell::real(agent.total.cpus().to_double(), agent.total.cpus().to_string()),
@@ -127,4 +133,4 @@ std::string to_json(const Demand& demand) {
          ",\n\"agents\": " + array(agent_list(demand)) + "}";
 }
 
-}  // namespace cluster::operators
+}  // namespace cluster

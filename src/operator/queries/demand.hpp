@@ -7,36 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "operator/lists/listing.hpp"
+#include "cluster/client/listings.hpp"
 #include "operator/queries/queries.hpp"
 #include "wire/admin_body.hpp"
 #include "wire/resource_messages.hpp"
 
 namespace cluster::operators {
-
-// Equal tasks of jobs that no agent has room for at present.
-struct WaitingTasks {
-  std::uint32_t count = 0;
-  Resources resources{};  // Each task needs these.
-  std::string why{};
-  friend bool operator==(const WaitingTasks&, const WaitingTasks&) = default;
-};
-
-struct AgentUse {
-  AgentId id{};
-  std::string hostname{};
-  AgentRecord::Service service = AgentRecord::Service::active;
-  std::uint32_t tasks = 0;
-  Duration idle{};  // Without tasks for at least this time; 0: it has some.
-  Resources total{};
-  friend bool operator==(const AgentUse&, const AgentUse&) = default;
-};
-
-struct Demand {
-  std::vector<WaitingTasks> waiting{};
-  std::vector<AgentUse> agents{};  // Only connected ones.
-  friend bool operator==(const Demand&, const Demand&) = default;
-};
 
 // When the latest task of each agent ended, as far as the history reaches.
 struct LatestEnds {
@@ -52,8 +28,6 @@ Demand demand_of(const wire::AgentRows&, const std::vector<wire::TaskRow>& waiti
 // Considers only tasks that the caller may view. The view must have the waiting tasks.
 Demand demand_of(const View&, const registry::CallerRights&, WallTime now);
 
-Listing waiting_list(const Demand&);
-Listing agent_list(const Demand&);
-std::string to_json(const Demand&);  // {"waiting": [...], "agents": [...]}
+using cluster::to_json;
 
 }  // namespace cluster::operators

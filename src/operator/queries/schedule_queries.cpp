@@ -45,7 +45,7 @@ wire::ScheduleRows schedule_rows(const View& view, const wire::GetSchedules& req
       record->notes.clear();
     }
     if (!record->runs.empty()) latest.emplace(record->runs.back(), response.rows.size());
-    response.rows.push_back({.record = *std::move(record)});
+    response.rows.push_back({.record = *std::move(record), .revision = document.revision});
   }
   const std::size_t schedules = std::max<std::size_t>(response.rows.size(), 1);
   const std::size_t most = std::clamp<std::size_t>(coming_of_all_max / schedules, 1, coming_max);

@@ -1,5 +1,5 @@
 // Tests the options of `cluster run` that are settings of its task.
-#include "job_files/run_settings.hpp"
+#include "jobs/run_settings.hpp"
 
 #include "tests/catch.hpp"
 

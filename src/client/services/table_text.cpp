@@ -1,12 +1,12 @@
-#include "table_text.hpp"
+#include "client/services/table_text.hpp"
 
 #include <algorithm>
 #include <charconv>
 #include <cmath>
 
-#include "text.hpp"
+#include "cluster/text.hpp"
 
-namespace cluster::app {
+namespace cluster::calls {
 namespace {
 
 constexpr std::size_t group_size = 3;
@@ -122,4 +122,4 @@ Result<double> NumberReader::read(std::string_view text) const {
   return number ? Result<double>(*number) : wrong;
 }
 
-}  // namespace cluster::app
+}  // namespace cluster::calls

@@ -10,7 +10,7 @@
 
 #include "cluster/result.hpp"
 
-namespace cluster::app {
+namespace cluster::calls {
 
 // Returns the character that separates the cells of a line: the first of ; tab , that is in it
 // outside of quotes.
@@ -32,4 +32,4 @@ class NumberReader {
   bool has_decimal_point_ = false;
 };
 
-}  // namespace cluster::app
+}  // namespace cluster::calls

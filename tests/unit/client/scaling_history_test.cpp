@@ -1,15 +1,15 @@
-#include "services/scaling_history.hpp"
+#include "client/services/scaling_history.hpp"
 
 #include "tests/catch.hpp"
 
-namespace cluster::app {
+namespace cluster::calls {
 namespace {
 
 const ScalingSettings two_rules{
     .rules = {{.name = "requests", .metric = ScalingMetric::service, .target = 100, .query = "r"},
               {.metric = ScalingMetric::cpu, .target = 0.7}}};
 
-TEST_CASE("recorded metrics are read from CSV and from JSON lines", "[app][scaling]") {
+TEST_CASE("recorded metrics are read from CSV and from JSON lines", "[client][scaling]") {
   const auto csv = parse_scaling_history(
       "time, instances, cpu, requests\r\n"
       "2026-03-02T08:01:00.5Z,3,0.5,240\r\n"
@@ -33,7 +33,7 @@ TEST_CASE("recorded metrics are read from CSV and from JSON lines", "[app][scali
   }
 }
 
-TEST_CASE("recorded metrics are read as spreadsheets save them", "[app][scaling]") {
+TEST_CASE("recorded metrics are read as spreadsheets save them", "[client][scaling]") {
   const auto values_of = [](std::string_view text) {
     const auto history = parse_scaling_history(text, {.rules = {two_rules.rules.front()}});
     INFO((history ? "" : history.error().context));
@@ -59,7 +59,7 @@ TEST_CASE("recorded metrics are read as spreadsheets save them", "[app][scaling]
       "line 2: requests is \"1,234\", which may be a thousand times as much"));
 }
 
-TEST_CASE("wrong lines of recorded metrics are named", "[app][scaling]") {
+TEST_CASE("wrong lines of recorded metrics are named", "[client][scaling]") {
   const auto refusal = [](std::string_view text) {
     const auto history = parse_scaling_history(text, two_rules);
     return history ? "" : history.error().context;
@@ -78,4 +78,4 @@ TEST_CASE("wrong lines of recorded metrics are named", "[app][scaling]") {
 }
 
 }  // namespace
-}  // namespace cluster::app
+}  // namespace cluster::calls

@@ -1,4 +1,4 @@
-#include "scaling_history.hpp"
+#include "client/services/scaling_history.hpp"
 
 #include <fmt/format.h>
 
@@ -12,11 +12,11 @@
 #include <utility>
 
 #include "base/text/json_text.hpp"
+#include "client/services/table_text.hpp"
+#include "cluster/text.hpp"
 #include "services/scaling_core.hpp"
-#include "table_text.hpp"
-#include "text.hpp"
 
-namespace cluster::app {
+namespace cluster::calls {
 namespace {
 
 using services::RecordedValues;
@@ -183,4 +183,4 @@ Result<std::vector<RecordedValues>> parse_scaling_history(std::string_view text,
   return history;
 }
 
-}  // namespace cluster::app
+}  // namespace cluster::calls

@@ -1,4 +1,4 @@
-// Reads recorded metrics, on which `cluster scaling test` tries rules.
+// Reads recorded metrics, on which `replay_scaling` tries rules.
 //
 //   time,instances,requests                CSV: the columns are named after the rules
 //   2026-03-02T08:00:00Z,3,240
@@ -17,10 +17,10 @@
 #include "model/service.hpp"
 #include "services/scaling_replay.hpp"
 
-namespace cluster::app {
+namespace cluster::calls {
 
 // Errors begin with "line N: ". The values are in the order of time, whatever the file's order is.
 Result<std::vector<services::RecordedValues>> parse_scaling_history(std::string_view text,
                                                                     const ScalingSettings&);
 
-}  // namespace cluster::app
+}  // namespace cluster::calls

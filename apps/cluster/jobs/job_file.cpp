@@ -1,0 +1,27 @@
+#include "jobs/job_file.hpp"
+
+#include "input_file.hpp"
+#include "text.hpp"
+
+namespace cluster::app {
+
+void add_parameters(CliCommand command, JobFileOptions& given) {
+  const auto take = [&given](const std::string& text) {
+    const std::size_t equals = text.find('=');
+    given.parameters[text.substr(0, equals)] = text.substr(equals + 1);
+  };
+  command.each("-p,--param", take, "NAME=VALUE of a parameter of the file; may be repeated")
+      .assignment();
+}
+
+Result<JobSpec> read_job_file(const std::string& path, JobFileOptions options) {
+  options.file_name = file_name_of(path);
+  const auto input = path == "-" ? read_bytes(path) : Result<std::string>(std::string());
+  if (!input) return input.error();
+  auto spec = path == "-" ? JobSpec::parse(*input, options) : JobSpec::read(path, options);
+  if (!spec) return spec;
+  for (const std::string& warning : spec->warnings) complain(warning);
+  return spec;
+}
+
+}  // namespace cluster::app

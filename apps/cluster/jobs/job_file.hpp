@@ -1,0 +1,18 @@
+// Reads the job file that a command names.
+#pragma once
+
+#include <string>
+
+#include "cli.hpp"
+#include "cluster/job_spec.hpp"
+#include "cluster/result.hpp"
+
+namespace cluster::app {
+
+// Adds the option that gives parameters their values.
+void add_parameters(CliCommand, JobFileOptions& given);
+
+// Also prints the file's warnings. "-" is standard input.
+Result<JobSpec> read_job_file(const std::string& path, JobFileOptions);
+
+}  // namespace cluster::app

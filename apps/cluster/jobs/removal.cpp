@@ -1,0 +1,76 @@
+#include "jobs/removal.hpp"
+
+#include <algorithm>
+#include <cstdio>
+#include <memory>
+
+#include "client.hpp"
+#include "cluster/client/json.hpp"
+#include "text.hpp"
+
+namespace cluster::app {
+
+int remove_service(const Client& client, const std::string& name, bool waits, bool as_json,
+                   const ChangeOptions& change) {
+  const auto removal = client.remove_service(name, change).get();
+  if (!removal) return fail(removal.error());
+  if (waits) {
+    if (const auto gone = client.wait(*removal).get(); !gone) return fail(gone.error());
+  }
+  if (as_json) {
+    std::printf("%s\n", record_to_json(*removal, 2).c_str());
+  } else {
+    std::printf("%s service %s\n", waits ? "removed" : "removing", name.c_str());
+  }
+  complain("`cluster job " + shell_word(name) + " --file` still prints its job file");
+  return 0;
+}
+
+int stop_job(const Client& client, const std::string& name, bool waits, bool as_json,
+             const ChangeOptions& change) {
+  const auto jobs = client.find_jobs(name).get();
+  if (!jobs) return fail(jobs.error());
+  const bool has_ended =
+      std::ranges::all_of(*jobs, [](const JobInfo& job) { return is_terminal(job.state); });
+  const auto job = has_ended && !change.expected_revision ? JobHandle{jobs->back().id}
+                                                          : client.stop_job(name, change).get();
+  if (!job) return fail(job.error());
+  if (waits && !has_ended) {
+    if (const auto ended = client.wait(*job).get(); !ended) return fail(ended.error());
+  }
+  if (as_json) {
+    std::printf("%s\n", record_to_json(*job, 2).c_str());
+  } else if (has_ended) {
+    std::printf("job %s has ended already: %s\n", job->id.c_str(),
+                std::string(to_string(jobs->back().state)).c_str());
+  } else {
+    std::printf("%s job %s\n", waits ? "stopped" : "stopping", job->id.c_str());
+  }
+  return 0;
+}
+
+void add_removal(CliCommand kind, const std::string& help, const std::string& examples,
+                 decltype(&stop_job) remove) {
+  struct Options {
+    ConnectOptions client;
+    std::string name;
+    ChangeOptions change;
+    WaitOption wait;
+    bool json = false;
+  };
+  const auto options = std::make_shared<Options>();
+  const CliCommand command = kind.add("remove", help, [options, remove] {
+    auto client = CliClient::open(options->client);
+    if (!client) return fail(client.error());
+    return remove((*client)->with({.timeout = options->wait.limit}), options->name,
+                  options->wait.is_given, options->json, options->change);
+  });
+  command.option("name", options->name, "Its name").not_empty().required();
+  command.wait(options->wait, "Return once its tasks have ended");
+  command.json(options->json);
+  add_change_options(command, options->change);
+  add_client(command, options->client);
+  command.footer("Examples:\n" + examples);
+}
+
+}  // namespace cluster::app

@@ -1,0 +1,154 @@
+// The records of the calls of `Client` about jobs.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/client/job_counts.hpp"
+#include "cluster/fields.hpp"
+#include "cluster/job_spec.hpp"
+#include "cluster/task.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster {
+
+// A job that a change has started or stopped. `Client::wait` takes it.
+struct JobHandle {
+  std::string id{};
+  CLUSTER_FIELDS(id)
+  friend bool operator==(const JobHandle&, const JobHandle&) = default;
+};
+
+enum class JobTaskState : std::uint8_t { waiting = 0, launched = 1, succeeded = 2, failed = 3 };
+
+// One task of a stage, over all its attempts.
+struct JobTaskInfo {
+  JobTaskState state = JobTaskState::waiting;
+  std::string task{};          // The id of the latest attempt. Arrays forget it after a success.
+  std::uint32_t attempt = 0;   // 0 before the first launch.
+  std::uint32_t failures = 0;  // Attempts that count towards `attempts_max`.
+  std::uint32_t losses = 0;    // Attempts that ended because of their agent.
+  std::optional<TaskExit> exit{};
+  WallTime retired_at{};  // Set if a service no longer wants this instance.
+  Bytes result{};         // What it wrote to the file CLUSTER_RESULT.
+  CLUSTER_FIELDS(state, task, attempt, failures, losses, exit, retired_at, result)
+};
+
+enum class StageOutcome : std::uint8_t {
+  open = 0,  // Its tasks run, or may still begin.
+  succeeded = 1,
+  failed = 2,   // Also if it could not begin, because another stage had failed.
+  skipped = 3,  // Its condition was not met.
+};
+
+struct StageInfo {
+  std::string name{};
+  StageOutcome outcome = StageOutcome::open;
+  JobCount counts{};
+  WallTime began_at{};
+  WallTime ended_at{};
+  // By index. Empty in lists, and for a stage of several tasks without `JobOptions::tasks`.
+  std::vector<JobTaskInfo> tasks{};
+  CLUSTER_FIELDS(name, outcome, counts, began_at, ended_at, tasks)
+};
+
+// A task that has failed and has no attempt left.
+struct JobFailure {
+  std::string task{};
+  std::uint32_t attempts = 0;
+  std::optional<TaskExit> exit{};
+  // One word, such as "memory_limit". Empty: the exit code says enough, or the masters no longer
+  // have the task's history.
+  std::string reason{};
+  std::string message{};  // The reason as a sentence.
+  CLUSTER_FIELDS(task, attempts, exit, reason, message)
+};
+
+struct JobInfo {
+  std::string id{};
+  std::string name{};
+  JobKind kind = JobKind::batch;
+  JobState state = JobState::active;
+  std::string message{};  // Why it failed or was stopped.
+  std::uint64_t revision = 0;
+  std::string service{};  // Set if the job is a version of a service.
+  std::uint32_t version = 0;
+  std::string role{};        // "*" is the default role.
+  std::string task_class{};  // As in job files. Empty: none is set.
+  std::uint32_t priority = 0;
+  WallTime submitted_at{};
+  WallTime ended_at{};
+  std::vector<std::string> waits_for{};  // The jobs of `after_jobs` that have not ended.
+  JobCount counts{};
+  std::vector<StageInfo> stages{};
+  // Lists leave out this member and the following ones.
+  std::optional<JobSpec> spec{};
+  WallTime retried_at{};
+  // Set once it has ended: 0 after a success, else the code of `cause` as in shells (128 + signal,
+  // 127 for a missing program), else 1.
+  std::optional<std::int32_t> exit_code{};
+  std::optional<JobFailure> cause{};       // The task that decided an unsuccessful end.
+  std::vector<JobFailure> failed_tasks{};  // The first 100, or all with `JobOptions::tasks`.
+  CLUSTER_FIELDS(id, name, kind, state, message, revision, service, version, role, task_class,
+                 priority, submitted_at, ended_at, waits_for, counts, stages, spec, retried_at,
+                 exit_code, cause, failed_tasks)
+};
+
+struct JobOptions {
+  bool tasks = false;  // Returns every task. An array may have a million.
+  CLUSTER_FIELDS(tasks)
+};
+
+struct StageOptions {
+  std::string stage{};  // The name of a stage.
+  CLUSTER_FIELDS(stage)
+};
+
+// What a successful task wrote to the file CLUSTER_RESULT.
+struct TaskResult {
+  std::string stage{};
+  std::uint32_t index = 0;
+  std::string input{};  // Its CLUSTER_INPUT, if the stage is an array.
+  Bytes result{};
+  CLUSTER_FIELDS(stage, index, input, result)
+};
+
+struct JobResults {
+  std::string job{};        // The id.
+  std::uint64_t tasks = 0;  // The number of tasks in the stages, also of those without a result.
+  std::vector<TaskResult> results{};
+  CLUSTER_FIELDS(job, tasks, results)
+};
+
+// The downloaded outputs of one stage.
+struct StageDownload {
+  std::string stage{};
+  std::string directory{};  // Empty: nothing was downloaded.
+  std::string problem{};    // Why outputs are missing. Empty: they are complete.
+  CLUSTER_FIELDS(stage, directory, problem)
+};
+
+struct OutputsOptions {
+  std::string stage{};         // Default: all stages that have outputs.
+  bool allow_missing = false;  // Reports missing outputs in `problem` instead of failing.
+  CLUSTER_FIELDS(stage, allow_missing)
+};
+
+// Returns "12 of 60 tasks succeeded, 8 launched, 40 waiting; 2 failures; 1 loss".
+std::string progress_text(const JobInfo&);
+
+template <>
+struct Words<JobTaskState> {
+  static constexpr std::array<std::string_view, 4> all{"waiting", "launched", "succeeded",
+                                                       "failed"};
+};
+template <>
+struct Words<StageOutcome> {
+  static constexpr std::array<std::string_view, 4> all{"open", "succeeded", "failed", "skipped"};
+};
+
+}  // namespace cluster

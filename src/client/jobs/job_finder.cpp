@@ -1,0 +1,93 @@
+#include "client/jobs/job_finder.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "client/jobs/job_outcome.hpp"
+#include "client/tasks/task_finder.hpp"
+#include "cluster/text.hpp"
+#include "operator/lists/job_lists.hpp"
+#include "wire/task_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+// Such jobs are requested without the list of all. Names are not, because a refusal is audited.
+bool looks_like_job_id(const std::string& text) {
+  constexpr std::size_t digits_min = 8;
+  const std::size_t dash = text.find_last_not_of("0123456789abcdef");
+  const std::size_t dot = text.find_last_not_of("0123456789TZ");
+  return rules::is_id(text) &&
+         ((dash != text.npos && text[dash] == '-' && text.size() - dash > digits_min) ||
+          (dot != text.npos && text[dot] == '.'));
+}
+
+Result<std::vector<JobRecord>> select_jobs(std::vector<JobRecord> jobs, const std::string& wanted) {
+  std::vector<JobRecord> found;
+  std::vector<std::string> known;
+  for (JobRecord& job : jobs) {
+    if (job.spec.id.value() == wanted) return std::vector<JobRecord>{std::move(job)};
+    known.push_back(job.spec.id.value());
+    known.push_back(job.spec.name);
+    if (!wanted.empty() && job.spec.name == wanted) found.push_back(std::move(job));
+  }
+  std::ranges::stable_sort(found, {}, &JobRecord::submitted_at);
+  if (!found.empty()) return found;
+  const std::string meant = nearest(wanted, known);
+  return Error{Errc::not_found, "no job has the id or the name '" + wanted + "'" +
+                                    (meant.empty() ? "; `cluster jobs` lists them"
+                                                   : "; did you mean '" + meant + "'?")};
+}
+
+}  // namespace
+
+Op<std::vector<JobRecord>> find_jobs(Call call, std::string wanted) {
+  if (looks_like_job_id(wanted)) {
+    const wire::GetJob get{.job = JobId(wanted)};
+    auto one = co_await call.ask<wire::JobAnswer>(get);
+    if (one) co_return std::vector<JobRecord>(1, one->job);
+    if (!is_lookup_miss(one.error())) co_return one.error();
+  }
+  auto all = co_await call.ask<wire::JobRows>(wire::GetJobs());
+  if (!all) co_return all.error();
+  co_return select_jobs(std::move(all->jobs), wanted);
+}
+
+Op<JobRecord> find_whole_job(Call call, std::string wanted) {
+  auto jobs = co_await find_jobs(call, wanted);
+  if (!jobs) co_return jobs.error();
+  const wire::GetJob get{.job = jobs->back().spec.id};
+  if (get.job.value() == wanted && looks_like_job_id(wanted)) co_return std::move(jobs->back());
+  auto answer = co_await call.ask<wire::JobAnswer>(get);
+  if (!answer) co_return answer.error();
+  co_return std::move(answer->job);
+}
+
+Op<JobInfo> describe_job(Call call, JobRecord job, JobOptions options) {
+  JobInfo info = operators::details_of(job, options);
+  std::vector<wire::TaskRow> history;
+  if (info.counts.failed > 0 || (is_terminal(job.state) && job.state != JobState::succeeded)) {
+    const wire::GetTasks get{.job = job.spec.id, .limit = all_ended_tasks};
+    auto tasks = co_await call.ask<wire::TaskRows>(get);
+    if (tasks) history = std::move(tasks->rows);
+    if (auto ended = call.ended()) co_return *ended;
+  }
+  add_outcome(info, job, history, options);
+  co_return info;
+}
+
+Result<std::size_t> find_stage(const JobSpec& job, const std::string& name) {
+  std::vector<std::string> names;
+  std::string all;
+  for (const StageSpec& stage : job.stages) {
+    if (stage.name == name) return names.size();
+    names.push_back(stage.name);
+    all += (all.empty() ? "" : ", ") + stage.name;
+  }
+  const std::string meant = nearest(name, names);
+  return Error{Errc::not_found,
+               job.id.value() + " has no stage '" + name + "'; " +
+                   (meant.empty() ? "it has " + all : "did you mean '" + meant + "'?")};
+}
+
+}  // namespace cluster::calls

@@ -1,0 +1,27 @@
+// Finds jobs by the names that users give.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "client/call.hpp"
+#include "cluster/client/jobs.hpp"
+#include "model/records.hpp"
+
+namespace cluster::calls {
+
+// Yields the job with this id, or else those with this name, the latest one last. Fails with
+// `not_found` if there is none; the error names a similar one.
+Op<std::vector<JobRecord>> find_jobs(Call, std::string wanted);
+
+// Yields the latest of them with its commands, settings and results, which the list leaves out.
+Op<JobRecord> find_whole_job(Call, std::string wanted);
+
+// Converts a whole job, and asks why its tasks have failed.
+Op<JobInfo> describe_job(Call, JobRecord, JobOptions);
+
+// Returns the number of the stage with this name. The error names a similar one.
+Result<std::size_t> find_stage(const JobSpec&, const std::string& name);
+
+}  // namespace cluster::calls

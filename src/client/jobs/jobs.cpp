@@ -1,0 +1,184 @@
+// The calls that list, watch, stop and retry jobs.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "client/jobs/job_finder.hpp"
+#include "client/jobs/waiting.hpp"
+#include "client/start.hpp"
+#include "operator/lists/job_lists.hpp"
+#include "wire/task_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+std::vector<JobInfo> job_infos(const std::vector<JobRecord>& records) {
+  std::vector<const JobRecord*> sorted;
+  sorted.reserve(records.size());
+  for (const JobRecord& record : records) sorted.push_back(&record);
+  std::ranges::stable_sort(sorted, {}, &JobRecord::submitted_at);
+  std::vector<JobInfo> jobs;
+  jobs.reserve(records.size());
+  for (const JobRecord* record : sorted) jobs.push_back(operators::info_of(*record));
+  return jobs;
+}
+
+Op<std::vector<JobInfo>> list_jobs(Call call) {
+  const auto rows = co_await call.ask<wire::JobRows>(wire::GetJobs());
+  if (!rows) co_return rows.error();
+  co_return job_infos(rows->jobs);
+}
+
+Op<std::vector<JobInfo>> list_named_jobs(Call call, std::string name) {
+  const auto found = co_await find_jobs(call, name);
+  if (!found) co_return found.error();
+  co_return job_infos(*found);
+}
+
+Op<JobInfo> get_job(Call call, std::string name, JobOptions options) {
+  auto found = co_await find_whole_job(call, name);
+  if (!found) co_return found.error();
+  co_return co_await describe_job(call, *std::move(found), options);
+}
+
+bool is_job_settled(const JobRecord& job) {
+  if (job.spec.kind != JobKind::service || job.state != JobState::active)
+    return is_terminal(job.state);
+  const JobCount count = operators::count_tasks(job);
+  return count.launched == count.total;
+}
+
+class JobWatch final : public Source<JobInfo> {
+ public:
+  JobWatch(std::string name, bool skips_progress)
+      : name_(std::move(name)), skips_progress_(skips_progress) {}
+
+  Op<std::optional<JobInfo>> next(Call call) override {
+    while (!is_settled_) {
+      auto job = co_await read(call);
+      if (!job) {
+        const auto paused = co_await pause_after(call, job.error());
+        if (!paused) co_return paused.error();
+        continue;
+      }
+      id_ = job->spec.id;
+      const bool is_settled = is_job_settled(*job);
+      if (!is_settled && (skips_progress_ || job->revision == revision_)) {
+        revision_ = job->revision;
+        continue;
+      }
+      // The history of the tasks is large, so only the last value has the reasons of failures.
+      Result<JobInfo> info = operators::details_of(*job, JobOptions());
+      if (is_settled) info = co_await describe_job(call, *std::move(job), JobOptions());
+      if (!info) co_return info.error();
+      revision_ = info->revision;
+      is_settled_ = is_settled;
+      co_return std::optional(*std::move(info));
+    }
+    co_return std::optional<JobInfo>();
+  }
+
+ private:
+  Op<JobRecord> read(Call call) const {
+    if (id_.empty()) co_return co_await find_whole_job(call, name_);
+    const wire::GetJob get{.job = id_, .after = revision_, .wait = std::chrono::seconds(5)};
+    auto answer = co_await call.ask<wire::JobAnswer>(get);
+    if (!answer) co_return answer.error();
+    co_return std::move(answer->job);
+  }
+
+  const std::string name_;
+  const bool skips_progress_;
+  JobId id_;  // The name is resolved once, so a later job with that name is not mistaken for it.
+  std::uint64_t revision_ = 0;
+  bool is_settled_ = false;
+};
+
+Op<JobInfo> wait_for_job(Call call, JobHandle job) {
+  JobWatch watch(std::move(job.id), true);
+  auto last = co_await watch.next(call);
+  if (!last) co_return last.error();
+  co_return std::move(**last);
+}
+
+Result<JobHandle> job_to_stop(const std::vector<JobRecord>& jobs, const std::string& name) {
+  std::vector<std::string> active;
+  for (const JobRecord& job : jobs) {
+    if (!is_terminal(job.state)) active.push_back(job.spec.id.value());
+  }
+  if (active.size() <= 1)
+    return JobHandle{active.empty() ? jobs.back().spec.id.value() : active.front()};
+  return Error{Errc::invalid_argument,
+               fmt::format("several jobs are called '{}'; name one by its id: {}", name,
+                           fmt::join(active, ", "))};
+}
+
+Op<JobHandle> stop_named_job(Call call, std::string name, ChangeOptions options) {
+  const auto jobs = co_await find_jobs(call, name);
+  if (!jobs) co_return jobs.error();
+  auto handle = job_to_stop(*jobs, name);
+  if (!handle) co_return handle;
+  const wire::StopJobRequest stop{.job = JobId(handle->id)};
+  const auto stopped = co_await call.change<void>(stop, options);
+  if (!stopped) co_return stopped.error();
+  co_return handle;
+}
+
+Op<JobHandle> retry_named_job(Call call, std::string name, StageOptions from,
+                              ChangeOptions options) {
+  const auto jobs = co_await find_jobs(call, name);
+  if (!jobs) co_return jobs.error();
+  const JobRecord& job = jobs->back();
+  if (!from.stage.empty()) {
+    if (const auto stage = find_stage(job.spec, from.stage); !stage) co_return stage.error();
+  }
+  JobHandle handle{.id = job.spec.id.value()};
+  const wire::RetryJobRequest retry{.job = job.spec.id, .stage = from.stage};
+  const auto done = co_await call.change<void>(retry, options);
+  if (done) co_return handle;
+  const Errc code = done.error().code;
+  if (!is_terminal(job.state) || code == Errc::conflict || code == Errc::permission)
+    co_return done.error();
+  // Masters without idempotency keys refuse a request that is repeated after a failover.
+  const wire::GetJob get{.job = job.spec.id};
+  const auto now = co_await call.ask<wire::JobAnswer>(get);
+  if (!now || is_terminal(now->job.state)) co_return done.error();
+  co_return handle;
+}
+
+}  // namespace
+
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<std::vector<JobInfo>> Client::jobs() const { return calls::start(*this, calls::list_jobs); }
+
+Op<std::vector<JobInfo>> Client::find_jobs(std::string name) const {
+  return calls::start(*this, calls::list_named_jobs, std::move(name));
+}
+
+Op<JobInfo> Client::job(std::string name, JobOptions options) const {
+  return calls::start(*this, calls::get_job, std::move(name), options);
+}
+
+Op<JobInfo> Client::wait(JobHandle job) const {
+  return calls::start(*this, calls::wait_for_job, std::move(job));
+}
+
+Stream<JobInfo> Client::watch_job(std::string name) const {
+  return calls::stream<JobInfo>(*this, std::make_shared<calls::JobWatch>(std::move(name), false));
+}
+
+Op<JobHandle> Client::stop_job(std::string name, ChangeOptions options) const {
+  return calls::start(*this, calls::stop_named_job, std::move(name), std::move(options));
+}
+
+Op<JobHandle> Client::retry_job(std::string name, StageOptions from, ChangeOptions options) const {
+  return calls::start(*this, calls::retry_named_job, std::move(name), std::move(from),
+                      std::move(options));
+}
+
+}  // namespace cluster

@@ -1,0 +1,206 @@
+#include "client/jobs/outputs.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <stop_token>
+#include <utility>
+
+#include "client/jobs/job_finder.hpp"
+#include "client/start.hpp"
+#include "cluster/text.hpp"
+#include "transfers/outputs.hpp"
+#include "wire/access_messages.hpp"
+#include "wire/exec_messages.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/task_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+// Fails without the permission to read results, which the masters would leave out silently.
+Op<JobRecord> find_job_to_read(Call call, std::string name, std::string stage) {
+  auto job = co_await find_whole_job(call, name);
+  if (!job) co_return job;
+  const wire::CheckAccess check{.right = Right::output, .object = {.job = job->spec.id.value()}};
+  const auto access = co_await call.ask<wire::AccessAnswer>(check);
+  if (!access) co_return access.error();
+  if (!access->refusal.empty()) co_return Error{Errc::permission, access->refusal};
+  if (stage.empty()) co_return job;
+  if (const auto found = find_stage(job->spec, stage); !found) co_return found.error();
+  co_return job;
+}
+
+JobResults results_in(const JobRecord& job, const std::string& wanted) {
+  JobResults all{.job = job.spec.id.value()};
+  for (std::size_t i = 0; i < job.spec.stages.size() && i < job.tasks.size(); ++i) {
+    const StageSpec& stage = job.spec.stages[i];
+    // Stages that deal with a failure have no part in the job's result.
+    if (wanted.empty() ? stage.settings.when == StageCondition::failed : stage.name != wanted)
+      continue;
+    all.tasks += job.tasks[i].size();
+    for (std::uint32_t index = 0; index < job.tasks[i].size(); ++index) {
+      const Bytes& result = job.tasks[i][index].output->result;
+      if (!result.empty())
+        all.results.push_back({stage.name, index, input_of(stage, index), result});
+    }
+  }
+  return all;
+}
+
+Op<JobResults> read_job_results(Call call, std::string name, StageOptions options) {
+  const auto job = co_await find_job_to_read(call, name, options.stage);
+  if (!job) co_return job.error();
+  co_return results_in(*job, options.stage);
+}
+
+Op<wire::AdminBody> ask_for_outputs(Call call, std::stop_source stop, admin::AgentTarget agent,
+                                    wire::AdminBody request) {
+  // The agent's session is also closed after a cancellation.
+  const Call sender = request.is<wire::ControlExec>() ? call.detached() : call;
+  const Duration time = std::max(call.timeout(), admin::answer_time_max(request));
+  auto response = co_await sender.ask_agent<wire::AdminBody>(agent, std::move(request), time);
+  if (call.ended()) stop.request_stop();
+  co_return response;
+}
+
+transfers::OutputAgents output_agents(const Call& call, const wire::AgentRows& rows) {
+  const std::stop_source stop;
+  transfers::OutputAgents agents{.patience = call.timeout(), .cancel = stop.get_token()};
+  agents.ask = [call, stop](admin::AgentTarget agent, wire::AdminBody request) {
+    return ask_for_outputs(call, stop, std::move(agent), std::move(request));
+  };
+  for (const wire::AgentRow& row : rows.rows) {
+    if (row.record.state != AgentRecord::State::gone)
+      agents.endpoints[row.record.id] = row.record.endpoint;
+  }
+  return agents;
+}
+
+Result<void> download_stages(const transfers::OutputAgents& agents, const JobRecord& job,
+                             const std::string& directory, const OutputsOptions& options,
+                             std::vector<StageDownload>& done) {
+  for (std::size_t i = 0; i < job.stages.size() && !agents.cancel.stop_requested(); ++i) {
+    const StageSpec& stage = job.spec.stages[i];
+    const bool is_wanted = options.stage.empty()
+                               ? job.stages[i].outcome != StageRecord::Outcome::skipped
+                               : stage.name == options.stage;
+    if (!is_wanted || stage.settings.outputs.empty()) continue;
+    const JobTasks& tasks = job.tasks[i];
+    const auto kept = std::ranges::count_if(
+        tasks, [](const JobTask& task) { return !task.output->agent.empty(); });
+    StageDownload download{.stage = stage.name};
+    if (static_cast<std::size_t>(kept) < tasks.size()) {
+      download.problem = fmt::format("stage {}: only {} of {} succeeded and left outputs",
+                                     stage.name, kept, count_of(tasks.size(), "task"));
+      if (!options.allow_missing) return Error{Errc::not_found, download.problem};
+    }
+    const auto count = transfers::download_outputs(agents, job, i, directory);
+    if (!count && !options.allow_missing) return count.error();
+    if (!count) download.problem = count.error().context;
+    if (count && *count > 0) download.directory = directory + "/" + stage.name;
+    done.push_back(std::move(download));
+  }
+  if (!done.empty()) return {};
+  return Error{
+      Errc::not_found,
+      fmt::format("{} has no `outputs`; `cluster cp TASK:PATH .` copies any file of a sandbox",
+                  options.stage.empty() ? job.spec.id.value() : "stage " + options.stage)};
+}
+
+Op<std::vector<StageDownload>> download_job_outputs(Call call, std::string name,
+                                                    std::string directory, OutputsOptions options) {
+  const auto job = co_await find_job_to_read(call, name, options.stage);
+  if (!job) co_return job.error();
+  const wire::GetAgents get{};
+  const auto rows = co_await call.ask<wire::AgentRows>(get);
+  if (!rows) co_return rows.error();
+  if (directory.empty()) directory = job->spec.id.value();
+  std::vector<StageDownload> stages;
+  const std::function<Result<void>()> download = [&] {
+    return download_stages(output_agents(call, *rows), *job, directory, options, stages);
+  };
+  const auto done = co_await call.blocking(download);
+  if (auto ended = call.ended()) co_return *ended;
+  if (!done) co_return done.error();
+  co_return stages;
+}
+
+// Returns the names of the stages that a task comes after which waits or is being prepared.
+std::set<std::string> awaited_stages(const JobRecord& job,
+                                     const std::vector<wire::TaskRow>& tasks) {
+  std::set<std::size_t> preparing;
+  for (const wire::TaskRow& row : tasks) {
+    if (row.job &&
+        (row.status.state == TaskState::staging || row.status.state == TaskState::starting))
+      preparing.insert(row.job->stage);
+  }
+  std::set<std::string> names;
+  for (std::size_t i = 0; i < job.stages.size(); ++i) {
+    const StageSpec& stage = job.spec.stages[i];
+    if (job.stages[i].outcome != StageRecord::Outcome::open ||
+        stage.settings.when == StageCondition::failed)
+      continue;
+    bool waits = preparing.contains(i);
+    job.tasks[i].for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
+      waits = waits || task.state == JobTask::State::waiting;
+    });
+    if (waits) names.insert(stage.after.begin(), stage.after.end());
+  }
+  return names;
+}
+
+}  // namespace
+
+Op<std::map<AgentId, std::string>> needed_outputs(Call call) {
+  const auto jobs = co_await call.ask<wire::JobRows>(wire::GetJobs());
+  if (!jobs) co_return jobs.error();
+  const auto has_begun = [](const StageRecord& stage) { return stage.began_at != WallTime{}; };
+  std::map<AgentId, std::set<std::string>> stages;
+  for (const JobRecord& row : jobs->jobs) {
+    if (row.state != JobState::active || row.stages.size() < 2 ||
+        std::ranges::none_of(row.stages, has_begun))
+      continue;
+    const JobId& id = row.spec.id;
+    const wire::GetJob get_whole{.job = id};
+    const auto whole = co_await call.ask<wire::JobAnswer>(get_whole);
+    if (!whole && whole.error().code == Errc::not_found) continue;
+    if (!whole) co_return whole.error();
+    const wire::GetTasks get_open{.job = id, .ended = false};
+    const auto tasks = co_await call.ask<wire::TaskRows>(get_open);
+    if (!tasks) co_return tasks.error();
+    const JobRecord& job = whole->job;
+    const std::set<std::string> awaited = awaited_stages(job, tasks->rows);
+    for (std::size_t i = 0; i < job.tasks.size(); ++i) {
+      const std::string& name = job.spec.stages[i].name;
+      if (!awaited.contains(name)) continue;
+      job.tasks[i].for_each_run([&](std::size_t, std::size_t, const JobTask& task) {
+        if (task.output->agent)
+          stages[task.output->agent].insert(fmt::format("stage {} of job {}", name, id.value()));
+      });
+    }
+  }
+  std::map<AgentId, std::string> texts;
+  for (const auto& [agent, its] : stages) {
+    texts[agent] =
+        *its.begin() + (its.size() > 1 ? fmt::format(" and {} more", its.size() - 1) : "");
+  }
+  co_return texts;
+}
+
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<JobResults> Client::results(std::string job, StageOptions options) const {
+  return calls::start(*this, calls::read_job_results, std::move(job), std::move(options));
+}
+
+Op<std::vector<StageDownload>> Client::download_outputs(std::string job, std::string directory,
+                                                        OutputsOptions options) const {
+  return calls::start(*this, calls::download_job_outputs, std::move(job), std::move(directory),
+                      std::move(options));
+}
+
+}  // namespace cluster

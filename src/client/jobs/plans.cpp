@@ -1,0 +1,61 @@
+// The calls that say what a change would do, and why something does not run.
+#include <utility>
+
+#include "client/jobs/submit.hpp"
+#include "client/services/service_reach.hpp"
+#include "client/start.hpp"
+#include "jobfile/job_defaults.hpp"
+#include "wire/service_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+Op<ChangePlan> plan_change(Call call, std::optional<JobSpec> given,
+                           std::vector<std::string> drain) {
+  if (!given && drain.empty()) co_return Error{Errc::invalid_argument, "name the agents to drain"};
+  wire::PlanRequest request{.drain = std::move(drain)};
+  if (given) {
+    auto spec = jobfile::normalize(*std::move(given), call.host().wall_now());
+    if (!spec) co_return spec.error();
+    spec = co_await upload_files(call, *std::move(spec), std::string());
+    if (!spec) co_return spec.error();
+    // These say when a batch begins and ends, not where it runs.
+    spec->settings = {};
+    spec->schedule = {};
+    request.deploy = deploy_request_of(*spec);
+  }
+  // Unlike `ask`, this waits until new masters support the request.
+  const ChangeOptions unconditional;
+  co_return co_await call.change<ChangePlan>(std::move(request), unconditional);
+}
+
+Op<Explanation> explain_state(Call call, std::string name, WhyOptions options) {
+  if (!options.from.empty()) co_return co_await explain_reach(call, options.from, name);
+  const wire::GetExplanation get{.name = name};
+  auto answer = co_await call.ask<Explanation>(get);
+  if (!answer) co_return answer;
+  auto ways = co_await explain_reach(call, std::string(), name);
+  if (auto ended = call.ended()) co_return *ended;
+  if (ways) answer->reach = std::move(ways->reasons);  // Only services have clients.
+  co_return answer;
+}
+
+}  // namespace
+
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<ChangePlan> Client::plan(JobSpec spec, PlanOptions options) const {
+  return calls::start(*this, calls::plan_change, std::move(spec), std::move(options.drain));
+}
+
+Op<ChangePlan> Client::plan_drain(std::vector<std::string> agents) const {
+  return calls::start(*this, calls::plan_change, std::nullopt, std::move(agents));
+}
+
+Op<Explanation> Client::why(std::string name, WhyOptions options) const {
+  return calls::start(*this, calls::explain_state, std::move(name), std::move(options));
+}
+
+}  // namespace cluster

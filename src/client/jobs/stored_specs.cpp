@@ -1,0 +1,88 @@
+// The calls that return stored jobs, services and schedules as specs that can be used again.
+#include <utility>
+
+#include "client/jobs/job_finder.hpp"
+#include "client/jobs/schedules.hpp"
+#include "client/services/services.hpp"
+#include "client/start.hpp"
+#include "client/tasks/task_finder.hpp"
+#include "schedules/times.hpp"
+
+namespace cluster::calls {
+namespace {
+
+JobSpec without_identity(JobSpec spec) {
+  spec.id = {};
+  spec.service.clear();
+  spec.version = 0;
+  return spec;
+}
+
+// Removes what the schedule has added to one of its runs.
+JobSpec spec_of_run(JobSpec run, const JobSpec& scheduled) {
+  run.schedule = scheduled.schedule;
+  run.settings.deadline = scheduled.settings.deadline;
+  for (StageSpec& stage : run.stages) stage.command.environment.erase("CLUSTER_SCHEDULED_AT");
+  return run;
+}
+
+Op<JobSpec> get_job_spec(Call call, std::string name) {
+  auto job = co_await find_whole_job(call, name);
+  if (!job) {
+    if (job.error().code != Errc::not_found) co_return job.error();
+    const auto without_runs = co_await get_schedule(call, name);
+    if (!without_runs || !without_runs->spec) co_return job.error();
+    co_return *without_runs->spec;
+  }
+  JobSpec spec = std::move(job->spec);
+  // The settings of a schedule or service that has been removed are lost.
+  if (schedules::time_of_run(spec.name, spec.id.value())) {
+    const auto schedule = co_await get_schedule(call, spec.name);
+    if (!schedule && !is_lookup_miss(schedule.error())) co_return schedule.error();
+    if (schedule && schedule->spec)
+      spec = name == spec.name ? *schedule->spec : spec_of_run(spec, *schedule->spec);
+  } else if (!spec.service.empty()) {
+    const auto row = co_await get_service_row(call, spec.service);
+    if (!row && !is_lookup_miss(row.error())) co_return row.error();
+    const ServiceVersion* version = row ? find_version(row->record, spec.version) : nullptr;
+    if (version != nullptr) spec.service_settings = version->settings;
+  }
+  co_return without_identity(std::move(spec));
+}
+
+std::uint32_t intended_version(const ServiceRecord& service) {
+  if (!service.deployment) return service.current;
+  if (service.deployment->state == DeploymentState::rolling_back) return service.deployment->from;
+  return is_deploying(service) || service.current == 0 ? service.deployment->to : service.current;
+}
+
+Op<JobSpec> get_service_spec(Call call, std::string name) {
+  const auto row = co_await get_service_row(call, name);
+  if (!row) co_return row.error();
+  const ServiceVersion* version = find_version(row->record, intended_version(row->record));
+  if (version == nullptr) co_return Error{Errc::not_found, "service " + name + " has no version"};
+  auto job = co_await find_whole_job(call, version->job);
+  if (!job) co_return job.error();
+  JobSpec spec = without_identity(std::move(job->spec));
+  spec.service_settings = version->settings;
+  for (StageSpec& stage : spec.stages) {
+    if (stage.commands.empty()) stage.instances = row->record.instances;
+  }
+  co_return spec;
+}
+
+}  // namespace
+
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<JobSpec> Client::job_spec(std::string name) const {
+  return calls::start(*this, calls::get_job_spec, std::move(name));
+}
+
+Op<JobSpec> Client::service_spec(std::string name) const {
+  return calls::start(*this, calls::get_service_spec, std::move(name));
+}
+
+}  // namespace cluster

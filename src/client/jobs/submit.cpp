@@ -1,0 +1,130 @@
+#include "client/jobs/submit.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "client/jobs/job_finder.hpp"
+#include "client/start.hpp"
+#include "jobfile/job_defaults.hpp"
+#include "jobfile/job_id.hpp"
+#include "schedules/deadline.hpp"
+#include "transfers/uploads.hpp"
+#include "wire/input_messages.hpp"
+#include "wire/task_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+bool has_local_uploads(const JobSpec& spec) {
+  return std::ranges::any_of(spec.stages, [](const StageSpec& stage) {
+    return std::ranges::any_of(stage.settings.uploads,
+                               [](const Upload& upload) { return upload.digest.empty(); });
+  });
+}
+
+Error upload_error(Error error) {
+  error.context = "cannot upload the job's files: " + error.context;
+  if (error.context.find("closed the session") != std::string::npos)
+    error.context += "; masters of a version without uploads do that";
+  error.outcome = Outcome::not_applied;  // Chunks without a job have no effect.
+  return error;
+}
+
+Result<JobSpec> spec_to_submit(JobSpec given, const ChangeOptions& options, WallTime now) {
+  auto spec = jobfile::normalize(std::move(given), now);
+  if (!spec) return spec;
+  if (!spec->schedule.times.empty()) {
+    return Error{
+        Errc::invalid_argument,
+        spec->name + " has a schedule; use `set_schedule`, or clear the schedule to run it once"};
+  }
+  spec->service_settings.notes.clear();
+  if (spec->service_settings != ServiceSettings()) {
+    return Error{
+        Errc::invalid_argument,
+        spec->name + " has service settings, which a plain job would ignore; use `deploy`"};
+  }
+  auto deadline =
+      schedules::resolve_deadline(spec->settings.deadline, spec->schedule.time_zone, now);
+  if (!deadline) return std::move(deadline).error();
+  spec->settings.deadline = *std::move(deadline);
+  if (!spec->id.empty()) return spec;
+  // A repetition with the same key must be the same request. Other roles may use that key too.
+  spec->id =
+      options.idempotency_key.empty()
+          ? jobfile::new_job_id(spec->name)
+          : jobfile::derived_job_id(spec->name, fmt::format("{}\n{}\n{}", role_of(*spec),
+                                                            spec->name, options.idempotency_key));
+  return spec;
+}
+
+}  // namespace
+
+Op<JobSpec> upload_files(Call call, JobSpec spec, std::string name) {
+  if (!has_local_uploads(spec)) co_return spec;
+  std::vector<Bytes> chunks;
+  const std::function<Result<void>()> pack = [&]() -> Result<void> {
+    auto made = transfers::pack_uploads(spec, spec.upload_directory);
+    if (!made) return std::move(made).error();
+    chunks = *std::move(made);
+    return {};
+  };
+  const auto packed = co_await call.blocking(pack);
+  if (!packed) co_return packed.error();
+  if (name.empty()) co_return spec;
+  const ChangeOptions unconditional;
+  // One chunk at a time leaves room in the log for everything else.
+  for (const Bytes& chunk : chunks) {
+    const wire::PutUploadChunk put{.role = role_of(spec), .job = name, .data = chunk};
+    const auto stored = co_await call.change<void>(put, unconditional);
+    if (!stored) co_return upload_error(stored.error());
+  }
+  co_return spec;
+}
+
+wire::DeployRequest deploy_request_of(const JobSpec& spec) {
+  wire::DeployRequest request{.job = jobfile::stored_part(spec), .settings = spec.service_settings};
+  if (!spec.schedule.times.empty()) request.schedule = spec.schedule;
+  // The masters choose the ids, but the encoding needs one.
+  request.job.id = jobfile::new_job_id(spec.name);
+  return request;
+}
+
+Op<JobHandle> submit_job(Call call, JobSpec given, ChangeOptions options) {
+  auto spec = spec_to_submit(std::move(given), options, call.host().wall_now());
+  if (!spec) co_return spec.error();
+  JobHandle handle{.id = spec->id.value()};
+  for (std::string& entry : spec->settings.after_jobs) {
+    const std::string name = entry.substr(0, entry.find(':'));
+    auto found = co_await find_jobs(call, name);
+    if (!found) co_return Error{found.error().code, "after_jobs: " + found.error().context};
+    // A repeated submission may find itself.
+    if (found->size() > 1 && found->back().spec.id == spec->id) found->pop_back();
+    entry.replace(0, name.size(), found->back().spec.id.value());
+  }
+  auto uploaded = co_await upload_files(call, *std::move(spec), handle.id);
+  if (!uploaded) co_return uploaded.error();
+  wire::SubmitJobRequest request{.job = jobfile::stored_part(*std::move(uploaded))};
+  const auto submitted = co_await call.change<void>(std::move(request), options);
+  if (!submitted) co_return submitted.error();
+  co_return handle;
+}
+
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<JobHandle> Client::submit(JobSpec spec, ChangeOptions options) const {
+  return calls::start(*this, calls::submit_job, std::move(spec), std::move(options));
+}
+
+Result<void> JobSpec::check() const {
+  auto spec = normalized();
+  if (!spec) return std::move(spec).error();
+  const auto packed = transfers::pack_uploads(*spec, upload_directory);
+  return packed ? Result<void>() : packed.error();
+}
+
+}  // namespace cluster

@@ -1,0 +1,21 @@
+// Prepares specs for the masters, and submits jobs.
+#pragma once
+
+#include <string>
+
+#include "client/call.hpp"
+#include "cluster/client/jobs.hpp"
+#include "wire/service_messages.hpp"
+
+namespace cluster::calls {
+
+// Reads the uploads that have no digest, and yields the spec with their digests. Unless `name` is
+// empty, it also sends them: that is the job's id, or the name of its service or schedule.
+Op<JobSpec> upload_files(Call, JobSpec, std::string name);
+
+// Splits the service and schedule settings off a normalized spec.
+wire::DeployRequest deploy_request_of(const JobSpec&);
+
+Op<JobHandle> submit_job(Call, JobSpec, ChangeOptions);
+
+}  // namespace cluster::calls

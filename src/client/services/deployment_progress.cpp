@@ -1,0 +1,121 @@
+#include "client/services/deployment_progress.hpp"
+
+#include <fmt/format.h>
+
+#include "cluster/text.hpp"
+
+namespace cluster::calls {
+namespace {
+
+bool needs_operator(const ServiceDeployment& deployment) {
+  return deployment.state == DeploymentState::paused ||
+         deployment.waits_for == DeploymentWait::promotion;
+}
+
+std::string text_of_deployment(const wire::ServiceRow& row) {
+  const ServiceDeployment& deployment = *row.record.deployment;
+  std::string text = fmt::format("version {}: {}", deployment.to, to_string(deployment.state));
+  for (const wire::VersionCount& count : row.counts) {
+    if (count.wanted == 0 && count.running == 0) continue;
+    text += ", " + std::to_string(count.ready) + " of " + std::to_string(count.wanted) +
+            " instances of version " + std::to_string(count.version) + " ready";
+  }
+  return text + (deployment.message.empty() ? "" : "; " + deployment.message);
+}
+
+DeploymentProgress version_progress(const wire::ServiceRow& row, const Deployment& awaited) {
+  if (!row.record.deployment) return {.outcome = DeploymentOutcome::reached, .text = ""};
+  const ServiceDeployment& deployment = *row.record.deployment;
+  const bool goes_back = awaited.goal == DeploymentGoal::rollback;
+  const DeploymentState good_end =
+      goes_back ? DeploymentState::rolled_back : DeploymentState::succeeded;
+  if (deployment.to != awaited.version) {
+    // The result must not depend on how soon the caller asks.
+    const ServiceVersion* version = find_version(row.record, awaited.version);
+    if (version != nullptr && version->outcome == good_end) {
+      return {.outcome = DeploymentOutcome::reached,
+              .text = fmt::format("version {}: {}", awaited.version, to_string(good_end))};
+    }
+    return {.outcome = DeploymentOutcome::failed,
+            .text = fmt::format("version {} is deployed instead", deployment.to)};
+  }
+  DeploymentProgress progress{.outcome = DeploymentOutcome::open, .text = text_of_deployment(row)};
+  if (needs_operator(deployment)) {
+    progress.outcome = DeploymentOutcome::paused;
+  } else if (deployment.state == DeploymentState::succeeded || deployment.state == good_end) {
+    progress.outcome = DeploymentOutcome::reached;
+  } else if (has_ended(deployment.state)) {
+    progress.outcome = DeploymentOutcome::failed;
+  }
+  return progress;
+}
+
+// Counts all versions together: a deployment that was paused or has failed may leave several.
+DeploymentProgress instance_progress(const wire::ServiceRow& row, const Deployment& awaited) {
+  const ServiceRecord& service = row.record;
+  const std::uint32_t wanted = awaited.instances.value_or(service.instances);
+  if (service.instances != wanted) {
+    return {.outcome = DeploymentOutcome::failed,
+            .text = fmt::format("the service is to have {} now, and not {}",
+                                count_of(service.instances, "instance"), wanted)};
+  }
+  std::uint32_t ready = 0;
+  std::uint32_t kept = 0;
+  std::uint32_t running = 0;
+  for (const wire::VersionCount& count : row.counts) {
+    ready += count.ready;
+    kept += count.wanted;
+    running += count.running;
+  }
+  DeploymentProgress progress{
+      .text = fmt::format("{} of {} ready", ready, count_of(wanted, "instance"))};
+  if (running > wanted) progress.text += fmt::format(", {} to end", running - wanted);
+  const bool is_deployed = is_deploying(service) && !needs_operator(*service.deployment);
+  const bool is_complete = ready >= wanted && kept == wanted && running <= wanted;
+  if (is_deployed) progress.text += "; " + text_of_deployment(row);
+  if (!is_deployed && is_complete) progress.outcome = DeploymentOutcome::reached;
+  return progress;
+}
+
+}  // namespace
+
+DeploymentProgress progress_of(const wire::ServiceRow& row, const Deployment& awaited) {
+  if (awaited.goal == DeploymentGoal::removal) {
+    // A service that is not stopping is a new one with the same name.
+    return {
+        .outcome = row.record.is_stopping ? DeploymentOutcome::open : DeploymentOutcome::reached,
+        .text =
+            (row.record.is_stopping ? "removing service " : "removed service ") + row.record.name};
+  }
+  if (row.record.is_stopping) {
+    return {.outcome = DeploymentOutcome::failed,
+            .text = "service " + row.record.name + " is being removed"};
+  }
+  return awaited.goal != DeploymentGoal::instances ? version_progress(row, awaited)
+                                                   : instance_progress(row, awaited);
+}
+
+wire::Deployed infer_change(const ServiceRecord& now) {
+  if (!now.deployment) return {.version = now.current};
+  const DeploymentState state = now.deployment->state;
+  return {.version = now.deployment->to,
+          .is_deploying = true,
+          .is_rolling_back =
+              state == DeploymentState::rolling_back || state == DeploymentState::rolled_back};
+}
+
+wire::Deployed infer_deploy(const std::optional<ServiceRecord>& before, const ServiceRecord& now) {
+  if (!now.deployment) return {.version = now.current, .is_same = now == before};
+  const bool is_new = !before || !before->deployment ||
+                      before->deployment->to != now.deployment->to ||
+                      before->deployment->started_at != now.deployment->started_at;
+  // How an earlier deployment ends or has ended says nothing about this request.
+  const bool is_over =
+      has_ended(now.deployment->state) || now.deployment->state == DeploymentState::rolling_back;
+  const bool has_begun = is_new || !is_over;
+  return {.version = has_begun ? now.deployment->to : now.current,
+          .is_deploying = has_begun,
+          .is_same = now == before};
+}
+
+}  // namespace cluster::calls

@@ -1,0 +1,19 @@
+// Decides whether a service has what a change has asked for. Pure.
+#pragma once
+
+#include <optional>
+
+#include "cluster/client/services.hpp"
+#include "wire/service_messages.hpp"
+
+namespace cluster::calls {
+
+// Sets `outcome` and `text`.
+DeploymentProgress progress_of(const wire::ServiceRow&, const Deployment&);
+
+// For older masters, which do not say what a request has begun, these infer it from the service.
+wire::Deployed infer_change(const ServiceRecord& now);
+// `before` is the service before the `DeployRequest`; none: there was no such service.
+wire::Deployed infer_deploy(const std::optional<ServiceRecord>& before, const ServiceRecord& now);
+
+}  // namespace cluster::calls

@@ -1,0 +1,128 @@
+#include "client/services/deployments.hpp"
+
+#include <utility>
+
+#include "client/jobs/submit.hpp"
+#include "client/services/deployment_progress.hpp"
+#include "client/services/services.hpp"
+#include "client/start.hpp"
+#include "jobfile/job_defaults.hpp"
+
+namespace cluster::calls {
+namespace {
+
+Deployment deployment_of(const std::string& service, const wire::Deployed& deployed) {
+  return {.service = service,
+          .goal = deployed.is_deploying ? DeploymentGoal::version : DeploymentGoal::instances,
+          .version = deployed.version,
+          .is_unchanged = deployed.is_same,
+          .warnings = deployed.warnings};
+}
+
+Deployment deployment_of(const wire::ChangeServiceRequest& change, const wire::Deployed& deployed) {
+  using Action = wire::ServiceAction;
+  Deployment deployment = deployment_of(change.name, deployed);
+  if (change.action == Action::scale) {
+    deployment.goal = DeploymentGoal::instances;
+    deployment.instances = change.number;
+  } else if (change.action == Action::remove) {
+    deployment.goal = DeploymentGoal::removal;
+  } else if (deployed.is_rolling_back &&
+             (change.action == Action::rollback || change.action == Action::cancel)) {
+    // Otherwise a rollback is a deployment of its own, which may fail.
+    deployment.goal = DeploymentGoal::rollback;
+  }
+  return deployment;
+}
+
+Op<Deployment> deploy_service(Call call, JobSpec given, ChangeOptions options) {
+  const std::string name = given.name;
+  if (!given.schedule.times.empty()) {
+    co_return Error{Errc::invalid_argument, name + " has a schedule; use `set_schedule`"};
+  }
+  auto spec = jobfile::normalize(std::move(given), call.host().wall_now());
+  if (!spec) co_return spec.error();
+  spec = co_await upload_files(call, *std::move(spec), name);
+  if (!spec) co_return spec.error();
+  wire::DeployRequest request = deploy_request_of(*spec);
+  request.wants_version = true;
+  request.is_forced = options.force;
+  // With older masters, only a comparison shows what the request has begun.
+  const auto before = co_await get_service_row(call, name);
+  if (!before && before.error().code == Errc::no_leader) co_return before.error();
+  const auto response = co_await call.change<wire::AdminBody>(std::move(request), options);
+  if (!response) co_return response.error();
+  if (const auto* deployed = response->get_if<wire::Deployed>())
+    co_return deployment_of(name, *deployed);
+  const auto now = co_await get_service_row(call, name);
+  if (!now) co_return deployment_of(name, wire::Deployed());
+  co_return deployment_of(
+      name, infer_deploy(before ? std::optional(before->record) : std::nullopt, now->record));
+}
+
+}  // namespace
+
+Op<Deployment> change_service(Call call, wire::ChangeServiceRequest request,
+                              ChangeOptions options) {
+  request.wants_version = true;
+  request.is_forced = request.is_forced || options.force;
+  const auto response = co_await call.change<wire::AdminBody>(request, options);
+  if (!response) co_return response.error();
+  if (const auto* deployed = response->get_if<wire::Deployed>())
+    co_return deployment_of(request, *deployed);
+  // The master is older, or this has scaled a job that belongs to no service.
+  const auto now = co_await get_service_row(call, request.name);
+  co_return deployment_of(request, now ? infer_change(now->record) : wire::Deployed());
+}
+
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<Deployment> Client::deploy(JobSpec spec, ChangeOptions options) const {
+  return calls::start(*this, calls::deploy_service, std::move(spec), std::move(options));
+}
+
+Op<Deployment> Client::scale(std::string name, std::uint32_t instances,
+                             ChangeOptions options) const {
+  return calls::start(*this, calls::change_service,
+                      {std::move(name), wire::ServiceAction::scale, instances}, std::move(options));
+}
+
+Op<Deployment> Client::rollback(std::string name, RollbackOptions to, ChangeOptions options) const {
+  return calls::start(*this, calls::change_service,
+                      {std::move(name), wire::ServiceAction::rollback, to.version},
+                      std::move(options));
+}
+
+Op<Deployment> Client::restart(std::string name, ChangeOptions options) const {
+  return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::restart},
+                      std::move(options));
+}
+
+Op<Deployment> Client::promote(std::string name, ChangeOptions options) const {
+  return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::promote},
+                      std::move(options));
+}
+
+Op<Deployment> Client::pause_deployment(std::string name, ChangeOptions options) const {
+  return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::pause},
+                      std::move(options));
+}
+
+Op<Deployment> Client::resume_deployment(std::string name, ChangeOptions options) const {
+  return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::resume},
+                      std::move(options));
+}
+
+Op<Deployment> Client::cancel_deployment(std::string name, ChangeOptions options) const {
+  return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::cancel},
+                      std::move(options));
+}
+
+Op<Deployment> Client::remove_service(std::string name, ChangeOptions options) const {
+  return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::remove},
+                      std::move(options));
+}
+
+}  // namespace cluster

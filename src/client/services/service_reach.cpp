@@ -1,0 +1,155 @@
+#include "client/services/service_reach.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <set>
+#include <utility>
+
+#include "base/task/task_needs.hpp"
+#include "client/jobs/job_finder.hpp"
+#include "client/tasks/task_finder.hpp"
+#include "operator/queries/reach.hpp"
+#include "wire/monitor_messages.hpp"
+#include "wire/resource_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr std::size_t agents_asked_max = 100;
+constexpr Duration names_patience = std::chrono::seconds(3);
+
+// Tasks that want to reach a service.
+struct ServiceClient {
+  std::string name{};  // As `allow_from` knows them.
+  TaskSettings settings{};
+  std::set<AgentId> agents{};  // Where they run.
+};
+
+std::string client_name_of(const JobSpec& job) {
+  return job.name.empty() ? job.id.value() : job.name;
+}
+
+Op<ServiceClient> find_service_client(Call call, std::string name) {
+  const wire::GetTasks tasks_request{.ended = false, .limit = 100'000};
+  auto tasks = co_await call.ask<wire::TaskRows>(tasks_request);
+  if (!tasks) co_return std::move(tasks).error();
+  ServiceClient found;
+  const auto whole = co_await find_whole_job(call, name);
+  if (whole) {
+    const JobSpec& job = whole->spec;
+    found.name = client_name_of(job);
+    found.settings = job.stages.front().settings;
+    for (const wire::TaskRow& row : tasks->rows) {
+      if (row.job && row.job->job == job.id && !row.agent.empty()) found.agents.insert(row.agent);
+    }
+    co_return found;
+  }
+  const auto task = co_await find_task(call, name);
+  if (!task && !is_lookup_miss(task.error())) co_return task.error();
+  if (!task || !task->job) {
+    co_return Error{Errc::not_found, "--from names no service, job or task of a job: " + name};
+  }
+  const wire::GetJob answer_request{.job = task->job->job};
+  auto answer = co_await call.ask<wire::JobAnswer>(answer_request);
+  if (!answer) co_return std::move(answer).error();
+  found.name = client_name_of(answer->job.spec);
+  found.settings = answer->job.spec.stages[task->job->stage].settings;
+  found.agents.insert(task->agent);
+  co_return found;
+}
+
+// Returns what the masters know about the ways to a service.
+Op<operators::ReachFacts> find_reach(Call call, std::string name) {
+  const wire::GetServices services_request{.name = name};
+  auto services = co_await call.ask<wire::ServiceRows>(services_request);
+  if (!services) co_return std::move(services).error();
+  operators::ReachFacts facts{.service = name};
+  std::string job = name;
+  if (!services->rows.empty()) {
+    const ServiceRecord& record = services->rows.front().record;
+    const std::uint32_t serving =
+        record.current != 0 || !record.deployment ? record.current : record.deployment->to;
+    const ServiceVersion* version = find_version(record, serving);
+    if (version != nullptr) job = version->job;
+    if (const ExposeSettings* expose = exposure_of(record)) facts.expose = *expose;
+  }
+  const auto whole = co_await find_whole_job(call, job);
+  if (!whole) co_return whole.error();
+  const JobSpec& spec = whole->spec;
+  if (spec.kind != JobKind::service) {
+    co_return Error{Errc::invalid_argument, name + " is a batch, which has no clients"};
+  }
+  facts.network = spec.stages.front().settings.network;
+  facts.allow_from = spec.stages.front().settings.allow_from;
+  const wire::GetInstances instances_request{.service = name};
+  auto instances = co_await call.ask<wire::InstanceRows>(instances_request);
+  if (!instances) co_return std::move(instances).error();
+  facts.instances = std::move(instances->rows);
+  co_return facts;
+}
+
+// Adds what agents know. `where`: only these; empty: all.
+Op<operators::ReachFacts> with_agents_names(Call call, std::set<AgentId> where,
+                                            operators::ReachFacts facts) {
+  const wire::GetAgents get{};
+  const auto rows = co_await call.ask<wire::AgentRows>(get);
+  if (!rows) co_return facts;
+  std::vector<const wire::AgentRow*> agents;
+  std::vector<Response<wire::NameRows>> responses;
+  for (const wire::AgentRow& row : rows->rows) {
+    const bool is_meant = where.empty() || where.contains(row.record.id);
+    if (!row.connected || !is_meant || agents.size() == agents_asked_max) continue;
+    agents.push_back(&row);
+    responses.push_back(call.ask_agent<wire::NameRows>(
+        {row.record.id, row.record.endpoint}, wire::GetNames{facts.service}, names_patience));
+  }
+  for (std::size_t i = 0; i < agents.size(); ++i) {
+    const wire::AgentRow& agent = *agents[i];
+    Response<wire::NameRows> response = std::move(responses[i]);
+    auto answer = co_await response;
+    // Agents of an earlier version, and those that the user may not ask, say nothing.
+    if (!answer) continue;
+    // Only root can run tasks as other users.
+    facts.agents.push_back({.agent = agent.record.id.value(),
+                            .hostname = agent.record.hostname,
+                            .rows = std::move(answer->rows),
+                            .is_root = unmet_need({"user"}, agent.features).empty(),
+                            .why_no_allow_from = unmet_need({"allow_from"}, agent.features)});
+  }
+  co_return facts;
+}
+
+Explanation judge_reach(const std::string& from, const ServiceClient& tasks,
+                        const operators::ReachFacts& facts) {
+  const std::string& service = facts.service;
+  if (const std::string why = operators::why_not_allowed(tasks.name, facts); !why.empty()) {
+    return Explanation{.summary = service + " refuses " + from + ": " + why,
+                       .reasons = operators::describe_reach(facts),
+                       .changes = {}};
+  }
+  std::string why = operators::why_without_name(tasks.settings, facts);
+  const bool has_ready = std::ranges::any_of(facts.instances, &wire::InstanceRow::is_ready);
+  if (why.empty() && !has_ready) why = "no instance is ready";
+  return Explanation{
+      .summary = from + (why.empty() ? " reaches " + service
+                                     : " does not reach " + service + " by its name: " + why),
+      .reasons = operators::describe_reach(facts),
+      .changes = {}};
+}
+
+}  // namespace
+
+Op<Explanation> explain_reach(Call call, std::string from, std::string service) {
+  auto facts = co_await find_reach(call, service);
+  if (!facts) co_return facts.error();
+  Result<ServiceClient> tasks = ServiceClient();
+  if (!from.empty()) tasks = co_await find_service_client(call, from);
+  if (!tasks) co_return tasks.error();
+  if (from.empty() || !tasks->agents.empty())
+    facts = co_await with_agents_names(call, tasks->agents, *std::move(facts));
+  if (auto ended = call.ended()) co_return *ended;
+  if (from.empty()) co_return Explanation{.reasons = operators::describe_reach(*facts)};
+  co_return judge_reach(from, *tasks, *facts);
+}
+
+}  // namespace cluster::calls

@@ -1,0 +1,95 @@
+#include "client/services/services.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include "client/jobs/waiting.hpp"
+#include "client/start.hpp"
+#include "operator/lists/service_lists.hpp"
+
+namespace cluster::calls {
+
+Op<wire::ServiceRow> get_service_row(Call call, std::string name) {
+  if (name.empty()) co_return Error{Errc::invalid_argument, "the service's name is empty"};
+  const wire::GetServices get{.name = name};
+  auto found = co_await call.ask<wire::ServiceRows>(get);
+  if (!found) co_return found.error();
+  if (found->rows.empty()) co_return Error{Errc::not_found, "no service " + name};
+  co_return std::move(found->rows.front());
+}
+
+namespace {
+
+Op<std::vector<ServiceInfo>> list_services(Call call) {
+  const wire::GetServices get;
+  auto found = co_await call.ask<wire::ServiceRows>(get);
+  if (!found) co_return found.error();
+  std::vector<ServiceInfo> all;
+  all.reserve(found->rows.size());
+  for (wire::ServiceRow& row : found->rows) all.push_back(operators::info_of(std::move(row)));
+  co_return all;
+}
+
+Op<ServiceInfo> get_service_info(Call call, std::string name) {
+  auto row = co_await get_service_row(call, name);
+  if (!row) co_return row.error();
+  co_return operators::info_of(*std::move(row));
+}
+
+class InstanceWatch final : public Source<std::vector<InstanceInfo>> {
+ public:
+  explicit InstanceWatch(InstancesOptions options)
+      : request_{.service = std::move(options.service)} {}
+
+  Op<std::optional<std::vector<InstanceInfo>>> next(Call call) override {
+    for (;;) {
+      // The first response shows that the cluster exists. Later, the watch waits for it to return.
+      const bool is_first = request_.wait == Duration::zero();
+      const auto rows = co_await call.ask<wire::InstanceRows>(request_);
+      if (!rows && is_first) co_return rows.error();
+      if (!rows) {
+        const auto paused = co_await pause_after(call, rows.error());
+        if (!paused) co_return paused.error();
+      } else if (is_first || rows->cursor != request_.cursor) {
+        request_.cursor = rows->cursor;
+        request_.wait = std::chrono::seconds(30);
+        co_return std::optional(operators::instances_in(*rows));
+      }
+    }
+  }
+
+ private:
+  wire::GetInstances request_;
+};
+
+Op<std::vector<InstanceInfo>> list_instances(Call call, InstancesOptions options) {
+  const wire::GetInstances get{.service = std::move(options.service)};
+  const auto rows = co_await call.ask<wire::InstanceRows>(get);
+  if (!rows) co_return rows.error();
+  co_return operators::instances_in(*rows);
+}
+
+}  // namespace
+
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<std::vector<ServiceInfo>> Client::services() const {
+  return calls::start(*this, calls::list_services);
+}
+
+Op<ServiceInfo> Client::service(std::string name) const {
+  return calls::start(*this, calls::get_service_info, std::move(name));
+}
+
+Op<std::vector<InstanceInfo>> Client::instances(InstancesOptions options) const {
+  return calls::start(*this, calls::list_instances, std::move(options));
+}
+
+Stream<std::vector<InstanceInfo>> Client::watch_instances(InstancesOptions options) const {
+  return calls::stream<std::vector<InstanceInfo>>(
+      *this, std::make_shared<calls::InstanceWatch>(std::move(options)));
+}
+
+}  // namespace cluster
