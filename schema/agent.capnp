@@ -30,6 +30,8 @@ struct RegisterAgentRequest {
   boot @13 :Text;                 # This and the next field are those of Registry.AgentHolder.
   directory @14 :Text;
   unreachedLeader @15 :Spec.Endpoint;  # Absent: no connection to a leader has failed.
+  version @16 :Text;
+  certificate @17 :Spec.CertificateExpiry;
 }
 
 struct AgentRegistered {
@@ -72,6 +74,7 @@ struct AgentUpdateAck {
 struct AgentCondition {
   problems @0 :List(Spec.AgentProblem);
   volumes @1 :Text;               # As in RegisterAgentRequest.
+  certificate @2 :Spec.CertificateExpiry;
 }
 
 struct AgentExecutorMessage {     # In both directions.
@@ -98,6 +101,7 @@ struct AccessVerdict {
   isEnforced @1 :Bool;
   refusal @2 :Text;
   removedMembers @3 :List(UInt64);
+  masters @4 :List(Spec.Endpoint);
 }
 
 struct VolumeRemoval {
@@ -124,5 +128,6 @@ struct AgentMessage {
     accessVerdict @14 :AccessVerdict;
     removeVolume @15 :Text;
     volumeRemoval @16 :VolumeRemoval;
+    openRelay @17 :UInt64;        # The ticket.
   }
 }

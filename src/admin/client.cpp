@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "admin/relay/agent_connection.hpp"
 #include "runtime/leader_finder.hpp"
 #include "runtime/transport.hpp"
 #include "wire/exec_messages.hpp"
@@ -83,6 +84,13 @@ bool is_transient(Errc code) {
 
 }  // namespace
 
+Duration requested_wait(const wire::AdminBody& request) {
+  if (const auto* read = request.get_if<wire::ReadExec>()) return read->wait;
+  const bool only_computes =
+      request.is<wire::PlanRequest, wire::GetExplanation, wire::DeployRequest>();
+  return only_computes ? Duration{} : wait_of(request);
+}
+
 Duration answer_time_max(const wire::AdminBody& request) {
   return attempt_max + commit_max + wait_of(request);
 }
@@ -103,20 +111,31 @@ class Client::Impl final : public runtime::SessionHandler {
     for (const auto& [endpoint, link] : links_) host_.transport().close(link.session);
   }
 
-  void start(std::optional<Endpoint> only, wire::AdminBody body, Duration timeout,
-             std::string token, Promise<wire::AdminBody> promise) {
-    if (!only && finder_.candidates().empty() && !gate_) {
+  void add_masters(const std::vector<Endpoint>& masters) {
+    awaits_masters_ = true;
+    for (const Endpoint& master : masters) finder_.add_candidate(master);
+  }
+
+  void set_masters(const std::vector<Endpoint>& masters) { finder_.set_candidates(masters); }
+
+  void start(Envelope envelope, Promise<wire::AdminBody> promise) {
+    std::optional<Endpoint> only = envelope.agent ? envelope.agent->endpoint : envelope.at;
+    if (!only && finder_.candidates().empty() && !gate_ && !awaits_masters_) {
       return promise.complete(Error{Errc::invalid_argument, "no master's address is known"});
     }
-    if (auto valid = check(body); !valid) return promise.complete(std::move(valid).error());
+    if (auto valid = check(envelope.body); !valid)
+      return promise.complete(std::move(valid).error());
     if (!alarm_) alarm_ = host_.make_alarm([this] { wake(); });
     std::uint64_t id = ++last_id_;
     Request& request = requests_[id];
     request.only = std::move(only);
-    request.body = std::move(body);
-    request.token = token.empty() ? token_ : std::move(token);
+    if (envelope.agent) request.agent = envelope.agent->id;
+    request.body = std::move(envelope.body);
+    request.token = envelope.token.empty() ? token_ : std::move(envelope.token);
+    request.guard = std::move(envelope.guard);
+    request.cancel = std::move(envelope.cancel);
     request.promise = std::move(promise);
-    request.deadline = host_.now() + timeout;
+    request.deadline = host_.now() + envelope.timeout;
     attempt(id);
     wake_for(request);
   }
@@ -127,7 +146,7 @@ class Client::Impl final : public runtime::SessionHandler {
     link->is_open = true;
     note_message(*link);
     for (auto& [id, request] : requests_) {
-      if (request.session == session) send(id, request);
+      if (request.session == session) send(id, request, *link);
     }
   }
 
@@ -161,11 +180,15 @@ class Client::Impl final : public runtime::SessionHandler {
     bool is_open = false;
     Time heard_at{};                  // When it connected or last sent a message.
     Time awaited_since = time_never;  // Since when a response to dialing or a ping is due.
+    std::unique_ptr<relay::AgentConnection> agent{};  // If set, `session` is its id.
   };
   struct Request {
     std::optional<Endpoint> only;
+    AgentId agent;  // The one at `only`, if it is known.
     wire::AdminBody body;
     std::string token;
+    std::optional<wire::ChangeGuard> guard;
+    std::stop_token cancel;
     Promise<wire::AdminBody> promise;
     Time deadline;
     Endpoint at;        // Where it was sent last.
@@ -189,6 +212,10 @@ class Client::Impl final : public runtime::SessionHandler {
   void attempt(std::uint64_t id) {
     Request& request = requests_.at(id);
     request.give_up_answer();
+    if (!request.only && !gate_ && finder_.candidates().empty()) {
+      request.last_problem = "this node belongs to no cluster yet";
+      return retry(request, retry_pause);
+    }
     request.retry_at = time_never;
     request.at = request.only ? *request.only : next_master(request);
     request.attempt_ends =
@@ -196,14 +223,24 @@ class Client::Impl final : public runtime::SessionHandler {
                      : host_.now() + attempt_of(request.body, request.deadline - host_.now());
     const bool has_others = !request.only && !gate_ && finder_.candidates().size() > 1;
     request.check_at = has_others ? host_.now() + silence_of(request.body) : time_never;
-    const Endpoint& to = gate_ ? *gate_ : request.at;
+    const AgentTarget to = gate_ ? AgentTarget{{}, *gate_} : AgentTarget{request.agent, request.at};
     auto at = links_.find(to);
-    if (at == links_.end()) {
-      auto session = host_.transport().dial(to, runtime::Lane::admin, *this);
-      at = links_.emplace(to, Link{.session = session, .awaited_since = host_.now()}).first;
-    }
+    if (at == links_.end()) at = links_.emplace(to, dial(to)).first;
     request.session = at->second.session;
-    if (at->second.is_open) send(id, request);
+    if (at->second.is_open) send(id, request, at->second);
+  }
+
+  Link dial(const AgentTarget& to) {
+    Link link{.session = {}, .awaited_since = host_.now()};
+    if (to.id) link.agent = std::make_unique<relay::AgentConnection>(agents_, to);
+    link.session =
+        to.id ? link.agent->id() : host_.transport().dial(to.endpoint, runtime::Lane::admin, *this);
+    return link;
+  }
+
+  bool has_requests(SessionId session) const {
+    return std::ranges::any_of(requests_,
+                               [&](const auto& one) { return one.second.session == session; });
   }
 
   bool hangs(const Link& link) const {
@@ -211,7 +248,7 @@ class Client::Impl final : public runtime::SessionHandler {
   }
 
   bool may_respond(const Endpoint& master) const {
-    auto link = links_.find(master);
+    auto link = links_.find({{}, master});
     return link == links_.end() || !hangs(link->second);
   }
 
@@ -253,11 +290,18 @@ class Client::Impl final : public runtime::SessionHandler {
     return finder_.next_candidate([this](const Endpoint& master) { return may_respond(master); });
   }
 
-  void send(std::uint64_t id, Request& request) {
+  void send(std::uint64_t id, Request& request, const Link& link) {
+    if (request.cancel.stop_requested()) return;
     // If the session is just closing, `on_close` reports it.
-    wire::AdminMessage message{.id = id, .body = request.body, .token = request.token};
-    if (gate_) message.at = request.only;
+    wire::AdminMessage message{
+        .id = id, .body = request.body, .token = request.token, .guard = request.guard};
+    if (gate_) {
+      message.at = request.only;
+      message.at_agent = request.agent;
+    }
     request.is_sent = true;
+    if (link.agent)
+      return link.agent->send(wire::encode(message), wire::is_read_only(request.body));
     host_.transport().send(request.session, wire::encode(message));
   }
 
@@ -335,7 +379,7 @@ class Client::Impl final : public runtime::SessionHandler {
     std::vector<SessionId> silent;
     std::vector<std::uint64_t> late, again, quiet;
     for (auto& [id, request] : requests_) {
-      if (request.deadline <= now) {
+      if (request.deadline <= now || request.cancel.stop_requested()) {
         late.push_back(id);
       } else if (request.attempt_ends <= now) {
         request.last_problem = to_string(request.at) + " does not answer";
@@ -397,8 +441,11 @@ class Client::Impl final : public runtime::SessionHandler {
   runtime::LeaderFinder finder_;
   const std::optional<Endpoint> gate_;
   const std::string token_;
-  std::map<Endpoint, Link> links_;
+  relay::ClientContext agents_{host_, finder_, *this,
+                               [this](SessionId session) { return has_requests(session); }};
+  std::map<AgentTarget, Link> links_;  // Those to other processes have no agent's id.
   std::map<std::uint64_t, Request> requests_;
+  bool awaits_masters_ = false;
   std::uint64_t last_id_ = 0;
   Time wake_at_ = time_never;
   std::unique_ptr<runtime::Alarm> alarm_;
@@ -415,24 +462,39 @@ Client::~Client() {
 }
 
 Op<wire::AdminBody> Client::ask(wire::AdminBody request, Duration timeout, std::string token) {
-  Promise<wire::AdminBody> promise(host_.delivery());
-  auto op = promise.op();
-  host_.post([impl = impl_, body = std::move(request), timeout, token = std::move(token),
-              promise = std::move(promise)]() mutable {
-    impl->start(std::nullopt, std::move(body), timeout, std::move(token), std::move(promise));
-  });
-  return op;
+  return send({.body = std::move(request), .timeout = timeout, .token = std::move(token)});
 }
 
 Op<wire::AdminBody> Client::ask_at(const Endpoint& at, wire::AdminBody request, Duration timeout,
                                    std::string token) {
+  return send(
+      {.body = std::move(request), .timeout = timeout, .at = at, .token = std::move(token)});
+}
+
+Op<wire::AdminBody> Client::ask_agent(const AgentTarget& agent, wire::AdminBody request,
+                                      Duration timeout, std::string token) {
+  return send(
+      {.body = std::move(request), .timeout = timeout, .agent = agent, .token = std::move(token)});
+}
+
+Op<wire::AdminBody> Client::send(Envelope envelope) {
   Promise<wire::AdminBody> promise(host_.delivery());
   auto op = promise.op();
-  host_.post([impl = impl_, at, body = std::move(request), timeout, token = std::move(token),
-              promise = std::move(promise)]() mutable {
-    impl->start(at, std::move(body), timeout, std::move(token), std::move(promise));
-  });
+  host_.post(
+      [impl = impl_, envelope = std::move(envelope), promise = std::move(promise)]() mutable {
+        impl->start(std::move(envelope), std::move(promise));
+      });
   return op;
+}
+
+void Client::add_masters(std::vector<Endpoint> masters) {
+  host_.post([impl = impl_, masters = std::move(masters)] { impl->add_masters(masters); });
+}
+
+void Client::set_masters(std::vector<Endpoint> masters) {
+  host_.post([impl = std::weak_ptr(impl_), masters = std::move(masters)] {
+    if (const auto alive = impl.lock()) alive->set_masters(masters);
+  });
 }
 
 }  // namespace cluster::admin

@@ -2,8 +2,8 @@
 // on behalf of their clients.
 //
 // `ask` finds the leader from any list of masters: it follows redirects, goes on to the next master
-// when one is silent or gone, and repeats until the deadline. Every request on the admin lane may
-// be sent twice without harm, so repeating is safe. `ask_at` sends to exactly one process, once.
+// when one is silent or gone, and repeats until the deadline. The leader
+// recognizes a repeated change by its `guard`. `ask_at` sends to exactly one process, once.
 //
 // With a node's own socket (`gate`), every request goes to that node, which forwards it for us
 // (admin_socket.hpp). This serves tools that have no certificates.
@@ -13,15 +13,28 @@
 
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <vector>
 
+#include "admin/agent_target.hpp"
 #include "cluster/op.hpp"
 #include "cluster/types.hpp"
 #include "runtime/host.hpp"
 #include "wire/admin_body.hpp"
 
 namespace cluster::admin {
+
+// A request with its destination, which is the leader if neither `at` nor `agent` is set.
+struct Envelope {
+  wire::AdminBody body;
+  Duration timeout{};
+  std::optional<Endpoint> at{};
+  std::optional<AgentTarget> agent{};
+  std::string token{};  // Replaces the client's own, if it is not empty.
+  std::optional<wire::ChangeGuard> guard{};
+  std::stop_token cancel{};  // The request is not sent after this; its `Op` may fail much later.
+};
 
 class Client {
  public:
@@ -45,12 +58,24 @@ class Client {
   Op<wire::AdminBody> ask_at(const Endpoint& at, wire::AdminBody request, Duration timeout,
                              std::string token = {});
 
+  // Returns the response of an agent, like `ask_at`. If the agent cannot be reached directly, the
+  // leading master relays the connection (relay/agent_connection.hpp).
+  Op<wire::AdminBody> ask_agent(const AgentTarget&, wire::AdminBody request, Duration timeout,
+                                std::string token = {});
+  Op<wire::AdminBody> send(Envelope);  // The general form of these three.
+
+  // Adds masters to try. After this call, requests wait if none is known yet.
+  void add_masters(std::vector<Endpoint>);
+  void set_masters(std::vector<Endpoint>);  // Replaces them. The list is not empty.
+
  private:
   class Impl;
   runtime::Host& host_;
   std::shared_ptr<Impl> impl_;
 };
 
+// How long the request asks a peer to wait for news before it responds.
+Duration requested_wait(const wire::AdminBody& request);
 // The longest time that a live peer may take to respond: the wait that was requested, and some
 // seconds.
 Duration answer_time_max(const wire::AdminBody& request);

@@ -4,18 +4,12 @@
 #include <utility>
 
 #include "admin/client.hpp"
-#include "wire/task_messages.hpp"
+#include "admin/event_cursor.hpp"
 
 namespace cluster {
 namespace {
 
-constexpr Duration wait_max = std::chrono::seconds(30);
 constexpr Duration answer_max = std::chrono::seconds(60);
-
-// True if a later attempt may succeed: at present no master leads, or it has too much to do.
-bool is_passing(Errc code) {
-  return code == Errc::no_leader || code == Errc::overloaded || code == Errc::timed_out;
-}
 
 }  // namespace
 
@@ -27,38 +21,23 @@ struct EventStream::Impl : std::enable_shared_from_this<Impl> {
 
   // The call is repeated until there are changes. `cursor` belongs to the open call.
   void ask(Promise<EventBatch> promise) {
-    auto answer = client.ask(wire::GetChanges{.cursor = cursor, .wait = wait_max}, answer_max);
+    auto answer = client.ask(cursor.request(admin::EventCursor::wait_max), answer_max);
     answer.then([self = weak_from_this(),
                  promise = std::move(promise)](Result<wire::AdminBody> body) mutable {
       const auto stream = self.lock();
       if (!stream) return promise.complete(Error{Errc::closed, "the stream was closed"});
       auto changes = admin::expect<wire::ChangesAnswer>(std::move(body));
-      if (!changes && is_passing(changes.error().code)) return stream->ask(std::move(promise));
+      if (!changes && admin::EventCursor::may_retry(changes.error().code))
+        return stream->ask(std::move(promise));
       if (!changes) return promise.complete(std::move(changes).error());
-      stream->cursor = changes->cursor;
-      const bool completes =
-          std::exchange(stream->is_partial, changes->is_partial) && !changes->is_partial;
-      const bool has_news = !changes->rows.empty() || changes->is_reset || completes;
-      if (!has_news) return stream->ask(std::move(promise));
-      promise.complete(batch_of(*std::move(changes)));
+      EventBatch batch = stream->cursor.advance(*std::move(changes));
+      if (!stream->cursor.has_news()) return stream->ask(std::move(promise));
+      promise.complete(std::move(batch));
     });
   }
 
-  static EventBatch batch_of(wire::ChangesAnswer changes) {
-    EventBatch batch{.cursor = std::move(changes.cursor),
-                     .position = changes.position,
-                     .is_reset = changes.is_reset,
-                     .is_partial = changes.is_partial};
-    for (wire::ChangedRow& row : changes.rows) {
-      batch.rows.push_back(
-          {.table = std::move(row.table), .key = std::move(row.key), .row = std::move(row.row)});
-    }
-    return batch;
-  }
-
   const std::shared_ptr<Executor> delivery;
-  std::string cursor;
-  bool is_partial = false;  // The last batch was.
+  admin::EventCursor cursor;
   admin::Client client;
 };
 

@@ -10,7 +10,6 @@
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/volumes/operations/volume_operations.hpp"
 #include "base/task/setting_checks.hpp"
-#include "model/caller.hpp"
 #include "wire/member_messages.hpp"
 
 namespace cluster::agentlib {
@@ -45,16 +44,15 @@ AdminService::AdminService(runtime::Host& host, AccessGate& gate, Launcher& laun
 
 AdminService::~AdminService() = default;
 
-void AdminService::on_open(runtime::SessionId session, const Endpoint& peer) {
-  const runtime::PeerIdentity& identity = host_.transport().peer(session);
-  sessions_[session] = caller_of(identity.names, !identity.members.empty(), to_string(peer));
+void AdminService::on_open(runtime::SessionId session, Caller caller) {
+  sessions_[session] = std::move(caller);
 }
 
 void AdminService::on_message(runtime::SessionId session, Bytes message) {
   auto decoded = wire::decode_admin_message(message.view());
   if (!decoded) {
     garbage_ += 1;
-    host_.transport().close(session);
+    connections_.close(session);
     return on_close(session, decoded.error());
   }
   const Need need = need_of(session, decoded->body);
@@ -148,7 +146,7 @@ void AdminService::serve(runtime::SessionId session, std::uint64_t id,
   if (serve_exec(session, id, body)) return;
   if (const auto* resolve = body.get_if<wire::ResolveImage>()) {
     return launcher_.resolve_image(
-        resolve->image, TaskId(resolve->task),
+        resolve->image, TaskId(resolve->task), resolve->credentials,
         [answer = answerer(session, id)](Result<std::string> digest) {
           answer(digest ? Result<wire::AdminBody>(wire::ImageDigest{*digest}) : digest.error());
         });
@@ -294,7 +292,7 @@ void AdminService::answer(runtime::SessionId session, std::uint64_t id, wire::Ad
     if (const auto asked = asked_.extract(id)) asked.mapped()(std::move(body));
     return;
   }
-  host_.transport().send(session, wire::encode(wire::AdminMessage{id, std::move(body)}));
+  connections_.send(session, wire::encode(wire::AdminMessage{id, std::move(body)}));
 }
 
 void AdminService::refuse(runtime::SessionId session, std::uint64_t id, Errc code,

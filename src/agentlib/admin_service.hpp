@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 
+#include "admin/relay/acceptor.hpp"
 #include "agentlib/access/task_commands.hpp"
 #include "agentlib/access_gate.hpp"
 #include "agentlib/launcher.hpp"
@@ -25,7 +26,7 @@ namespace cluster::agentlib {
 
 struct LogPart;
 
-class AdminService final : public runtime::SessionHandler {
+class AdminService final : public relay::ClientHandler {
  public:
   // `is_open` returns true if the task may still write, and `executor_of` names the executor that
   // runs the task; empty: the task has a process of its own. What is passed by reference
@@ -38,7 +39,9 @@ class AdminService final : public runtime::SessionHandler {
                std::function<Metrics()> metrics_of_all);
   ~AdminService() override;
 
-  void on_open(runtime::SessionId session, const Endpoint& peer) override;
+  relay::Acceptor& connections() { return connections_; }
+
+  void on_open(runtime::SessionId session, Caller caller) override;
   void on_message(runtime::SessionId session, Bytes message) override;
   void on_close(runtime::SessionId session, const Error& why) override;
 
@@ -111,6 +114,7 @@ class AdminService final : public runtime::SessionHandler {
   std::uint64_t last_asked_ = 0;
   std::uint64_t questions_ = 0;
   std::uint64_t garbage_ = 0;
+  relay::Acceptor connections_{host_, *this};
   runtime::Lifeline lifeline_;
 };
 

@@ -22,7 +22,7 @@ void AgentCore::on_link_open(const Timestamp& at, LinkId link, Effects& effects)
 
 void AgentCore::register_on(LinkId link, Effects& effects) {
   registered_with_ = all_problems();
-  has_new_description_ = has_new_volumes_ = false;
+  has_new_description_ = has_new_condition_ = false;
   // These statuses too are sent only once they are durable.
   effects.then.push_back(Send{.link = link,
                               .message = wire::RegisterAgentRequest{
@@ -42,6 +42,8 @@ void AgentCore::register_on(LinkId link, Effects& effects) {
                                   .boot = options_.holder.boot,
                                   .directory = options_.holder.directory,
                                   .unreached_leader = link_.unreached_leader(),
+                                  .version = options_.version,
+                                  .certificate = options_.certificate,
                               }});
 }
 
@@ -60,7 +62,13 @@ void AgentCore::on_features(std::vector<AgentFeature> features, Effects& effects
 
 void AgentCore::on_volumes(std::string report, Effects& effects) {
   options_.volumes = std::move(report);
-  has_new_volumes_ = true;
+  has_new_condition_ = true;
+  tell_problems(effects);
+}
+
+void AgentCore::on_certificate(const std::optional<CertificateExpiry>& expiry, Effects& effects) {
+  if (std::exchange(options_.certificate, expiry) == expiry) return;
+  has_new_condition_ = true;
   tell_problems(effects);
 }
 
@@ -121,6 +129,10 @@ void AgentCore::receive(const Timestamp&, const wire::AccessVerdict& verdict, Ef
   effects.now.push_back(GiveVerdict{verdict});
 }
 
+void AgentCore::receive(const Timestamp&, const wire::OpenRelay& open, Effects& effects) {
+  if (is_registered()) effects.now.push_back(AttachRelay{link_.master(), open.ticket});
+}
+
 void AgentCore::receive(const Timestamp&, const wire::RemoveAgentVolume& remove, Effects& effects) {
   if (is_registered()) effects.now.push_back(DeleteVolume{remove.volume});
 }
@@ -173,7 +185,7 @@ void AgentCore::receive(const Timestamp& at, const wire::AgentRegistered& regist
   bool is_new = !is_registered();
   link_.on_registered(at.now, registered.ping_interval);
   // The request may have been made before the latest report, and sent after it.
-  if (has_new_volumes_) tell_problems(effects);
+  if (has_new_condition_) tell_problems(effects);
   if (!is_new || !is_registered()) return;
   registrations_ += 1;
   logger_.info("registered", "master", link_.master(), "term", registered.term, "agent",
@@ -388,9 +400,10 @@ std::vector<AgentProblem> AgentCore::all_problems() const {
 
 void AgentCore::tell_problems(Effects& effects) {
   if (!is_registered() || !hears_problems_) return;
-  effects.now.push_back(Send{
-      .link = link_.link(),
-      .message = wire::AgentCondition{.problems = all_problems(), .volumes = options_.volumes}});
+  effects.now.push_back(Send{.link = link_.link(),
+                             .message = wire::AgentCondition{.problems = all_problems(),
+                                                             .volumes = options_.volumes,
+                                                             .certificate = options_.certificate}});
 }
 
 void AgentCore::on_time(const Timestamp& at, Effects& effects) {

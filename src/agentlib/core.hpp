@@ -32,12 +32,18 @@ struct CoreOptions {
   Duration disk_pause = std::chrono::seconds(5);
   std::string volumes{};  // A `VolumeReport` as JSON.
   AgentHolder holder{};
+  std::string version{};
+  std::optional<CertificateExpiry> certificate{};
 };
 
 class AgentCore {
  public:
   AgentCore(CoreOptions options, Identity identity, std::vector<TaskRow> recovered,
             const Timestamp& at, Logger logger);
+
+  // These two take effect with the next link.
+  void set_endpoint(const Endpoint& endpoint) { options_.endpoint = endpoint; }
+  void set_masters(const std::vector<Endpoint>& masters) { link_.set_masters(masters); }
 
   void on_link_open(const Timestamp&, LinkId, Effects&);
   void on_link_close(const Timestamp&, LinkId, const Error& why, Effects&);
@@ -57,6 +63,7 @@ class AgentCore {
   void on_total(Resources total, Effects&);
   void on_features(std::vector<AgentFeature> features, Effects&);  // The same for its features.
   void on_volumes(std::string report, Effects&);                   // The same for its volumes.
+  void on_certificate(const std::optional<CertificateExpiry>&, Effects&);
   void on_time(const Timestamp&, Effects&);
   // Receives the complete list of problems that the launcher has found with this machine.
   void on_problems(std::vector<AgentProblem>, Effects&);
@@ -112,6 +119,7 @@ class AgentCore {
   void receive(const Timestamp&, const wire::AgentExecutorMessage&, Effects&);
   void receive(const Timestamp&, const wire::AccessVerdict&, Effects&);
   void receive(const Timestamp&, const wire::RemoveAgentVolume&, Effects&);
+  void receive(const Timestamp&, const wire::OpenRelay&, Effects&);
   void receive(const Timestamp&, const wire::AgentPing&, Effects&);
   void receive(const Timestamp&, const wire::AgentRegistered&, Effects&);
   void receive(const Timestamp&, const wire::AgentRefused&, Effects&);
@@ -146,7 +154,7 @@ class AgentCore {
   std::vector<AgentProblem> registered_with_;
   // Resources or features have changed since the last request to register.
   bool has_new_description_ = false;
-  bool has_new_volumes_ = false;  // The same for volumes.
+  bool has_new_condition_ = false;  // The same for volumes and the certificate.
   bool hears_problems_ = false;
   bool hears_executors_ = false;
   bool hears_access_ = false;

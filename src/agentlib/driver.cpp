@@ -101,6 +101,11 @@ void AgentDriver::set_volumes(const std::string& report) {
   feed([&](const Timestamp&, Effects& effects) { core_.on_volumes(report, effects); });
 }
 
+void AgentDriver::set_masters(const std::vector<Endpoint>& masters) {
+  options_.link.masters = masters;  // For the core that follows a full disk.
+  core_.set_masters(masters);
+}
+
 bool AgentDriver::ask(const wire::AccessQuery& question) {
   bool is_asked = false;
   feed([&](const Timestamp&, Effects& effects) {
@@ -109,9 +114,13 @@ bool AgentDriver::ask(const wire::AccessQuery& question) {
   return is_asked;
 }
 
-void AgentDriver::on_open(runtime::SessionId session, const Endpoint&) {
+void AgentDriver::on_open(runtime::SessionId session, const Endpoint& peer) {
   if (session != session_) return;
-  feed([&](const Timestamp& at, Effects& effects) { core_.on_link_open(at, link_, effects); });
+  if (observers_.advertise) core_.set_endpoint(observers_.advertise(session, peer));
+  feed([&](const Timestamp& at, Effects& effects) {
+    core_.on_certificate(host_.transport().certificate_expiry(host_.wall_now()), effects);
+    core_.on_link_open(at, link_, effects);
+  });
 }
 
 void AgentDriver::on_message(runtime::SessionId session, Bytes message) {
@@ -128,6 +137,9 @@ void AgentDriver::on_message(runtime::SessionId session, Bytes message) {
   }
   feed([&](const Timestamp& at, Effects& effects) {
     core_.set_reserve(checkpoint_->has_reserve());
+    if (decoded->is<wire::AgentPing>()) {
+      core_.on_certificate(host_.transport().certificate_expiry(host_.wall_now()), effects);
+    }
     core_.on_message(at, link_, *decoded, effects);
   });
 }
@@ -240,6 +252,10 @@ void AgentDriver::perform(const DeleteVolume& one) {
   });
   if (observers_.remove_volume) return observers_.remove_volume(one.volume, std::move(done));
   host_.post([done = std::move(done)]() mutable { done(std::string()); });
+}
+
+void AgentDriver::perform(const AttachRelay& attach) {
+  if (observers_.attach_relay) observers_.attach_relay(attach);
 }
 
 void AgentDriver::perform(const Stopped&) {

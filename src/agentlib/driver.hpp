@@ -44,6 +44,9 @@ class AgentDriver final : public runtime::SessionHandler,
     // this function, there are no volumes.
     using VolumeDone = std::function<void(const std::string& problem)>;
     std::function<void(const std::string& volume, VolumeDone done)> remove_volume{};
+    std::function<void(const AttachRelay&)> attach_relay{};
+    // Returns the endpoint to register with on this new session.
+    std::function<Endpoint(runtime::SessionId, const Endpoint& master)> advertise{};
   };
 
   // `launcher` and `prober` must outlive this. The disk thread shares the checkpoint while it
@@ -64,6 +67,7 @@ class AgentDriver final : public runtime::SessionHandler,
   void set_total(const Resources&);
   void set_features(const std::vector<AgentFeature>&);  // When a CSI plug-in has answered.
   void set_volumes(const std::string& report);          // A `VolumeReport` as JSON.
+  void set_masters(const std::vector<Endpoint>&);
   // Asks the master about somebody's rights. Returns false if there is none that knows the
   // question.
   bool ask(const wire::AccessQuery& question);
@@ -113,6 +117,7 @@ class AgentDriver final : public runtime::SessionHandler,
   void perform(const Stopped&);
   void perform(const GiveVerdict&);
   void perform(const DeleteVolume&);
+  void perform(const AttachRelay&);
   using Committer = runtime::Committer<Change, Action>;
   std::unique_ptr<Committer> make_committer();
   void fail(const Error& error);

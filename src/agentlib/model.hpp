@@ -177,13 +177,18 @@ struct DeleteVolume {  // A persistent volume, with its data.
   std::string volume;
   friend bool operator==(const DeleteVolume&, const DeleteVolume&) = default;
 };
+struct AttachRelay {  // A client waits at this master.
+  Endpoint master;
+  std::uint64_t ticket = 0;
+  friend bool operator==(const AttachRelay&, const AttachRelay&) = default;
+};
 struct Stopped {
   friend bool operator==(const Stopped&, const Stopped&) = default;
 };
 using Action =
     std::variant<Dial, Hang, Send, Launch, Terminate, Destroy, BeginCheck, AbandonCheck,
                  RestartContainer, GiveSecrets, Forget, ToExecutor, CloseExecutor, ServeExecutor,
-                 LimitExecutor, Report, Stopped, GiveVerdict, DeleteVolume>;
+                 LimitExecutor, Report, Stopped, GiveVerdict, DeleteVolume, AttachRelay>;
 
 using wire::AgentProblem;
 

@@ -66,12 +66,15 @@ class Core {
   bool is_connected(const FrameworkId&) const;
   // Returns the address from which the agent is connected; empty if it is not.
   std::string origin_of(const AgentId&) const;
+  // Sends the message. Fails with `unreachable` if the agent is away, or with `unsupported`.
+  Result<void> open_relay(const AgentId&, const wire::OpenRelay&, Effects&) const;
   // Returns the framework that is subscribed, or subscribing, on a session; none if there is none.
   FrameworkId framework_of(SessionId) const;
 
   // See `Agents` for these.
   std::map<AgentId, std::string> held_back_agents(Timestamp) const;
   std::vector<wire::AgentProblem> problems_of(const AgentId&, Time now) const;
+  AgentProcess process_of(const AgentId&) const;
   std::string caution(const AgentId&) const;
   bool may_have_strays(const AgentId&) const;
   VolumeReports& volume_reports();

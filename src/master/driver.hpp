@@ -62,6 +62,9 @@ class MasterDriver {
   // A token with which parts of this process prove to any leading master in it who they are: see
   // `MasterOptions`.
   const std::string& own_token() const;
+  // Parts of this process give it to their `admin::Client`, to reach agents through the relay.
+  const Endpoint& own_endpoint() const;
+  Delegations& delegations();
 
   // Returns the address of another master that leads; none if it is unknown, or if it is this one.
   std::optional<Endpoint> leader();

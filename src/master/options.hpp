@@ -14,6 +14,7 @@
 #include "cluster/log.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
+#include "master/delegations.hpp"
 #include "model/task_key.hpp"
 
 namespace cluster::master {
@@ -56,6 +57,8 @@ struct MasterOptions {
   // Proves that a request comes from this process, on clusters without TLS too. Random, and told to
   // nobody else. Empty: there is no such proof.
   std::string own_token{};
+  Endpoint own_endpoint{};  // Where this process reaches its own listener.
+  std::shared_ptr<Delegations> delegations = std::make_shared<Delegations>();  // Shared by copies.
   AllocatorOptions allocator;
   // Called on the node thread with each new status that an agent reports of a living task.
   std::function<void(const TaskKey&, const TaskStatus&)> on_report{};

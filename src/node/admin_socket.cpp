@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
 #include "base/metrics/metrics.hpp"
 #include "wire/member_messages.hpp"
 
@@ -49,6 +49,11 @@ void AdminSocket::forward_to(std::vector<Endpoint> masters) {
                 : std::make_unique<admin::Client>(host_, masters_, std::nullopt, token_);
 }
 
+void AdminSocket::set_masters(const std::vector<Endpoint>& masters) {
+  masters_ = masters;
+  if (client_) client_->set_masters(masters);
+}
+
 void AdminSocket::handle(const operators::Request& request, operators::Reply reply) {
   if (request.body.is<wire::GetNode>()) {
     return reply(wire::NodeAnswer{status_()});
@@ -63,9 +68,15 @@ void AdminSocket::handle(const operators::Request& request, operators::Reply rep
   // A caller that names a socket connected through it, perhaps by a path that this node does not
   // know.
   const bool is_own = request.at && unix_path(*request.at);
-  auto response = request.at ? client_->ask_at(is_own ? masters_.front() : *request.at,
-                                               request.body, time, request.caller.token)
-                             : client_->ask(request.body, time, request.caller.token);
+  std::optional<admin::AgentTarget> agent;
+  if (request.at && request.at_agent) agent = {request.at_agent, *request.at};
+  auto response = client_->send({.body = request.body,
+                                 .timeout = time,
+                                 .at = is_own ? masters_.front() : request.at,
+                                 .agent = std::move(agent),
+                                 .token = request.caller.token,
+                                 .guard = request.guard,
+                                 .cancel = request.cancel});
   std::move(response).then([reply = std::move(reply)](Result<wire::AdminBody> result) {
     reply(result ? *std::move(result) : wire::Failure{std::move(result).error()});
   });

@@ -43,6 +43,8 @@ class AdminSocket {
   // Sets the masters to forward requests to. The first must be this node's own endpoint, where it
   // answers for itself. Empty: there is no master yet.
   void forward_to(std::vector<Endpoint> masters);
+  // Replaces the masters of a node that is no member. Open requests continue.
+  void set_masters(const std::vector<Endpoint>& masters);
 
   Metrics metrics() const;
 

@@ -5,8 +5,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/certificate_expiry.hpp"
 #include "base/check.hpp"
 #include "base/random.hpp"
+#include "node/backup_scheduler.hpp"
+#include "node/master_relay.hpp"
+#include "pki/authority/service.hpp"
 #include "replog/open.hpp"
 
 namespace cluster::node {
@@ -59,6 +63,7 @@ MasterNode::~MasterNode() {
   runtime::run_on_node(host_, [this] {
     alarm_.reset();
     lifeline_ = {};
+    backups_.reset();
     notices_.reset();
     schedules_.reset();
     scaling_.reset();
@@ -66,6 +71,8 @@ MasterNode::~MasterNode() {
     agents_.reset();
     jobs_.reset();
     operators_.reset();
+    relay_.reset();
+    authority_.reset();
     master_.reset();
     keeper_.reset();
     keys_.reset();
@@ -76,6 +83,7 @@ MasterNode::~MasterNode() {
 
 void MasterNode::begin(const MasterNodeOptions& options) {
   job_tuning_.job_history = options.job_history;
+  secret_box_ = options.secrets;
   master_ = std::make_unique<master::MasterDriver>(
       host_, listener_, *log_, registry_,
       master::MasterOptions{.self = log_->self(),
@@ -89,11 +97,13 @@ void MasterNode::begin(const MasterNodeOptions& options) {
                             .serves_tasks = options.leads_tasks,
                             .secrets = options.secrets,
                             .own_token = random_token(),
+                            .own_endpoint = own_endpoint(endpoint_),
                             .on_report = [this, forward = options.on_report](
                                              const TaskKey& key, const TaskStatus& status) {
                               if (forward) forward(key, status);
                               if (services_) services_->on_report(key, status);
                             }});
+  relay_ = std::make_unique<MasterRelay>(host_, listener_, *master_);
   digests_ =
       std::make_unique<MasterDigests>(host_, *log_, registry_,
                                       MasterDigestOptions{.interval = options.digest_interval,
@@ -136,7 +146,14 @@ void MasterNode::begin(const MasterNodeOptions& options) {
     if (scaling_) scaling_->on_applied(events);
     if (schedules_) schedules_->on_applied(events);
     if (notices_) notices_->on_applied(events);
+    if (backups_) backups_->on_applied(events);
   }));
+  if (host_.transport().uses_tls()) {
+    authority_ = std::make_unique<pki::Service>(
+        listener_, registry_,
+        pki::MasterParts{host_, *log_, registry_.state(), *master_, options.secrets,
+                         options.secrets_key_file, [this](const Error& why) { fail(why); }});
+  }
   if (options.keeper) {
     keeper_ = std::make_unique<forming::Keeper>(host_, listener_, *log_, *options.keeper);
   }
@@ -209,6 +226,7 @@ void MasterNode::on_failed(std::function<void(const Error&)> observer) {
 // Only the leader's process schedules jobs. The next leader continues from the registry, so nothing
 // is handed over.
 void MasterNode::lead(bool leading) {
+  backups_.reset();
   notices_.reset();
   schedules_.reset();
   scaling_.reset();
@@ -216,7 +234,8 @@ void MasterNode::lead(bool leading) {
   jobs_.reset();
   if (!leading) return;
   jobs_ = std::make_unique<jobs::JobScheduler>(host_, registry_.state(), *master_, job_tuning_);
-  if (!agents_) agents_ = std::make_unique<admin::Client>(host_, std::vector<Endpoint>());
+  if (!agents_)
+    agents_ = std::make_unique<admin::Client>(host_, std::vector{master_->own_endpoint()});
   services_ = std::make_unique<services::ServiceManager>(
       host_, registry_.state(), *master_,
       services::ServiceSurroundings{
@@ -225,14 +244,16 @@ void MasterNode::lead(bool leading) {
           .ask_agent =
               [this](const services::VolumeRequest& request, auto done) {
                 agents_
-                    ->ask_at(request.endpoint, request.change,
-                             admin::answer_time_max(request.change))
+                    ->ask_agent({request.agent, request.endpoint}, request.change,
+                                admin::answer_time_max(request.change))
                     .then([done = std::move(done)](Result<wire::AdminBody> answer) {
                       done(admin::expect<wire::VolumeProgress>(std::move(answer)));
                     });
               }});
   scaling_ = std::make_unique<services::ScalingManager>(host_, registry_.state(), *master_,
                                                         http_.client());
+  backups_ = std::make_unique<BackupScheduler>(host_, registry_.state(), *master_,
+                                               replog::cluster_of(*log_), secret_box_);
   schedules_ = std::make_unique<schedules::ScheduleManager>(host_, registry_.state(), *master_);
   notices_ =
       std::make_unique<notices::NoticeManager>(host_, registry_.state(), *master_, http_.client());
@@ -250,6 +271,7 @@ gateway::MasterParts MasterNode::parts() {
 
 Metrics MasterNode::process_metrics() const {
   Metrics all = host_.metrics();
+  add_certificate_metrics(host_.transport().certificate_expiry(host_.wall_now()), all);
   Metrics own = metrics();
   all.insert(all.end(), std::make_move_iterator(own.begin()), std::make_move_iterator(own.end()));
   return all;
@@ -265,6 +287,7 @@ Metrics MasterNode::metrics() const {
   Metrics of_master = master_->metrics();
   operators_->add_to(of_master);
   add(std::move(of_master));
+  add(relay_->metrics());
   add(digests_->watch().metrics());
   add(keys_->service().metrics());
   if (jobs_) add(jobs_->metrics());
@@ -272,6 +295,7 @@ Metrics MasterNode::metrics() const {
   if (scaling_) add(scaling_->metrics());
   if (schedules_) add(schedules_->metrics());
   if (notices_) add(notices_->metrics());
+  if (backups_) add(backups_->metrics());
   return all;
 }
 

@@ -27,7 +27,14 @@
 #include "services/driver.hpp"
 #include "services/scaling_driver.hpp"
 
+namespace cluster::pki {
+class Service;
+}
+
 namespace cluster::node {
+
+class BackupScheduler;
+class MasterRelay;
 
 // Returns the endpoint at which a process reaches its own listener.
 Endpoint own_endpoint(Endpoint bound);
@@ -47,6 +54,7 @@ struct MasterNodeOptions {
   std::optional<MemberKeeperOptions> keeper;  // None: members are changed by hand.
   Duration offer_timeout{};
   std::uint32_t job_history = 0;
+  std::string secrets_key_file{};
 };
 
 class MasterNode {
@@ -93,6 +101,8 @@ class MasterNode {
   std::unique_ptr<MasterKeys> keys_;
   std::unique_ptr<forming::Keeper> keeper_;
   std::unique_ptr<master::MasterDriver> master_;
+  std::unique_ptr<MasterRelay> relay_;
+  std::unique_ptr<pki::Service> authority_;
   std::unique_ptr<operators::Service> operators_;
   jobs::JobTuning job_tuning_;
   std::unique_ptr<jobs::JobScheduler> jobs_;
@@ -102,6 +112,8 @@ class MasterNode {
   std::unique_ptr<services::ScalingManager> scaling_;
   std::unique_ptr<schedules::ScheduleManager> schedules_;
   std::unique_ptr<notices::NoticeManager> notices_;
+  std::shared_ptr<SecretBox> secret_box_;
+  std::unique_ptr<BackupScheduler> backups_;
   std::function<void(const Error&)> on_failed_;
   std::optional<Error> failure_;
   bool was_removed_ = false;  // The result of the last check.

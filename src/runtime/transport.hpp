@@ -10,10 +10,14 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "cluster/client/certificate_expiry.hpp"
 #include "cluster/result.hpp"
+#include "cluster/tls.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster::runtime {
@@ -27,8 +31,12 @@ enum class Lane : std::uint8_t {
   scheduler = 3,
   admin = 4,
   log_client = 5,
-  logs = 6,     // All logs of a host.
-  forming = 7,  // Nodes that look for a cluster, and members that maintain one.
+  logs = 6,         // All logs of a host.
+  forming = 7,      // Nodes that look for a cluster, and members that maintain one.
+  relay = 8,        // Clients and agents that a master joins.
+  agent_admin = 9,  // As `admin`, but the agent sends its id as the first message.
+  // Newcomers and renewals (src/pki). Each end proves only that it has the key of its certificate.
+  enrollment = 10,
 };
 
 // True for the lanes between members of logs, where small messages overtake large ones.
@@ -44,6 +52,8 @@ struct PeerIdentity {
   bool is_authenticated = true;    // By a certificate. If false, every peer's claims are believed.
   std::vector<std::string> names;  // The certificate's names: "cluster:member:7", "10.0.0.1" ...
   std::vector<NodeId> members;     // The members among these names.
+  std::string
+      unverified{};  // Only on the enrollment lane, which has no names: the PEM certificate.
 
   bool may_be(NodeId member) const {
     return !is_authenticated || std::find(members.begin(), members.end(), member) != members.end();
@@ -77,11 +87,22 @@ class Transport {
   // Opens a session; `on_open` or `on_close` follows, never inside the call. The handler must
   // outlive the session or close it first. An attempt fails after some seconds. If sessions are
   // authenticated, the other end must be `member`; with no `member` it must be a master or, on the
-  // admin lane, any process that may serve at the endpoint's host.
+  // admin lanes, any process that may serve at the endpoint's host.
   virtual SessionId dial(const Endpoint&, Lane, SessionHandler&, NodeId member = {}) = 0;
 
   // Returns the peer of an open session; for any other session, an identity without names.
   virtual const PeerIdentity& peer(SessionId) const = 0;
+
+  virtual bool uses_tls() const { return false; }
+  virtual std::shared_ptr<CertificateSource> certificate_source() const { return nullptr; }
+  // Chooses TLS. Returns false if a kind of security was chosen before.
+  virtual bool use_certificates(const std::shared_ptr<CertificateSource>&) { return false; }
+  virtual std::vector<std::string> own_names() { return {}; }  // Those in our certificate.
+  // Returns the address of this end of an open session; "" if it is not known.
+  virtual std::string local_host(SessionId) const { return {}; }
+
+  // Describes the certificate of this process. None: it has none.
+  virtual std::optional<CertificateExpiry> certificate_expiry(WallTime /*now*/) { return {}; }
 
   // Queues a message. Returns false if the session is closed. A session whose queue exceeds its
   // limit is closed with `overloaded`, because its peer does not read.

@@ -42,7 +42,8 @@ std::vector<MeasuredInstance> ready_instances(const ClusterState& state,
       found.push_back({.task = one.task,
                        .agent = agent->endpoint,
                        .resources = *task->resources,
-                       .port_names = ports});
+                       .port_names = ports,
+                       .agent_id = task->agent});
     }
   }
   return found;
@@ -65,7 +66,7 @@ ScalingManager::ScalingManager(runtime::Host& host, const ClusterState& state,
       state_(state),
       master_(master),
       logger_(host.logger().with_part("scaling")),
-      sources_(host, std::move(http), master.own_token()),
+      sources_(host, std::move(http), master.own_token(), {master.own_endpoint()}),
       alarm_(host.make_alarm([this] { wake(); })) {
   for (const auto& [name, document] : state.documents()) {
     if (const auto service = service_of_document(name)) services_[*service];

@@ -80,8 +80,11 @@ struct ScalingSources::Round {
   }
 };
 
-ScalingSources::ScalingSources(runtime::Host& host, HttpClient http, std::string token)
-    : host_(host), http_(std::move(http)), agents_(host, {}, std::nullopt, std::move(token)) {}
+ScalingSources::ScalingSources(runtime::Host& host, HttpClient http, std::string token,
+                               std::vector<Endpoint> masters)
+    : host_(host),
+      http_(std::move(http)),
+      agents_(host, std::move(masters), std::nullopt, std::move(token)) {}
 
 void ScalingSources::measure(const ScalingSettings& settings,
                              std::vector<MeasuredInstance> instances,
@@ -118,8 +121,10 @@ void ScalingSources::measure(const ScalingSettings& settings,
 }
 
 void ScalingSources::ask_agents(const std::shared_ptr<Round>& round) {
-  std::map<Endpoint, std::unordered_map<TaskId, const MeasuredInstance*>> agents;
-  for (const MeasuredInstance& one : round->instances) agents[one.agent][one.task] = &one;
+  std::map<admin::AgentTarget, std::unordered_map<TaskId, const MeasuredInstance*>> agents;
+  for (const MeasuredInstance& one : round->instances) {
+    agents[{one.agent_id, one.agent}][one.task] = &one;
+  }
   for (auto& [agent, instances] : agents) {
     ++round->open;
     const auto use = [round, instances = std::move(instances)](Result<wire::AdminBody> body) {
@@ -149,7 +154,7 @@ void ScalingSources::ask_agents(const std::shared_ptr<Round>& round) {
       }
       round->close();
     };
-    agents_.ask_at(agent, wire::GetUsage{}, source_patience).then(lifeline_.guard(use));
+    agents_.ask_agent(agent, wire::GetUsage{}, source_patience).then(lifeline_.guard(use));
   }
 }
 

@@ -27,6 +27,7 @@ struct MeasuredInstance {
   Endpoint agent{};       // The agent that runs it, whose machine serves the instance's ports.
   Resources resources{};  // With the ports of the machine.
   std::vector<std::string> port_names{};  // The nth name belongs to the nth port.
+  AgentId agent_id{};
 };
 
 // Turns counters into their growth in each second.
@@ -48,8 +49,10 @@ class ScalingSources {
  public:
   using Done = std::function<void(std::vector<ScalingSample>)>;
 
-  // `http` may be empty. `token` proves to agents that a master asks.
-  ScalingSources(runtime::Host&, HttpClient http, std::string token);
+  // `http` may be empty. `token` proves to agents that a master asks. `masters` relay
+  // to agents that cannot be reached directly.
+  ScalingSources(runtime::Host&, HttpClient http, std::string token,
+                 std::vector<Endpoint> masters = {});
 
   // Calls `done` once with a sample for each rule, after some seconds at most, and perhaps inside
   // this call. Of many instances, only some are asked. `rates` belongs to the service.

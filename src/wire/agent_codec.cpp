@@ -18,6 +18,12 @@ void write_agent_task(agent::AgentTask::Builder out, const FrameworkId& framewor
   write(out.initStatus(), status);
 }
 
+template <class Reader>
+std::optional<CertificateExpiry> read_certificate_expiry(Decoding& decoding, Reader in) {
+  if (!in.hasCertificate()) return std::nullopt;
+  return read_fields<CertificateExpiry>(decoding, in.getCertificate());
+}
+
 AgentTask read_agent_task(Decoding& decoding, agent::AgentTask::Reader in) {
   AgentTask task{.framework = read_id<FrameworkId>(decoding, in.getFramework(), "framework"),
                  .status = read(decoding, in.getStatus())};
@@ -51,6 +57,8 @@ void write_message(agent::AgentMessage::Builder out, const RegisterAgentRequest&
   if (!message.boot.empty()) body.setBoot(to_text(message.boot));
   if (!message.directory.empty()) body.setDirectory(to_text(message.directory));
   if (message.unreached_leader) write(body.initUnreachedLeader(), *message.unreached_leader);
+  if (!message.version.empty()) body.setVersion(to_text(message.version));
+  if (message.certificate) write_fields(body.initCertificate(), *message.certificate);
   body.setRemovesVolumes(message.removes_volumes);
   write_items([&](unsigned n) { return body.initReserved(n); }, message.reserved);
 }
@@ -103,6 +111,7 @@ void write_message(agent::AgentMessage::Builder out, const AgentPing&) { out.set
 void write_message(agent::AgentMessage::Builder out, const AgentPong&) { out.setPong(); }
 void write_message(agent::AgentMessage::Builder out, const AgentCondition& message) {
   auto body = out.initCondition();
+  if (message.certificate) write_fields(body.initCertificate(), *message.certificate);
   if (!message.volumes.empty()) body.setVolumes(to_text(message.volumes));
   write(body.initProblems(list_size(message.problems)), message.problems);
 }
@@ -133,6 +142,8 @@ void write_message(agent::AgentMessage::Builder out, const AccessVerdict& messag
   body.setRefusal(to_text(message.refusal));
   auto removed = body.initRemovedMembers(list_size(message.removed_members));
   for (unsigned i = 0; i < removed.size(); ++i) removed.set(i, message.removed_members[i].value());
+  auto masters = body.initMasters(list_size(message.masters));
+  for (unsigned i = 0; i < masters.size(); ++i) write(masters[i], message.masters[i]);
 }
 
 void write_message(agent::AgentMessage::Builder out, const RemoveAgentVolume& message) {
@@ -142,6 +153,9 @@ void write_message(agent::AgentMessage::Builder out, const VolumeRemoval& messag
   auto body = out.initVolumeRemoval();
   body.setVolume(to_text(message.volume));
   body.setProblem(to_text(message.problem));
+}
+void write_message(agent::AgentMessage::Builder out, const OpenRelay& message) {
+  out.setOpenRelay(message.ticket);
 }
 
 RegisterAgentRequest read_register(Decoding& decoding, agent::RegisterAgentRequest::Reader in) {
@@ -164,6 +178,8 @@ RegisterAgentRequest read_register(Decoding& decoding, agent::RegisterAgentReque
     decoding.fail("the ids of the agent's boot and directory are too long");
   }
   if (in.hasUnreachedLeader()) request.unreached_leader = read(decoding, in.getUnreachedLeader());
+  request.version = from_text(in.getVersion());
+  request.certificate = read_certificate_expiry(decoding, in);
   request.tasks.reserve(in.getTasks().size());
   for (auto task : in.getTasks()) request.tasks.push_back(read_agent_task(decoding, task));
   return request;
@@ -252,7 +268,8 @@ AgentMessage read_agent_message(agent::AgentMessage::Reader in, Decoding& decodi
     case Wire::PONG: return AgentPong{};
     case Wire::CONDITION:
       return AgentCondition{.problems = read(decoding, in.getCondition().getProblems()),
-                            .volumes = from_text(in.getCondition().getVolumes())};
+                            .volumes = from_text(in.getCondition().getVolumes()),
+                            .certificate = read_certificate_expiry(decoding, in.getCondition())};
     case Wire::EXECUTOR_MESSAGE: return read_executor_message(decoding, in.getExecutorMessage());
     case Wire::ACCESS_QUESTION: return read_access_query(decoding, in.getAccessQuestion());
     case Wire::ACCESS_VERDICT: {
@@ -262,8 +279,12 @@ AgentMessage read_agent_message(agent::AgentMessage::Reader in, Decoding& decodi
       for (const std::uint64_t id : in.getAccessVerdict().getRemovedMembers()) {
         verdict.removed_members.emplace_back(id);
       }
+      for (const auto master : in.getAccessVerdict().getMasters()) {
+        verdict.masters.push_back(read(decoding, master));
+      }
       return verdict;
     }
+    case Wire::OPEN_RELAY: return OpenRelay{.ticket = in.getOpenRelay()};
     case Wire::REMOVE_VOLUME: return RemoveAgentVolume{.volume = from_text(in.getRemoveVolume())};
     case Wire::VOLUME_REMOVAL:
       return VolumeRemoval{.volume = from_text(in.getVolumeRemoval().getVolume()),

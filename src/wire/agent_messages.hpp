@@ -27,6 +27,7 @@
 
 #include "base/compiled_variant.hpp"
 #include "base/task/task_needs.hpp"
+#include "cluster/client/certificate_expiry.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task.hpp"
@@ -66,6 +67,8 @@ struct RegisterAgentRequest {
   std::string directory{};
   // A master has named this leader, and the agent could not connect to it.
   std::optional<Endpoint> unreached_leader{};
+  std::string version{};  // That of its program. Empty: unknown.
+  std::optional<CertificateExpiry> certificate{};
   friend bool operator==(const RegisterAgentRequest&, const RegisterAgentRequest&) = default;
 };
 
@@ -136,6 +139,7 @@ struct AgentUpdateAck {
 struct AgentCondition {
   std::vector<AgentProblem> problems;
   std::string volumes{};  // As in the registration. Also sent when this changes.
+  std::optional<CertificateExpiry> certificate{};  // The same.
   friend bool operator==(const AgentCondition&, const AgentCondition&) = default;
 };
 
@@ -165,6 +169,7 @@ struct AccessVerdict {
   bool is_enforced = false;  // False: there is no grant, so everybody may do everything.
   std::string refusal;       // Names the missing right; empty: it is allowed.
   std::vector<NodeId> removed_members{};  // Only without an id: former masters, sorted.
+  std::vector<Endpoint> masters{};        // Only without an id: the current ones.
   friend bool operator==(const AccessVerdict&, const AccessVerdict&) = default;
 };
 
@@ -180,6 +185,14 @@ struct VolumeRemoval {
   friend bool operator==(const VolumeRemoval&, const VolumeRemoval&) = default;
 };
 
+// The agent opens a session on this master's relay lane and shows the ticket there
+// (admin/relay/messages.hpp). Only agents that report `feature_relay` know it.
+struct OpenRelay {
+  std::uint64_t ticket = 0;
+  friend bool operator==(const OpenRelay&, const OpenRelay&) = default;
+};
+inline constexpr const char* feature_relay = "relay";
+
 struct AgentPing {
   friend bool operator==(const AgentPing&, const AgentPing&) = default;
 };
@@ -190,7 +203,8 @@ struct AgentPong {
 struct AgentMessageTypes
     : TypeList<RegisterAgentRequest, AgentRegistered, AgentRefused, AgentRedirect, RunTask,
                KillAgentTask, AgentUpdate, AgentUpdateAck, AgentPing, AgentPong, AgentCondition,
-               AgentExecutorMessage, AccessQuery, AccessVerdict, RemoveAgentVolume, VolumeRemoval> {
+               AgentExecutorMessage, AccessQuery, AccessVerdict, RemoveAgentVolume, VolumeRemoval,
+               OpenRelay> {
   static VariantKinds kinds();
 };
 using AgentMessage = CompiledVariant<AgentMessageTypes>;

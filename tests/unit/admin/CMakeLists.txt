@@ -1,1 +1,1 @@
-cluster_test(unit_admin SOURCES *.cpp LINK cluster::admin cluster::net)
+cluster_test(unit_admin SOURCES *.cpp LINK cluster::admin cluster::net cluster_sim)

@@ -80,6 +80,19 @@ struct World {
 
 }  // namespace
 
+TEST_CASE("an agent of an earlier version is asked directly", "[node][admin_client]") {
+  World world;
+  FakeMaster old(world.host, [](const auto&) { return wire::Done{}; });
+  admin::Client client(world.host, {old.endpoint});
+
+  CHECK(client.ask_agent({AgentId("a"), old.endpoint}, wire::GetUsage{}, seconds(20)).get());
+  const auto away =
+      client.ask_agent({AgentId("b"), deserted(world.host)}, wire::GetUsage{}, seconds(20)).get();
+
+  REQUIRE_FALSE(away);
+  CHECK_THAT(away.error().context, Catch::Contains("cannot relay; upgrade it"));
+}
+
 TEST_CASE("a redirect leads to the leader, and the next question goes there at once",
           "[node][admin_client]") {
   World world;

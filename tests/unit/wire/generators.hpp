@@ -62,9 +62,13 @@ class Generator : public AdminGenerator {
                               .task = optional_id<TaskId>(),
                               .reader = optional_id<TaskId>(),
                               .volume = text()},
-            wire::AccessVerdict{.id = number(), .is_enforced = coin(), .refusal = text()},
+            wire::AccessVerdict{
+                .id = number(), .is_enforced = coin(), .refusal = text(), .masters = list([&] {
+                                                                            return endpoint();
+                                                                          })},
             wire::RemoveAgentVolume{.volume = text()},
-            wire::VolumeRemoval{.volume = text(), .problem = text()}};
+            wire::VolumeRemoval{.volume = text(), .problem = text()},
+            wire::OpenRelay{.ticket = number()}};
   }
 
   std::vector<wire::SchedulerMessage> scheduler_messages() {

@@ -1,0 +1,32 @@
+#include "node/master_relay.hpp"
+
+namespace cluster::node {
+namespace {
+
+// Agents find a new leader within this time. Until then, clients are told to try again.
+constexpr Duration agents_return_within = std::chrono::seconds(3);
+
+}  // namespace
+
+MasterRelay::MasterRelay(runtime::Host& host, runtime::ListenerId listener,
+                         master::MasterDriver& master)
+    : master_(master), hub_(host, listener, [this](const AgentId& agent, relay::Ticket ticket) {
+        invite(agent, ticket);
+      }) {
+  master_.on_leading(lifeline_.guard([this, &host](bool) { leading_since_ = host.now(); }));
+}
+
+void MasterRelay::invite(const AgentId& agent, relay::Ticket ticket) {
+  master_.act(lifeline_.guard(
+      [this, agent, ticket](master::Timestamp at, master::Core* core, master::Effects& effects) {
+        if (core == nullptr) return hub_.refuse(ticket, relay::Redirect{master_.leader()});
+        const auto sent = core->open_relay(agent, wire::OpenRelay{ticket.value()}, effects);
+        if (sent) return;
+        Error why = sent.error();
+        const bool is_new_leader = at.now < leading_since_ + agents_return_within;
+        if (why.code == Errc::unreachable && is_new_leader) why.code = Errc::no_leader;
+        hub_.refuse(ticket, relay::Closed{why});
+      }));
+}
+
+}  // namespace cluster::node

@@ -1,0 +1,25 @@
+// Connects the relay (admin/relay/hub.hpp) to a master, which invites agents over their own
+// connections. Node thread only.
+#pragma once
+
+#include "admin/relay/hub.hpp"
+#include "master/driver.hpp"
+
+namespace cluster::node {
+
+class MasterRelay {
+ public:
+  MasterRelay(runtime::Host&, runtime::ListenerId, master::MasterDriver&);
+
+  Metrics metrics() const { return hub_.metrics(); }
+
+ private:
+  void invite(const AgentId&, relay::Ticket);
+
+  master::MasterDriver& master_;
+  relay::Hub hub_;
+  Time leading_since_{};
+  runtime::Lifeline lifeline_;
+};
+
+}  // namespace cluster::node
