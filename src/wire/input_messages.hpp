@@ -23,7 +23,7 @@ struct PutUploadChunk {
 enum class InputKind : std::uint8_t {
   upload = 0,   // The chunk with the checksum `name`.
   results = 1,  // The results of the stage `name`, from the task with the index `first` on.
-  outputs = 2,  // No data; fails with `not_found` if the outputs of the task `name` are lost.
+  outputs = 2,  // "ID HOST:PORT" of the agent with the outputs of task `name`, or `not_found`.
 };
 constexpr InputKind last_value(InputKind) { return InputKind::outputs; }
 

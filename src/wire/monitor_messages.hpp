@@ -75,7 +75,8 @@ struct ChangeVolume {
   std::uint64_t move = 0;  // Its number. Requests of earlier moves have no effect.
   std::string other{};
   Duration wait{};
-  CLUSTER_FIELDS(name, action, move, other, wait)
+  std::string other_agent{};  // The id of the agent whose address is `other`.
+  CLUSTER_FIELDS(name, action, move, other, wait, other_agent)
   friend bool operator==(const ChangeVolume&, const ChangeVolume&) = default;
 };
 struct VolumeProgress {
@@ -111,8 +112,9 @@ struct NameRows {
 // Asks an agent for the digest that the name of an image means now. The response is ImageDigest.
 struct ResolveImage {
   std::string image;
-  std::string task{};  // Asks instead for the digest that this running task of a job uses.
-  CLUSTER_FIELDS(image, task)
+  std::string task{};   // Asks instead for the digest that this running task of a job uses.
+  Bytes credentials{};  // The value of `rules::registry_secret`; empty: there is none.
+  CLUSTER_FIELDS(image, task, credentials)
   friend bool operator==(const ResolveImage&, const ResolveImage&) = default;
 };
 struct ImageDigest {

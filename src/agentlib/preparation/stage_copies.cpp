@@ -39,7 +39,8 @@ bool may_pass(Errc code) { return code == Errc::unreachable || code == Errc::ove
 // The answer to a request that is under way.
 class AgentAnswer {
  public:
-  AgentAnswer(const AskAgent& ask, const std::optional<Endpoint>& agent, wire::AdminBody request) {
+  AgentAnswer(const AskAgent& ask, const std::optional<admin::AgentTarget>& agent,
+              wire::AdminBody request) {
     ask(agent, std::move(request), response_.receiver());
   }
 
@@ -122,7 +123,8 @@ class StageCopy {
       if (from_.agent.empty()) return Error{Errc::not_found, outputs_unavailable};
       auto agent = parse_endpoint(from_.agent);
       if (!agent) return std::move(agent).error();
-      agent_ = *std::move(agent);
+      agent_ = {AgentId(), *std::move(agent)};
+      if (options_.needs_agent_id && !locate()) return Error{Errc::not_found, outputs_unavailable};
     }
     auto give_up_at = Clock::now() + options_.patience;
     auto pause = options_.pause;
@@ -130,13 +132,19 @@ class StageCopy {
     for (;;) {
       received_ = 0;
       auto copied = attempt();
+      // Behind NAT, the address may have led to an agent that does not have the files.
+      const bool is_unverified =
+          !copied && !may_pass(copied.error().code) && received_ == 0 && agent_ && !agent_->id;
+      if (is_unverified && locate() && agent_->id) continue;
       if (copied || !may_pass(copied.error().code)) return copied;
       // An agent that is busy, or has sent more than before, is there.
       if (received_ > most || copied.error().code == Errc::overloaded) {
         most = std::max(most, received_);
         give_up_at = Clock::now() + options_.patience;
       }
-      if (is_lost()) return Error{Errc::not_found, outputs_unavailable};
+      const auto tried = agent_;
+      if (!locate()) return Error{Errc::not_found, outputs_unavailable};
+      if (agent_ != tried) continue;
       if (Clock::now() + pause >= give_up_at) return copied;
       call_.on_progress("waits for the files of task " + from_.task + ": " +
                         copied.error().context);
@@ -146,13 +154,19 @@ class StageCopy {
   }
 
  private:
-  bool is_lost() const {
-    if (!options_.ask_masters || !agent_) return false;
+  // Asks the masters for the id and the current address of the source's agent, which also opens the
+  // relay to it. Returns false if its files are lost.
+  bool locate() {
+    if (!options_.ask_masters || !agent_) return true;
     const auto known = read_task_input(
         options_.ask_masters,
         {.task = request_.task.task.value(), .kind = wire::InputKind::outputs, .name = from_.task},
         call_.cancel);
-    return !known && known.error().code == Errc::not_found;
+    if (!known) return known.error().code != Errc::not_found;
+    const std::size_t space = known->find(' ');
+    const auto endpoint = parse_endpoint(known->substr(space + 1));
+    if (endpoint) agent_ = {AgentId(known->substr(0, space)), *endpoint};
+    return true;
   }
 
   // Returns false if it was cancelled.
@@ -262,7 +276,7 @@ class StageCopy {
   const StageCopyRequest& request_;
   const StageFiles& from_;
   const PrepareCall& call_;
-  std::optional<Endpoint> agent_;  // None: this agent has the files.
+  std::optional<admin::AgentTarget> agent_;  // None: this agent has the files.
   bool has_begun_ = false;
   std::uint64_t received_ = 0;  // In this attempt.
 };

@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 
+#include "admin/agent_target.hpp"
 #include "cluster/agent_extensions.hpp"
 #include "cluster/task_settings.hpp"
 #include "cluster/types.hpp"
@@ -21,10 +22,11 @@
 
 namespace cluster::agentlib {
 
-// Sends a request to the agent at this endpoint; none: to this agent. Returns at once. `on_answer`
+// Sends a request to another agent; none: to this agent. Returns at once. `on_answer`
 // may be called on any thread, and never is if this agent ends before.
-using AskAgent = std::function<void(const std::optional<Endpoint>& agent, wire::AdminBody request,
-                                    std::function<void(Result<wire::AdminBody>)> on_answer)>;
+using AskAgent =
+    std::function<void(const std::optional<admin::AgentTarget>& agent, wire::AdminBody request,
+                       std::function<void(Result<wire::AdminBody>)> on_answer)>;
 
 // The same for the leading master.
 using AskMasters = std::function<void(wire::AdminBody request,
@@ -38,7 +40,8 @@ struct StageCopyOptions {
   std::chrono::steady_clock::duration patience = std::chrono::minutes(5);
   // The first pause before that. It doubles up to ten times as much.
   std::chrono::steady_clock::duration pause = std::chrono::seconds(1);
-  AskMasters ask_masters{};  // None: there are no masters.
+  AskMasters ask_masters{};     // None: there are no masters.
+  bool needs_agent_id = false;  // The certificates of other agents have no addresses.
 };
 
 struct StageCopyRequest {

@@ -83,7 +83,7 @@ void VolumeArrivals::fetch(const wire::ChangeVolume& request) {
   if (!from) return end(volume, from.error());
   const bool is_last = request.action == wire::VolumeAction::fetch_rest;
   disk_.copy(
-      volume, *from, is_last,
+      volume, {AgentId(request.other_agent), *from}, is_last,
       lifeline_.guard([this, volume, is_last, move = request.move](Result<void> copied) {
         const bool is_unused = !copied && copied.error().code == volume_is_unused;
         if (!copied && !is_unused) return end(volume, std::move(copied));

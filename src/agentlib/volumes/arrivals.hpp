@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/agent_target.hpp"
 #include "runtime/host.hpp"
 #include "wire/monitor_messages.hpp"
 
@@ -48,7 +49,8 @@ class ArrivalDisk {
                          std::function<void(Result<ArrivalNote>)> done) = 0;
   virtual void write_note(const std::string& volume, ArrivalNote, Done done) = 0;
   // Brings the copy up to date. With `is_last`, this fails if a task uses the volume there.
-  virtual void copy(const std::string& volume, const Endpoint& from, bool is_last, Done done) = 0;
+  virtual void copy(const std::string& volume, const admin::AgentTarget& from, bool is_last,
+                    Done done) = 0;
   virtual void cancel_copy(const std::string& volume) = 0;  // It then fails soon.
   // Fails with `not_found` if there is no copy.
   virtual void find_copy(const std::string& volume, Done done) = 0;

@@ -17,7 +17,7 @@ std::string first_complaint(const std::string& errors) {
 }  // namespace
 
 ExecBridge::ExecBridge(runtime::Host& host, TaskCommands& commands, AskAgent ask, TaskEntry own,
-                       Endpoint agent, wire::StartExec other, Done done)
+                       admin::AgentTarget agent, wire::StartExec other, Done done)
     : host_(host),
       commands_(commands),
       ask_(std::move(ask)),

@@ -19,7 +19,7 @@ class ExecBridge {
 
   // Starts both commands, the other agent's first. Calls `done` once, never inside this call, when
   // this agent's command has ended or a connection is lost; `done` may destroy this object.
-  ExecBridge(runtime::Host&, TaskCommands&, AskAgent ask, TaskEntry here, Endpoint agent,
+  ExecBridge(runtime::Host&, TaskCommands&, AskAgent ask, TaskEntry here, admin::AgentTarget agent,
              wire::StartExec there, Done done);
   ExecBridge(const ExecBridge&) = delete;
   ExecBridge& operator=(const ExecBridge&) = delete;
@@ -46,7 +46,7 @@ class ExecBridge {
   runtime::Host& host_;
   TaskCommands& commands_;
   const AskAgent ask_;
-  const Endpoint agent_;
+  const admin::AgentTarget agent_;
   Done done_;
   std::array<Command, 2> sides_;
   std::unique_ptr<runtime::Alarm> alarm_;

@@ -239,7 +239,8 @@ void VolumeCopies::write_note(const std::string& volume, ArrivalNote note, Done 
       std::move(done));
 }
 
-void VolumeCopies::copy(const std::string& volume, const Endpoint& from, bool is_last, Done done) {
+void VolumeCopies::copy(const std::string& volume, const admin::AgentTarget& from, bool is_last,
+                        Done done) {
   Transfer& transfer = transfers_[volume];
   transfer.done = std::move(done);
   const std::string name = name_of_incoming(volume);

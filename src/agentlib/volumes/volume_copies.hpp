@@ -65,7 +65,7 @@ class VolumeCopies final : private ArrivalDisk {
 
   void read_note(const std::string&, std::function<void(Result<ArrivalNote>)>) override;
   void write_note(const std::string&, ArrivalNote, Done) override;
-  void copy(const std::string&, const Endpoint& from, bool is_last, Done) override;
+  void copy(const std::string&, const admin::AgentTarget& from, bool is_last, Done) override;
   void cancel_copy(const std::string&) override;
   void find_copy(const std::string&, Done) override;
   void take_copy(const std::string&, Done) override;

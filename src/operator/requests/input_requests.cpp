@@ -124,7 +124,9 @@ wire::AdminBody availability_of(const ClusterState& state, const JobRecord& job,
   const JobTask& source = job.tasks[ref->stage][ref->index];
   if (source.attempt != ref->attempt || !registry::has_reachable_outputs(state, source))
     return failure(Errc::not_found, outputs_unavailable);
-  return wire::LogChunk{.data = {}, .ended = true};
+  const AgentRecord& agent = *state.find(source.output->agent);
+  return wire::LogChunk{.data = Bytes(agent.id.value() + " " + to_string(agent.endpoint)),
+                        .ended = true};
 }
 
 void read_task_input(const Call& call, const wire::ReadTaskInput& read) {

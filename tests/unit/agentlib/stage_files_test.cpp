@@ -35,10 +35,10 @@ class PlayedAgent {
   }
 
   AskAgent asker() {
-    return [this](const std::optional<Endpoint>& agent, const wire::AdminBody& request,
+    return [this](const std::optional<admin::AgentTarget>& agent, const wire::AdminBody& request,
                   const std::function<void(Result<wire::AdminBody>)>& on_answer) {
       std::lock_guard lock(mutex_);
-      asked_ = agent;
+      asked_ = agent ? std::optional(agent->endpoint) : std::nullopt;
       on_answer(answer(request));
     };
   }
