@@ -1,10 +1,13 @@
 #include "cluster/node.hpp"
 
+#include "bindings/c/client.hpp"
+#include "bindings/c/enrollment.hpp"
 #include "bindings/c/handles.hpp"
 #include "bindings/c/machine.hpp"
 #include "bindings/c/options.hpp"
 #include "bindings/c/sim.hpp"
 #include "bindings/c/tasks.hpp"
+#include "bindings/c/web.hpp"
 #include "cluster/types.hpp"
 
 using namespace cluster;
@@ -14,6 +17,7 @@ struct cluster_node {
   std::shared_ptr<Queue> queue;
   cluster_registry registry;  // The node's registry. It outlives the node, whose calls may use it.
   std::optional<Node> node;
+  std::string web_url;
 };
 
 namespace {
@@ -66,7 +70,7 @@ Result<Formation> formation_of(const cluster_node_options& given) {
   return Formation::expect(given.founders, *std::move(discovery), text(given.secret));
 }
 
-Result<NodeOptions> options_of(const cluster_node_options* given) {
+Result<NodeOptions> options_of(const cluster_node_options* given, bool is_managed) {
   if (given == nullptr) return Error{Errc::invalid_argument, "the node's options are NULL"};
   auto known = taken(given, cluster_node_options CLUSTER_NODE_OPTIONS_INIT, "cluster_node_options");
   if (!known) return std::move(known).error();
@@ -92,6 +96,19 @@ Result<NodeOptions> options_of(const cluster_node_options* given) {
     if (!agent) return std::move(agent).error();
     options.agent = *std::move(agent);
   }
+  if (known->web != nullptr) {
+    if (!options.is_member) return Error{Errc::invalid_argument, "only a member serves the web UI"};
+    auto web = taken_web(known->web, is_managed);
+    if (!web) return std::move(web).error();
+    options.gateway = web_gateway(*std::move(web));
+  }
+  auto enrollment = taken_enrollment(known->enrollment);
+  if (!enrollment) return std::move(enrollment).error();
+  options.enrollment = *std::move(enrollment);
+  if (options.enrollment && !is_managed) {
+    return Error{Errc::invalid_argument,
+                 "an enrollment needs a real runtime with the option `managed`"};
+  }
   auto log = taken_log_limits(known->log);
   if (!log) return std::move(log).error();
   options.log = *std::move(log);
@@ -107,6 +124,7 @@ Result<void> number_founders(NodeOptions& options) {
   const Formation formation = std::exchange(options.formation, {});
   options.leads_tasks = false;
   options.opens_socket = false;
+  options.gateway = nullptr;
   if (const auto* join = std::get_if<Formation::Join>(&formation.way)) {
     options.log.join = join->token;
     return {};
@@ -182,17 +200,22 @@ int32_t cluster_node_open(cluster_runtime* runtime, const cluster_node_options* 
                           cluster_node** out) {
   if (out == nullptr) return refuse(Errc::invalid_argument, "`out` is NULL");
   if (auto code = refusal_of(runtime)) return code;
-  auto options = options_of(given);
+  auto options = options_of(given, runtime->is_managed);
   if (!options) return refuse(options.error());
   if (runtime->node != nullptr) {
     if (auto numbered = number_founders(*options); !numbered) return refuse(numbered.error());
     set_snapshots(options->log, *runtime);
   }
+  const std::shared_ptr<Gateway> web = options->gateway;
   auto node = Node::open(*runtime->runtime, *std::move(options));
   if (!node) return refuse(node.error());
   auto handle = std::make_unique<cluster_node>();
   handle->queue = runtime->queue;
   handle->node = *std::move(node);
+  if (web) {
+    const bool has_tls = taken_web(given->web, runtime->is_managed)->tls.has_value();
+    handle->web_url = (has_tls ? "https://" : "http://") + to_string(gateway_endpoint(*web));
+  }
   if (handle->node->has_registry()) {
     set_registry(handle->registry, runtime->queue, handle->node->registry());
   }
@@ -208,6 +231,13 @@ void cluster_node_close(cluster_node* node) {
 
 cluster_registry* cluster_node_registry(cluster_node* node) {
   return is_usable(node) && node->node->has_registry() ? &node->registry : nullptr;
+}
+
+int32_t cluster_node_client(cluster_node* node, cluster_client** out) {
+  if (auto code = refusal_of(node)) return code;
+  if (out == nullptr) return refuse(Errc::invalid_argument, "`out` is NULL");
+  *out = client_handle(node->queue, node->node->client());
+  return CLUSTER_OK;
 }
 
 int32_t cluster_node_read_status(cluster_node* node, uint64_t tag) {
@@ -285,6 +315,10 @@ size_t cluster_node_masters(cluster_node* node, char* to, size_t capacity) {
     masters += to_string(master);
   }
   return give_text(masters, to, capacity);
+}
+
+size_t cluster_node_web_url(cluster_node* node, char* to, size_t capacity) {
+  return is_usable(node) ? give_text(node->web_url, to, capacity) : 0;
 }
 
 size_t cluster_node_metrics(cluster_node* node, char* to, size_t capacity) {

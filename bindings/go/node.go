@@ -41,6 +41,11 @@ type NodeOptions struct {
 	SecretsKeyFile string
 	// For requests that tools make through the socket of a node that is no member. Empty: none.
 	Token string
+	// Serves the web UI, on members only. Nil: no HTTP.
+	Web *WebOptions
+	// Creates or joins a cluster that has its own CA, instead of Founders or Join. The first OpenNode
+	// with a token waits for the masters.
+	Enrollment *Enrollment
 }
 
 // AgentOptions are the settings for running tasks on this machine.
@@ -116,6 +121,7 @@ func (s NodeStatus) String() string {
 type Node struct {
 	part
 	registry  *Registry
+	client    *connection   // Opened by the first call of Client.
 	failed    chan struct{} // Closed when the node has failed for good.
 	err       error         // Set before `failed` is closed.
 	stopAsked chan bool
@@ -171,6 +177,12 @@ func (o *NodeOptions) in(memory *arena) *C.cluster_node_options {
 	given.version = memory.chars(o.Version)
 	given.secrets_key_file = memory.chars(o.SecretsKeyFile)
 	given.token = memory.chars(o.Token)
+	if o.Enrollment != nil {
+		given.enrollment = o.Enrollment.in(memory)
+	}
+	if o.Web != nil {
+		given.web = o.Web.in(memory)
+	}
 	if o.Agent != nil {
 		given.agent = o.Agent.in(memory)
 	}

@@ -55,7 +55,8 @@ struct GatewayOptions {
   Endpoint advertise{};
   // None: plain text, so tokens can be read on the way, and whoever reaches the port can run
   // programs until there are permissions. With TLS, clients must show a certificate of the
-  // cluster's authority.
+  // cluster's authority. `Tls{}` uses the runtime's certificates, such as those of an enrolled
+  // node.
   std::optional<Tls> tls{};
   // With TLS: false also admits clients without a certificate, such as browsers. They need a token
   // or a login, and permissions.
@@ -66,7 +67,7 @@ struct GatewayOptions {
   // If another process listens there, the node works without a gateway and logs a warning.
   bool may_be_taken = false;
   std::optional<OidcProvider> oidc{};  // Masters only.
-  // Masters only: reads a job file that somebody submits in the web UI. None: nobody can. It is
+  // Masters only: replaces the library's parser for job files that arrive over HTTP. It is
   // called on a background thread, for one file at a time.
   std::function<Result<wire::DeployRequest>(std::string_view text)> read_job{};
   // Replaces `read_job` for files whose parameters get values, by name.
@@ -77,7 +78,15 @@ struct GatewayOptions {
 
 // For `NodeOptions::gateway` of one node, which is a member.
 std::shared_ptr<Gateway> mesos_gateway(GatewayOptions options = {});
+// The same with only the web UI, its API and the metrics. A program that needs no more may link
+// `cluster::gateway_base`, which does not use libprotobuf.
+std::shared_ptr<Gateway> web_gateway(GatewayOptions options = {});
+// Returns where the gateway listens while its node is open, with the port that 0 has selected.
+Endpoint gateway_endpoint(const Gateway&);
 // For `NodeOptions::agent_gateway` of one node with an agent. Mesos' clients expect port 5051.
 std::shared_ptr<AgentGateway> mesos_agent_gateway(GatewayOptions options);
+
+// Returns the OpenAPI 3.1 document that a master's gateway serves at /cluster/v1/openapi.json.
+const std::string& openapi_document();
 
 }  // namespace cluster

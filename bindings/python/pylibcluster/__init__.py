@@ -12,11 +12,17 @@ The package is built for asyncio: every object belongs to the event loop that wa
 `Runtime` was made. Programs without an event loop use `cluster.Blocking`. The package installs no
 signal handlers and prints nothing. Calls that wait release the GIL.
 """
+from pylibcluster import api
+from pylibcluster._allocator import Allocation, Allocator, ClaimRefusal, RoleUse
 from pylibcluster._blocking import Blocking
+from pylibcluster._client import Client
 from pylibcluster._cluster import Cluster, ClusterOptions
-from pylibcluster._errors import (Cancelled, Closed, ClusterError, Fenced, InvalidArgument,
-                                  NoLeader, NotFound, Overloaded, StorageFailed, TimedOut, TooLarge,
-                                  Truncated, Unsupported, WrongCluster)
+from pylibcluster._connection import Stream
+from pylibcluster._enrollment import Enrollment, login
+from pylibcluster._errors import (AlreadyExists, Cancelled, Closed, ClusterError, Conflict, Fenced,
+                                  InvalidArgument, NoLeader, NotFound, Overloaded, PermissionDenied,
+                                  StorageFailed, TimedOut, TooLarge, Truncated, Unsupported,
+                                  WrongCluster)
 from pylibcluster._events import EventBatch, EventStream, RowChange
 from pylibcluster._executor import ExecutorEvent, Kill, Launch, Shutdown, TaskExecutor
 from pylibcluster._link import RemoteTraceback
@@ -31,13 +37,16 @@ from pylibcluster._runtime import Runtime
 from pylibcluster._scheduler import (Disconnected, Message, Offer, Refused, Rescinded, Scheduler,
                                      SchedulerEvent, SchedulerOptions, Subscribed, Task,
                                      TaskOptions, TaskUpdate)
+from pylibcluster._web import OidcProvider, WebOptions
 from pylibcluster._work import (Piece, PieceOwner, Work, WorkKind, WorkMember, WorkOptions,
                                 WorkSpec, WorkStatus, piece_of)
+from pylibcluster.api import JobSpec
 
 __all__ = [
+    "Allocation", "Allocator", "ClaimRefusal", "OidcProvider", "RoleUse", "WebOptions",
     "AgentOptions", "Batch", "Blocking", "Cancelled", "Change", "Closed", "Cluster", "ClusterError",
-    "ClusterOptions", "Compare",
-    "Counter", "Delete", "Disconnected", "Entry", "EventBatch", "EventStream", "ExecutorEvent", "Fence", "Fenced",
+    "AlreadyExists", "Client", "ClusterOptions", "Compare", "Conflict", "JobSpec", "PermissionDenied", "Stream",
+    "Counter", "Delete", "Disconnected", "Enrollment", "Entry", "EventBatch", "EventStream", "ExecutorEvent", "Fence", "Fenced",
     "InvalidArgument", "KeyValue", "Kill", "Launch", "Leadership", "LeaseLost", "Lock", "Log",
     "Member", "Message", "NoLeader", "Node", "NodeStatus", "NotFound",
     "Offer", "OtherMember", "Overloaded", "Piece", "PieceOwner", "Progress", "Put", "RangeResult", "Read",
@@ -45,6 +54,6 @@ __all__ = [
     "SchedulerOptions", "Shutdown", "StateMachine", "Status", "StorageFailed", "Subscribed", "Task",
     "TaskExecutor", "TaskOptions", "TaskUpdate", "TimedOut", "TooLarge", "TransactionResult", "Truncated", "Turn", "Unsupported",
     "Watch", "Work", "WorkKind", "WorkMember", "WorkOptions", "WorkSpec", "WorkStatus",
-    "WorkerFailed", "WrongCluster", "piece_of", "ticks", "until_answered"]
+    "WorkerFailed", "WrongCluster", "api", "login", "piece_of", "ticks", "until_answered"]
 
-show_fields({name: globals()[name] for name in __all__})
+show_fields({name: globals()[name] for name in __all__ if name != "JobSpec"})

@@ -7,6 +7,9 @@ from dataclasses import dataclass
 from types import TracebackType
 from typing import Any, Self, Sequence, Unpack
 
+from pylibcluster._client import Client
+from pylibcluster._connection import Connection
+from pylibcluster._enrollment import Enrollment, enrollment_options
 from pylibcluster._errors import Closed, ClusterError, InvalidArgument, Unsupported
 from pylibcluster._library import Arguments, check, ffi, lib, listed, text
 from pylibcluster._log import log_times, roles
@@ -15,6 +18,7 @@ from pylibcluster._registry import Registry
 from pylibcluster._runtime import Event, Guard, Opening, Part, Runtime, opening
 from pylibcluster._scheduler import (Scheduler, SchedulerOptions, Task, TaskOptions, TaskUpdate,
                                      fill_task, new_id, update_of)
+from pylibcluster._web import WebOptions, web_options
 from pylibcluster._work import Work, WorkOptions
 
 
@@ -104,6 +108,7 @@ class Node(Part):
         self._runtime = runtime
         self._node: Any = None
         self._registry: Registry | None = None
+        self._connection: Connection | None = None
         self._guard: Guard | None = None
         self._failure: asyncio.Future[ClusterError] = runtime._loop.create_future()
         self._stop: asyncio.Future[bool] = runtime._loop.create_future()
@@ -118,7 +123,8 @@ class Node(Part):
                    agent: AgentOptions | None = None, is_member: bool = True,
                    leads_tasks: bool = True, opens_socket: bool = True, version: str | None = None,
                    request_timeout: float | None = None, election_timeout: float | None = None,
-                   secrets_key_file: str | None = None, token: str | None = None) -> Node:
+                   secrets_key_file: str | None = None, token: str | None = None,
+                   web: WebOptions | str | None = None, enrollment: Enrollment | None = None) -> Node:
         """Opens a node without waiting for the cluster. Calls to the registry wait until there is a
         leader.
 
@@ -126,11 +132,12 @@ class Node(Part):
         a cluster of its own. With `founders=3`, a `discovery` (addresses, "file:PATH",
         "dns:NAME:PORT" or "exec:COMMAND") and a `secret` of at least 16 bytes, it founds a cluster
         together with others that have the same settings. With `join`, it joins by a token that a
-        member issued for this address.
+        member issued for this address. `enrollment` replaces these in a cluster that has its own CA;
+        the first call with a token waits for the masters.
 
         `secrets_key_file` is the path of the key that encrypts secrets for tasks, the same for all
         members. `token` is for requests that tools make through the socket of a node that is no
-        member.
+        member. `web` serves the web UI at an address, "127.0.0.1:5050".
         """
         node = cls(runtime)
         arguments = Arguments()
@@ -145,6 +152,8 @@ class Node(Part):
         options.secrets_key_file = arguments.chars(secrets_key_file)
         options.token = arguments.chars(token)
         options.agent = ffi.NULL if agent is None else _agent_options(arguments, agent)
+        options.web = ffi.NULL if web is None else web_options(arguments, web)
+        options.enrollment = ffi.NULL if enrollment is None else enrollment_options(arguments, enrollment)
         options.log = arguments.struct("cluster_log_options")
         log_times(options.log, request_timeout, election_timeout)
 
@@ -161,7 +170,7 @@ class Node(Part):
         try:
             await runtime._open(node, open_it)
         except InvalidArgument as failure:
-            if not founders and not join:
+            if not founders and not join and not enrollment:
                 failure.add_note("An empty directory becomes a member's by `founders` or `join`.")
             raise
         return node
@@ -184,6 +193,17 @@ class Node(Part):
             raise Unsupported("an agent that is no member has no registry; take one by "
                               "Registry.connect", code=16, name="unsupported")
         return self._registry
+
+    def client(self) -> Client:
+        """Returns a client of this node's cluster, with the node's permissions. Its calls wait for
+        the cluster to form, for at most a minute. The node closes it."""
+        if self._connection is None:
+            if self._closing is not None or self._runtime._closing is not None:
+                raise Closed("the node was closed", name="closed")
+            out = ffi.new("cluster_client**")
+            check(lib.cluster_node_client(self._handle(), out))
+            self._connection = Connection(self._runtime, out[0])
+        return Client(self._connection)
 
     async def status(self) -> NodeStatus:
         status: NodeStatus = await self._runtime._ask_for(_status, lib.cluster_node_read_status,
@@ -290,6 +310,10 @@ class Node(Part):
         text is empty until the cluster has formed."""
         return self._text(lib.cluster_node_masters)
 
+    def web_url(self) -> str:
+        """Returns where the web UI listens, "http://127.0.0.1:5050", or "" without `web`."""
+        return self._text(lib.cluster_node_web_url)
+
     def metrics(self) -> str:
         """Returns the metrics in Prometheus' text format."""
         return self._text(lib.cluster_node_metrics)
@@ -307,6 +331,8 @@ class Node(Part):
         await self._runtime._ask(lib.cluster_node_leave, self._handle(), arguments.call(timeout))
 
     async def _close_handle(self) -> None:
+        if self._connection is not None:
+            await self._connection.close()
         if self._registry is not None:
             await self._registry.close()
         node, self._node = self._node, None
