@@ -152,6 +152,15 @@ std::span<const CustomForm> admin_forms() {
   return forms;
 }
 
+// Bulk data is announced to the encoder, which would otherwise copy it twice.
+unsigned expected_words(const AdminBody& body) {
+  std::size_t size = 0;
+  if (const auto* input = body.get_if<WriteExec>()) size = input->data.size();
+  if (const auto* exec = body.get_if<ExecOutput>()) size = exec->output.size() + exec->error.size();
+  if (const auto* chunk = body.get_if<LogChunk>()) size = chunk->data.size();
+  return usual_words_max + static_cast<unsigned>(size / sizeof(capnp::word));
+}
+
 const FieldCodec& admin_codec() {
   // This is never destroyed, like the description.
   static const FieldCodec& codec = *new FieldCodec(
@@ -163,7 +172,8 @@ const FieldCodec& admin_codec() {
 
 Bytes encode(const AdminMessage& message) {
   return encode_as<admin::AdminMessage>(
-      [&](auto root) { admin_codec().write(std::move(root), &message); });
+      [&](auto root) { admin_codec().write(std::move(root), &message); },
+      expected_words(message.body));
 }
 
 Result<AdminMessage> decode_admin_message(ByteView bytes) {

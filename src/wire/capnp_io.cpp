@@ -1,11 +1,27 @@
 #include "wire/capnp_io.hpp"
 
 #include <array>
+#include <string>
 
 namespace cluster::wire {
 namespace {
 
+constexpr std::size_t large_segment_words = 4096;
+
+// Returns the same as `messageToFlatArray`, with one copy less.
+Bytes flat_bytes(kj::ArrayPtr<const capnp::word> segment) {
+  std::string flat;
+  flat.reserve((1 + segment.size()) * sizeof(capnp::word));
+  flat.append(4, '\0');  // The number of further segments.
+  for (int shift = 0; shift < 32; shift += 8) flat += static_cast<char>(segment.size() >> shift);
+  flat.append(segment.asChars().begin(), segment.asChars().size());
+  return Bytes(std::move(flat));
+}
+
 Bytes flat_bytes(capnp::MessageBuilder& message) {
+  const auto segments = message.getSegmentsForOutput();
+  if (segments.size() == 1 && segments[0].size() >= large_segment_words)
+    return flat_bytes(segments[0]);
   const auto words = capnp::messageToFlatArray(message);
   return Bytes(ByteView(words.asChars().begin(), words.asChars().size()));
 }

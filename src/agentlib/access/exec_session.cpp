@@ -143,7 +143,9 @@ void ExecSession::on_ready(const pollfd* files) {
 }
 
 void ExecSession::read_from(int& file, Output& output) {
-  constexpr std::size_t piece = 256 * 1024;
+  int waiting = 0;
+  ::ioctl(file, FIONREAD, &waiting);
+  const auto piece = std::clamp<std::size_t>(static_cast<std::size_t>(waiting), 4096, output_max);
   const std::size_t before = output.data.size();
   output.data.resize(before + piece);
   const ssize_t n = ::read(file, output.data.data() + before, piece);
