@@ -5,7 +5,6 @@ import functools
 import itertools
 import json
 import os
-import shutil
 import sys
 import threading
 import weakref
@@ -14,17 +13,18 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Callable, Iterable, Iterator, Mapping, ParamSpec, Self, Sequence, TypedDict, TypeVar, Unpack
 
-from pylibcluster._errors import InvalidArgument, NotFound
+from pylibcluster._discovery import find_cluster, find_token
+from pylibcluster._errors import InvalidArgument
 from pylibcluster._library import listed
-from pylibcluster._link import Tool
 from pylibcluster._options import check_options
 from pylibcluster._pool import Call, Function, Plan, Pool, Progress
 from pylibcluster._resources import Resources
 from pylibcluster._scheduler import setting_text
-from pylibcluster._sending import by_value, dumps, main_script, read_files
+from pylibcluster._sending import by_value, dump_arguments, dumps, main_script, read_files
 from pylibcluster._worker import FUNCTIONS_MAX
+from pylibcluster.api import AgentInfo, JobSpec
 
-WORKERS_MAX = 64  # By default. Each has a process of 8 MB here, which connects to it.
+WORKERS_MAX = 64  # By default.
 _Given = ParamSpec("_Given")
 _Result = TypeVar("_Result")
 
@@ -51,29 +51,16 @@ class ClusterOptions(TypedDict, total=False):
     insecure: bool  # Plain text, for clusters without certificates.
 
 
-def _program() -> str:
-    # Another package may have a program called `cluster`.
-    found = os.environ.get("CLUSTER_PROGRAM") or shutil.which("libcluster") or shutil.which("cluster")
-    if found is None:
-        raise NotFound("there is no program `cluster` in PATH; install libcluster-tools, or name the program with "
-                       "CLUSTER_PROGRAM")
-    return found
-
-
 def _amounts(resources: Resources) -> dict[str, float]:
     return {name: amount for name, amount in resources.items() if isinstance(amount, float) and amount > 0}
 
 
-def _worker_resources(given: str, agents: Sequence[Resources]) -> Resources:
-    """Adds what `given` does not name: one cpu, and the memory that belongs to its cpus."""
-    try:
-        need = Resources(given)
-    except ValueError:
-        raise InvalidArgument(f"resources=\"{given}\" is not like \"cpus:1;mem:512\", with mem in MiB") from None
-    text = given if "cpus" in need else f"cpus:1;{given}"
+def _worker_resources(need: Resources, agents: Sequence[Resources]) -> Resources:
+    """Adds what `need` does not name: one cpu, and the memory that belongs to its cpus."""
+    text = str(need) if "cpus" in need else f"cpus:1;{need}"
     if "mem" not in need:
         shares = [agent["mem"] / agent["cpus"] for agent in agents if agent.get("cpus") and agent.get("mem")]
-        text += f";mem:{int(need.get('cpus', 1.0) * min(shares, default=512.0))}"
+        text = text.strip(";") + f";mem:{int(need.get('cpus', 1.0) * min(shares, default=512.0))}"
     return Resources(text.strip(";"))
 
 
@@ -81,6 +68,27 @@ def _room(need: Resources, agents: Sequence[Resources]) -> int:
     """Returns how many workers the agents could run if they ran nothing else."""
     return sum(int(min(agent.get(name, 0.0) / amount for name, amount in _amounts(need).items()) + 1e-6)
                for agent in agents)
+
+
+def _worker_job(given: ClusterOptions, need: Resources, agents: Sequence[AgentInfo], command: list[str]) -> JobSpec:
+    totals = [Resources(";".join(f"{name}:{amount}" for name, amount in agent.total.items() if not isinstance(amount, str)))
+              for agent in agents if agent.state == "registered" and agent.mode == "active"]
+    need = _worker_resources(need, totals)
+    file: dict[str, Any] = {
+        "command": ["worker"], "resources": need, "attempts": 1000,
+        "instances": given.get("workers") or max(1, min(_room(need, totals), WORKERS_MAX)),
+        **({"image": given["image"], "image_entrypoint": False} if "image" in given else {}),
+        **({"role": given["role"]} if "role" in given else {})}
+    for key, value in given.get("settings", {}).items():
+        *tables, last = key.split(".")
+        table = file
+        for name in tables:
+            table = table.setdefault(name, {})
+        table[last] = json.loads(json.dumps(value, default=setting_text))
+    job = JobSpec.parse(json.dumps(file), file_name="settings")
+    job.name = given.get("name") or Path(sys.argv[0]).name.removeprefix("-c") or "python"
+    job.stages[0].command.argv = command
+    return job
 
 
 class Cluster(Executor):
@@ -117,7 +125,7 @@ class Cluster(Executor):
         pool = self._start()
         try:
             function = fn if isinstance(fn, Function) else self._function(dumps(fn), _name_of(fn), 0)
-            call = Call(function, dumps((args, kwargs)))
+            call = Call(function, dump_arguments((args, kwargs)))
         except Exception as problem:  # Pickling a value may raise anything.
             failed: Future[_Result] = Future()
             failed.set_exception(problem)
@@ -178,26 +186,16 @@ class Cluster(Executor):
 
     def _plan(self) -> Plan:
         given = self._options
-        connection = [*(["--masters", addresses] if (addresses := listed(self._masters)) else []),
-                      *(["--certs", given["certificates"]] if "certificates" in given else []),
-                      *(["--insecure"] if given.get("insecure") else [])]
-        environment = {**os.environ, **({"CLUSTER_TOKEN": given["token"]} if "token" in given else {})}
-        tool = Tool(_program(), connection, environment)
-        agents = [Resources(agent["resources"]) for agent in tool.read("agents")
-                  if agent["state"] == "registered" and agent["service"] == "active"]
-        need = _worker_resources(given.get("resources", ""), agents)
-        others = ";".join(part for part in need.split(";") if part.partition(":")[0].strip() not in ("cpus", "mem"))
-        name = given.get("name") or Path(sys.argv[0]).name.removeprefix("-c") or "python"
-        settings = {**({"image": given["image"], "image_entrypoint": False} if "image" in given else {}),
-                    **({"role": given["role"]} if "role" in given else {}), **given.get("settings", {})}
-        arguments = ["--name", name, "--cpus", str(need["cpus"]), "--mem", str(need["mem"]), "--attempts", "1000",
-                     *(["--resources", others] if others else [])]
-        for key, value in settings.items():
-            arguments += ["--set", f"{key}={json.dumps(value, default=setting_text)}"]
+        try:
+            need = Resources(given.get("resources", ""))
+        except ValueError:
+            raise InvalidArgument(f"resources=\"{given['resources']}\" is not like \"cpus:1;mem:512\", with mem in "
+                                  "MiB") from None
         # Workers that import this library need the same file, where it was named.
         own = {name: value for name, value in os.environ.items() if name == "CLUSTER_LIBRARY"}
         return Plan(
-            tool=tool, count=given.get("workers") or max(1, min(_room(need, agents), WORKERS_MAX)), arguments=arguments,
+            target=find_cluster(listed(self._masters) or "", given.get("certificates", ""), given.get("insecure", False)),
+            token=find_token(given.get("token")), make_job=functools.partial(_worker_job, given, need),
             pythons=(given.get("python", sys.executable), given.get("python", "python3")),
             setup={"environment": {**own, **given.get("environment", {})}, "files": read_files(given.get("files", ())),
                    "arguments": sys.argv, "path": sys.path, "version": sys.version_info[:2],

@@ -1,24 +1,22 @@
-"""Connections from a `Cluster` to its workers, through the program `cluster`.
+"""Connections from a `Cluster` to its workers.
 
-`cluster exec` leads into the task of each worker. So a connection has the certificates and the
+`Client.start_exec` leads into the task of each worker. So a connection has the certificates and the
 permissions of all others, and nothing listens on the network.
 """
 from __future__ import annotations
 
-import asyncio
-import json
-import os
-import pickle
-import signal
-import subprocess
-from asyncio.subprocess import Process
-from dataclasses import dataclass
-from typing import Any, Mapping, Sequence
+import contextlib
+import struct
+from typing import Any, Callable
 
+from pylibcluster._client import Client
 from pylibcluster._errors import ClusterError
+from pylibcluster._library import ffi, lib, text
+from pylibcluster._runtime import Event
+from pylibcluster._worker import HEADER, Pickled, frames, unpickled
+from pylibcluster.api import ExecSession
 
-READ_MAX = 1 << 20  # How many bytes are read ahead.
-END_MAX = 10.0  # How long, in seconds, workers may take to end.
+WRITE_MAX = 1 << 20  # The library copies this many bytes at a time.
 
 # Runs in the task: waits for the descriptors of a connection, and then runs _worker.py.
 WAIT = """
@@ -53,7 +51,7 @@ worker = sys.modules["cluster_worker"] = types.ModuleType("cluster_worker")
 exec(compile(text, "cluster_worker.py", "exec"), worker.__dict__)
 worker.serve(*files)
 """
-# Runs by `cluster exec`: passes its own input and output to the worker, and waits for its end.
+# Runs by `start_exec`: passes its own input and output to the worker, and waits for its end.
 CONNECT = """
 import os, socket
 os.chdir(os.environ["CLUSTER_SANDBOX"])
@@ -71,25 +69,6 @@ echo "${mark}there is no $python"
 exit 127"""
 
 
-@dataclass(frozen=True)
-class Tool:
-    """The program `cluster`, and how it finds the cluster."""
-    program: str
-    connection: Sequence[str]
-    environment: Mapping[str, str]
-
-    def command(self, name: str, *arguments: str) -> list[str]:
-        return [self.program, name, *self.connection, *arguments]
-
-    def read(self, name: str, *arguments: str) -> Any:
-        """Returns the JSON that a command prints."""
-        done = subprocess.run(self.command(name, *arguments, "--json"), env=self.environment, stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, errors="replace")
-        if done.returncode != 0:
-            raise ClusterError(done.stderr.strip().removeprefix("cluster: ") or f"{self.program} failed")
-        return json.loads(done.stdout)
-
-
 class RemoteTraceback(Exception):
     """The cause of an exception from a worker: its traceback there."""
 
@@ -97,9 +76,9 @@ class RemoteTraceback(Exception):
         return f"\n\"\"\"\n{self.args[0]}\"\"\""
 
 
-def exception_of(data: bytes, trace: str) -> BaseException:
+def exception_of(data: Pickled, trace: str) -> BaseException:
     try:
-        found = pickle.loads(data)
+        found = unpickled(data)
         if isinstance(found, tuple):
             kind, arguments, state = found
             found = kind.__new__(kind, *arguments)
@@ -111,39 +90,57 @@ def exception_of(data: bytes, trace: str) -> BaseException:
     return problem
 
 
-def send_signal(process: Process, number: int) -> None:
-    """Does not collect the exit code, which asyncio waits for, as `Process.terminate` may do."""
-    try:
-        os.kill(process.pid, number)
-    except ProcessLookupError:
-        pass
-
-
 class Link:
-    """The connection to one worker: messages as those of `_worker.Link`."""
+    """The connection to one worker: messages as those of `_worker.Link`. When the worker has gone,
+    the methods raise an `EOFError` or a `ClusterError`."""
 
-    def __init__(self, process: Process) -> None:
-        assert process.stdin is not None and process.stdout is not None and process.stderr is not None
-        self._process = process
-        self._to, self._source, self._errors = process.stdin, process.stdout, process.stderr
+    def __init__(self, client: Client, session: ExecSession) -> None:
+        self._client = client
+        self._session = session
+        self._unfilled = memoryview(bytearray())  # The rest of the buffer that is being read.
+        self._ahead = bytearray()  # Output that has arrived beyond that buffer.
+        self._has_ended = False
+        self._errors = ""
 
     async def send(self, *message: Any, before: bytes = b"") -> None:
-        data = pickle.dumps(message, 5)
-        self._to.writelines((before, len(data).to_bytes(8, "big"), data))
-        await self._to.drain()
+        for part in map(memoryview, (before, *frames(message))):
+            for at in range(0, len(part), WRITE_MAX):
+                data = ffi.from_buffer(part[at:at + WRITE_MAX])
+                await self._call(Event.bytes, lib.cluster_exec_write, (data, len(data)))
 
     async def receive(self) -> Any:
-        """Raises an `EOFError` when the worker has gone."""
-        size = await self._source.readexactly(8)
-        return pickle.loads(await self._source.readexactly(int.from_bytes(size, "big")))
+        size, count = HEADER.unpack(await self._read(HEADER.size))
+        sizes = struct.unpack(f"!{count}Q", await self._read(8 * count))
+        return unpickled([await self._read(one) for one in (size, *sizes)])
 
-    async def close(self) -> str:
-        """Returns what the program said."""
-        self._to.close()  # Ends the worker and the program.
-        said = b""
-        try:
-            said = await asyncio.wait_for(self._errors.read(), END_MAX)
-        except TimeoutError:
-            send_signal(self._process, signal.SIGHUP)  # It would pass on other signals.
-        await self._process.wait()
-        return said.decode(errors="replace").strip().removeprefix("cluster: ")
+    async def close(self) -> None:
+        """Ends the worker."""
+        with contextlib.suppress(ClusterError):
+            await self._client.close_exec(self._session)
+
+    async def _read(self, size: int) -> bytearray:
+        data = bytearray(size)
+        known = min(size, len(self._ahead))
+        memoryview(data)[:known] = memoryview(self._ahead)[:known]
+        del self._ahead[:known]
+        self._unfilled = memoryview(data)[known:]
+        while self._unfilled:
+            if self._has_ended:
+                raise EOFError(self._errors.strip())
+            await self._call(self._on_output, lib.cluster_exec_read)
+        return data
+
+    def _on_output(self, event: Event) -> None:
+        """Copies from the library's memory straight into the buffer that the result will use."""
+        row = event.rows("cluster_exec_output")[0]
+        output = memoryview(ffi.buffer(row.output.data, row.output.size))
+        size = min(len(output), len(self._unfilled))
+        self._unfilled[:size] = output[:size]
+        self._unfilled = self._unfilled[size:]
+        self._ahead += output[size:]
+        self._errors += ffi.buffer(row.error.data, row.error.size)[:].decode(errors="replace") + text(row.message)
+        self._has_ended = event.flags & lib.CLUSTER_FLAG_ENDED != 0
+
+    async def _call(self, on_event: Callable[[Event], object], function: Callable[..., int], *given: Any) -> None:
+        connection = self._client._connection
+        await connection._runtime._ask_for(on_event, function, connection.handle(), self._session.id.encode(), *given)

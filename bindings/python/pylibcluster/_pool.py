@@ -1,34 +1,37 @@
 """The workers of a `Cluster`: runs them as a job, connects to each of them, and shares out calls.
 
-`cluster run` runs the job and prints its output. A worker says there that it is ready.
+The pool follows the job's output, where each worker says that it is ready.
 """
 from __future__ import annotations
 
 import asyncio
 import atexit
+import contextlib
 import inspect
-import json
 import math
-import pickle
 import secrets
-import signal
 import sys
 import threading
-from asyncio.subprocess import PIPE, Process
 from collections import deque
 from concurrent.futures import BrokenExecutor, Future
 from dataclasses import dataclass
-from typing import Any, Iterable, Mapping, Sequence
+from typing import Any, Callable, Iterable, Mapping, Sequence
 
 from pylibcluster import _worker
+from pylibcluster._client import Client
+from pylibcluster._discovery import Target
 from pylibcluster._errors import Cancelled, ClusterError
-from pylibcluster._link import CHOOSE, CONNECT, END_MAX, READ_MAX, WAIT, Link, Tool, exception_of, send_signal
-from pylibcluster._sending import by_value, source_of
+from pylibcluster._link import CHOOSE, CONNECT, WAIT, Link, exception_of
+from pylibcluster._sending import by_value, size_of, source_of
+from pylibcluster._worker import Pickled, unpickled
+from pylibcluster.api import AgentInfo, JobHandle, JobSpec
 
 #: A batch is to take so many seconds, if its calls take as long as earlier ones.
 BATCH_SECONDS = 0.1
 BATCH_BYTES = 1 << 20
 FAILURES_MAX = 3  # Workers that may fail to start in a row, while there are no others.
+END_MAX = 10.0  # How long, in seconds, workers may take to end.
+FIRST_AGENT_MAX = 5.0
 SHOW_EVERY = 0.2
 READY = "ready in "
 
@@ -58,7 +61,7 @@ class Function:
 
 
 class Call(Future[Any]):
-    def __init__(self, function: Function, arguments: bytes) -> None:
+    def __init__(self, function: Function, arguments: Pickled) -> None:
         super().__init__()
         self.function = function
         self.arguments = arguments
@@ -75,9 +78,9 @@ class Call(Future[Any]):
 @dataclass(frozen=True)
 class Plan:
     """Describes the workers."""
-    tool: Tool
-    count: int
-    arguments: Sequence[str]  # They are for `cluster run`.
+    target: Target
+    token: str | None
+    make_job: Callable[[Sequence[AgentInfo], list[str]], JobSpec]  # Takes the agents and the command.
     pythons: tuple[str, str]  # Interpreters. The second is for machines that lack the first.
     setup: Mapping[str, Any]
     modules: frozenset[str]
@@ -102,7 +105,8 @@ class Pool:
         self._done = 0
         self._workers = 0
         self._failures = 0  # Workers in a row that failed to start.
-        self._said = ""  # The last message of `cluster run`.
+        self._client: Client
+        self._connected: Future[None] = Future()
         self._links: set[asyncio.Task[None]] = set()
         self._loop = asyncio.new_event_loop()
         self._news = asyncio.Event()  # Something has changed for workers without calls.
@@ -110,6 +114,12 @@ class Pool:
         self._thread = threading.Thread(target=self._run, name="cluster-functions", daemon=True)
         self._thread.start()
         atexit.register(self._at_exit)
+        try:
+            self._connected.result()
+        except BaseException:  # Also Ctrl-C.
+            self.stop()
+            atexit.unregister(self._at_exit)
+            raise
 
     # Any thread may call these:
 
@@ -166,7 +176,9 @@ class Pool:
         try:
             self._loop.run_until_complete(self._main())
         except Exception as problem:
-            self._break(f"{type(problem).__name__}: {problem}")
+            if not self._connected.done():
+                self._connected.set_exception(problem)
+            self._break(str(problem) if isinstance(problem, ClusterError) else f"{type(problem).__name__}: {problem}")
         finally:
             self._loop.close()
 
@@ -189,40 +201,46 @@ class Pool:
         return bool(self._waiting)
 
     async def _main(self) -> None:
-        plan = self._plan
-        run = await self._start("run", *plan.arguments, "--instances", str(plan.count), "--", *self._python(WAIT))
-        assert run.stdout is not None and run.stderr is not None
-        ended = asyncio.gather(self._follow(run.stdout, False), self._follow(run.stderr, True), run.wait())
-        over = asyncio.create_task(self._over.wait())
+        target = self._plan.target
+        runtime = await target.open_runtime()
+        try:
+            self._client = await Client.connect(runtime, target.masters, socket=target.socket, token=self._plan.token)
+            agents = await self._agents()
+            self._connected.set_result(None)
+            if not self._over.is_set():
+                await self._run_job(self._plan.make_job(agents, self._python(WAIT)))
+        finally:
+            # `close` needs another thread, which a program that exits cannot start.
+            self._loop.remove_reader(runtime._descriptor)
+            runtime._abandon()
+
+    async def _agents(self) -> list[AgentInfo]:
+        """Waits a little for the first agent of a new cluster, because its size decides that of the workers."""
+        end = self._loop.time() + FIRST_AGENT_MAX
+        while not (agents := await self._client.agents()) and self._loop.time() < end:
+            await asyncio.sleep(0.1)
+        return agents
+
+    async def _run_job(self, spec: JobSpec) -> None:
+        count = spec.stages[0].instances
+        job = await self._client.submit(spec)
+        ended = asyncio.create_task(self._follow(job, count > 1))
         showing = asyncio.create_task(self._show())
-        either: list[asyncio.Future[Any]] = [ended, over]
-        await asyncio.wait(either, return_when=asyncio.FIRST_COMPLETED)
-        if not over.done():
-            self._break(self._said or "the job of the workers has ended")
+        await self._over.wait()
         showing.cancel()
         # The job ends with its last worker, but it would still start those that wait for room.
-        is_whole = self._workers == plan.count and not self._broken
-        for patience in (END_MAX if is_whole else 0, END_MAX, 1):
-            await asyncio.wait({ended}, timeout=patience)
-            if ended.done():
-                break
-            send_signal(run, signal.SIGTERM)
-        else:
-            send_signal(run, signal.SIGKILL)
-        for link in self._links:
-            link.cancel()
-        await asyncio.gather(ended, over, showing, *self._links, return_exceptions=True)
+        if self._workers == count and not self._broken:
+            await asyncio.wait({ended}, timeout=END_MAX)
+        with contextlib.suppress(ClusterError):  # Workers also end with their connections.
+            await self._client.stop_job(job.id, timeout=END_MAX)
+            await asyncio.wait({ended}, timeout=END_MAX)
+        for task in (ended, *self._links):
+            task.cancel()
+        await asyncio.gather(ended, showing, *self._links, return_exceptions=True)
 
-    def _python(self, code: str) -> Sequence[str]:
+    def _python(self, code: str) -> list[str]:
         first, second = self._plan.pythons
-        return "/bin/sh", "-c", CHOOSE, first, self._mark, second, "-c", code
-
-    async def _start(self, name: str, *arguments: str) -> Process:
-        tool = self._plan.tool
-        # In a session of its own, so that Ctrl-C does not reach it before this program.
-        return await asyncio.create_subprocess_exec(
-            *tool.command(name, *arguments), env=tool.environment, stdin=PIPE, stdout=PIPE, stderr=PIPE,
-            limit=READ_MAX, start_new_session=True)
+        return ["/bin/sh", "-c", CHOOSE, first, self._mark, second, "-c", code]
 
     def _break(self, why: str, kind: type[ClusterError] = WorkerFailed) -> None:
         """Ends all calls with an error."""
@@ -245,14 +263,31 @@ class Pool:
         else:
             call.set_result(result)
 
-    async def _follow(self, output: asyncio.StreamReader, is_error: bool) -> None:
-        rest = b""
-        while data := await output.read(READ_MAX):
-            *lines, rest = (rest + data).split(b"\n")
+    async def _follow(self, job: JobHandle, shows_index: bool) -> None:
+        """Reads the output of the workers until their job has ended."""
+        try:
+            await self._read_output(job, shows_index)
+            info = await self._client.wait(job)
+            why = f"job {job.id} {info.state}: {info.message}".removesuffix(": ")
+        except Exception as problem:  # Without this task, calls would wait for ever.
+            why = str(problem)
+        if not self._over.is_set():
+            self._break(why)
+
+    async def _read_output(self, job: JobHandle, shows_index: bool) -> None:
+        rests: dict[tuple[str, bool], bytes] = {}
+        async for event in self._client.logs(job.id, follow=True, all_attempts=True):
+            stream = event.task, event.standard_error
+            *lines, rest = (rests.pop(stream, b"") + event.data).split(b"\n")
+            if rest and event.kind == "closed":
+                lines.append(rest)
+            elif rest:
+                rests[stream] = rest
+            prefix = f"[{event.index}] " if shows_index else ""
             for line in lines:
-                self._on_line(line.decode(errors="replace"), is_error)
-        if rest:
-            self._on_line(rest.decode(errors="replace"), is_error)
+                self._on_line(prefix + line.decode(errors="replace"), event.standard_error)
+            if event.message and not self._over.is_set():
+                self._print(f"cluster: {event.message}", True)
 
     def _on_line(self, line: str, is_error: bool) -> None:
         _, mark, told = line.partition(self._mark)
@@ -263,12 +298,10 @@ class Pool:
                 link.add_done_callback(self._on_link_end)
             else:
                 self._on_failure(told)
-            return
-        is_message = is_error and line.startswith("cluster: ")
-        if is_message:
-            self._said = line.removeprefix("cluster: ")
-        if self._over.is_set() if is_message else not self._plan.shows_output:
-            return
+        elif self._plan.shows_output:
+            self._print(line, is_error)
+
+    def _print(self, line: str, is_error: bool) -> None:
         self._clear()
         try:
             print(line, file=sys.stderr if is_error else sys.stdout, flush=True)
@@ -289,7 +322,11 @@ class Pool:
 
     async def _serve(self, task: str) -> None:
         """Gives calls to the worker in `task` until there are no more, or the worker is gone."""
-        link = Link(await self._start("exec", "-i", task, "--", *self._python(CONNECT)))
+        try:
+            link = Link(self._client, await self._client.start_exec(task, self._python(CONNECT)))
+        except ClusterError as problem:
+            return self._on_failure(str(problem))
+        said = ""
         calls: dict[int, Call] = {}
         is_ready = False
         try:
@@ -316,12 +353,12 @@ class Pool:
                         self._on_results(function, calls, *rest)
             await link.send("end", None)
             await link.receive()
-        except (EOFError, ConnectionError):
-            pass
+        except (EOFError, ClusterError) as problem:
+            said = str(problem)
         finally:
             if is_ready:
                 self._workers -= 1
-            said = await link.close()
+            await link.close()
         if not is_ready:
             self._on_failure(said or "a worker ended while it started; `cluster logs` shows its output")
         elif calls:
@@ -357,7 +394,7 @@ class Pool:
                 self._done += 1
                 continue
             batch.append(call)
-            size += len(call.arguments)
+            size += size_of(call.arguments)
             if call.is_suspect:
                 break
         self._running.update(batch)
@@ -370,7 +407,7 @@ class Pool:
         share = math.ceil(len(self._waiting) / max(2 * self._workers, 1))
         return max(1, min(share, int(BATCH_SECONDS / function.seconds)))
 
-    def _on_results(self, function: Function, calls: dict[int, Call], results: Iterable[tuple[int, bool, bytes]],
+    def _on_results(self, function: Function, calls: dict[int, Call], results: Iterable[tuple[int, bool, Pickled]],
                     returned: Iterable[int], seconds: float) -> None:
         for index, is_good, data in results:
             call = calls.pop(index)
@@ -378,7 +415,7 @@ class Pool:
                 continue
             result = problem = None
             try:
-                result = pickle.loads(data)
+                result = unpickled(data)
                 if not is_good:
                     problem = exception_of(*result)
             except Exception as raised:  # Loading a value may raise anything.
@@ -416,14 +453,13 @@ class Pool:
         self._on_news()
 
     async def _why_ended(self, task: str) -> str:
-        for _ in range(20):
-            asked = await self._start("task", task, "--json")
-            told, _errors = await asked.communicate()
-            row = json.loads(told) if asked.returncode == 0 else {}
-            if row.get("state") not in ("running", "killing", "starting", None):
-                return str(row.get("why") or row["state"])
-            await asyncio.sleep(0.25)
-        return "it does not answer"
+        try:
+            info = await self._client.wait((await self._client.task(task)).info, timeout=END_MAX / 2)
+        except ClusterError:
+            return "it does not answer"
+        if info.message or info.exit is None:
+            return info.message or info.reason or str(info.state)
+        return f"ended by signal {info.exit.signal}" if info.exit.signal else f"exited with code {info.exit.code}"
 
     async def _show(self) -> None:
         """Shows the progress on a terminal."""

@@ -10,11 +10,12 @@ import warnings
 from importlib.machinery import ModuleSpec
 from importlib.util import decode_source
 from pathlib import Path
-from typing import Any, Collection, Sequence
+from typing import Any, Callable, Collection, Sequence, TypeVar
 
-from pylibcluster._worker import Files, Source
+from pylibcluster._worker import Files, Pickled, Source, pickled, uses_main
 
 PACKAGE_DATA_MAX = 64 << 20
+_Form = TypeVar("_Form", bound=Pickled)
 
 
 @functools.cache
@@ -38,17 +39,33 @@ def main_script() -> tuple[str, str, str] | None:
     return decode_source(file.read_bytes()), str(file), getattr(main, "__package__", None) or ""
 
 
-def dumps(value: Any) -> bytes:
+def dumps(function: Any) -> bytes:
+    return _pickle(lambda dump: bytes(dump(function, 5)))
+
+
+def dump_arguments(value: Any) -> Pickled:
+    """Copies large buffers once, because the caller may change them before they are sent."""
+    data = _pickle(lambda dump: pickled(value, dump))
+    if isinstance(data, bytes):
+        return data
+    return [data[0], *(pickle.PickleBuffer(bytearray(buffer)) for buffer in data[1:])]
+
+
+def size_of(data: Pickled) -> int:
+    return len(data) if isinstance(data, bytes) else sum(memoryview(part).nbytes for part in data)
+
+
+def _pickle(make: Callable[[Callable[..., bytes]], _Form]) -> _Form:
     """Pickles a value for workers. Raises a `TypeError` that says what to do if that is impossible."""
     problem = None
     try:
-        data = pickle.dumps(value, 5)
-        if b"__main__" not in data:
+        data = make(pickle.dumps)
+        if not uses_main(data):
             return data
     except Exception as raised:  # Values may raise anything.
         problem = raised
     if (cloudpickle := by_value()) is not None:
-        return bytes(cloudpickle.dumps(value, 5))
+        return make(cloudpickle.dumps)
     if problem is None and main_script() is not None:
         return data
     why = f"cannot send this to a worker: {problem or 'an interactive program has no file for the workers to import'}"

@@ -14,22 +14,59 @@ import os
 import pathlib
 import pickle
 import queue
+import re
 import select
+import struct
 import sys
 import threading
 import time
 import traceback
 import types
 from collections import deque
-from typing import Any, Callable, Optional, Sequence
+from typing import Any, Callable, Optional, Sequence, Union
 
 FUNCTIONS_MAX = 16  # A worker forgets the oldest function when it gets one more.
 #: Seconds after which a worker reports finished calls, and returns those that it has not begun.
 REPORT_AFTER = 0.2
+LARGE = 1 << 16  # Buffers of this size stay outside of pickles, so that they are not copied.
+HEADER = struct.Struct("!QQ")  # The size of a message's pickle, and the number of its buffers.
+MAIN = re.compile(b"__main__")  # Unlike `in`, this searches any buffer.
 
 Files = dict[str, tuple[int, bytes]]  # The mode and the contents of each, by its relative path.
 #: The text of a module, its file, whether it is a package, and the data files of a top-level package.
 Source = tuple[str, str, bool, Files]
+Pickled = Union[bytes, list[Any]]  # A small pickle, or a pickle followed by its out-of-band buffers.
+
+
+def pickled(value: Any, dumps: Callable[..., bytes] = pickle.dumps) -> Pickled:
+    """The buffers of the result share the memory of the value."""
+    buffers: list[Any] = []
+
+    def is_in_band(buffer: pickle.PickleBuffer) -> bool:
+        raw = buffer.raw()
+        if raw.nbytes >= LARGE:
+            buffers.append(pickle.PickleBuffer(raw))
+        return raw.nbytes < LARGE
+
+    data = dumps(value, 5, buffer_callback=is_in_band)
+    return [pickle.PickleBuffer(data), *buffers] if buffers or len(data) >= LARGE else data
+
+
+def unpickled(value: Pickled) -> Any:
+    return pickle.loads(value[0], buffers=value[1:]) if isinstance(value, list) else pickle.loads(value)
+
+
+def uses_main(value: Pickled) -> bool:
+    return MAIN.search(value[0] if isinstance(value, list) else value) is not None
+
+
+def frames(message: Any) -> list[Any]:
+    """Returns what to write: a `HEADER`, the size of each buffer in 8 bytes, the pickle, and the buffers."""
+    buffers: list[pickle.PickleBuffer] = []
+    data = pickle.dumps(message, 5, buffer_callback=buffers.append)
+    views = [buffer.raw() for buffer in buffers]
+    sizes = b"".join(view.nbytes.to_bytes(8, "big") for view in views)
+    return [HEADER.pack(len(data), len(views)) + sizes + data, *views]
 
 
 def is_trusted(directory: str) -> bool:
@@ -42,7 +79,7 @@ def is_trusted(directory: str) -> bool:
 
 
 class Link:
-    """Messages over two pipes. Each is a pickled tuple behind its size in 8 bytes."""
+    """Messages over two pipes. Each is a tuple in the form of `frames`."""
 
     def __init__(self, source: int, sink: int) -> None:
         self._source = io.FileIO(source, "rb")
@@ -50,14 +87,15 @@ class Link:
         self._writing = threading.Lock()
 
     def send(self, *message: Any) -> None:
-        data = pickle.dumps(message, 5)
+        parts = frames(message)
         with self._writing:
-            self._sink.write(len(data).to_bytes(8, "big"))
-            self._sink.write(data)
+            self._sink.writelines(parts)
             self._sink.flush()
 
     def receive(self) -> Any:
-        return pickle.loads(self._read(int.from_bytes(self._read(8), "big")))
+        size, count = HEADER.unpack(self._read(HEADER.size))
+        sizes = struct.unpack(f"!{count}Q", self._read(8 * count))
+        return unpickled([self._read(one) for one in (size, *sizes)])
 
     def has_message(self, timeout: Optional[float]) -> bool:
         return bool(select.select([self._source], [], [], timeout)[0])
@@ -181,7 +219,7 @@ class AbsentLibrary(importlib.abc.MetaPathFinder, importlib.abc.Loader):
 class Batch:
     """Calls of one function."""
 
-    def __init__(self, function: int, data: Optional[bytes], calls: list[bytes], may_return: bool) -> None:
+    def __init__(self, function: int, data: Optional[bytes], calls: list[Pickled], may_return: bool) -> None:
         self.function = function
         self.data = data  # The pickled function, if it is new.
         self.waiting = deque(enumerate(calls))  # Calls that have not begun.
@@ -197,10 +235,11 @@ class Worker:
         self._batches: queue.SimpleQueue[Optional[Batch]] = queue.SimpleQueue()  # None: no more.
         self._batch = Batch(0, None, [], True)  # The latest one.
         self._lock = threading.Lock()  # Protects the next four members.
-        self._finished: list[tuple[int, bool, bytes]] = []
+        self._finished: list[tuple[int, bool, Pickled]] = []
         self._count = 0  # Calls of the batch that were not reported yet.
         self._seconds = 0.0  # All finished calls took so long together.
         self._begun = 0.0  # When the present call began. 0: there is none.
+        self._reporting = threading.Lock()  # Held until the reported results have been written.
         self._asking = threading.Lock()
         self._answers: queue.SimpleQueue[Optional[Source]] = queue.SimpleQueue()
 
@@ -222,6 +261,8 @@ class Worker:
                     self._seconds += time.perf_counter() - self._begun
                     self._begun = 0.0
                     self._finished.append((index, *result))
+                if isinstance(result[1], list):  # The next call might change its buffers.
+                    self._report()
             self._report()
 
     def _prepare(self) -> None:
@@ -260,6 +301,13 @@ class Worker:
                 self._batches.put(self._batch)
 
     def _report(self, is_late: bool = False) -> None:
+        if self._reporting.acquire(blocking=not is_late):
+            try:
+                self._send_report(is_late)
+            finally:
+                self._reporting.release()
+
+    def _send_report(self, is_late: bool) -> None:
         returned = []
         with self._lock:
             waiting = self._batch.waiting
@@ -294,7 +342,7 @@ class Worker:
                 del self._functions[next(iter(self._functions))]
         return self._functions[batch.function]
 
-    def _call(self, function: Callable[..., Any], arguments: bytes) -> tuple[bool, bytes]:
+    def _call(self, function: Callable[..., Any], arguments: Pickled) -> tuple[bool, Pickled]:
         try:
             given, named = self._loads(arguments)
             return True, self._dumps(function(*given, **named))
@@ -306,31 +354,31 @@ class Worker:
         parts replace an exception that could be sent, but not be made again."""
         trace = problem.__traceback__ and problem.__traceback__.tb_next
         text = "".join(traceback.format_exception(type(problem), problem, trace))
-        data = b""
+        data: Pickled = b""
         for form in (problem, (type(problem), problem.args, problem.__dict__)):
             try:
                 data = self._dumps(form)
-                pickle.loads(data)
+                unpickled(data)
                 break
             except Exception:
                 data = b""
         return pickle.dumps((data, text), 5)
 
-    def _dumps(self, value: Any) -> bytes:
+    def _dumps(self, value: Any) -> Pickled:
         try:
-            data = pickle.dumps(value, 5)
-            if b"__main__" not in data or not self._setup["by_value"]:
+            data = pickled(value)
+            if not self._setup["by_value"] or not uses_main(data):
                 return data
         except Exception:
             if not self._setup["by_value"]:
                 raise
-        return bytes(importlib.import_module("cloudpickle").dumps(value, 5))
+        return pickled(value, importlib.import_module("cloudpickle").dumps)
 
-    def _loads(self, data: bytes) -> Any:
+    def _loads(self, data: Pickled) -> Any:
         main = self._setup["main"]
-        if main is not None and not self._setup["by_value"] and b"__main__" in data:
+        if main is not None and not self._setup["by_value"] and uses_main(data):
             self._import_main(*main)
-        return pickle.loads(data)
+        return unpickled(data)
 
     def _import_main(self, source: str, file: str, package: str) -> None:
         """Imports the program's main script as `multiprocessing` does it, under another name."""

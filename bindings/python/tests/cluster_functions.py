@@ -1,6 +1,7 @@
 """Functions that test_cluster.py runs on a cluster."""
 import os
 import pathlib
+import pickle
 import time
 
 
@@ -35,3 +36,21 @@ def die_once(path):
 def touch_and_wait(path):
     pathlib.Path(path).touch()
     wait_for(path + ".end")
+
+
+class Block:
+    """Is pickled out of band, like an array of NumPy."""
+
+    def __init__(self, data):
+        self.data = data
+
+    def __reduce_ex__(self, protocol):
+        return Block, (pickle.PickleBuffer(self.data),)
+
+
+REUSED = Block(bytearray(1 << 17))
+
+
+def refill(value):
+    REUSED.data[-1] = value
+    return REUSED

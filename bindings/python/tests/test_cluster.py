@@ -1,4 +1,5 @@
 """Functions that run on a cluster. The cluster is one that `cluster up` starts."""
+import asyncio
 import concurrent.futures
 import os
 import pathlib
@@ -10,7 +11,7 @@ import time
 import pytest
 
 import pylibcluster as cluster
-from cluster_functions import Odd, die_once, double, fail, touch_and_wait, wait_for
+from cluster_functions import Block, Odd, die_once, double, fail, refill, touch_and_wait, wait_for
 from conftest import PATIENCE, free_port, supervisor
 
 EXAMPLES = pathlib.Path(__file__).parent.parent / "examples"
@@ -23,7 +24,6 @@ def up(tmp_path_factory):
     if not program.exists():
         pytest.skip("the program `cluster` is not beside the supervisor")
     with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("CLUSTER_PROGRAM", str(program))
         patch.setenv("CLUSTER_DIR", str(tmp_path_factory.mktemp("cluster")))
         subprocess.run([program, "up", "--masters", "1", "--agents", "2", "--agent-cpus", "2", "--agent-mem", "256",
                         "--http-port", str(free_port())], check=True, timeout=PATIENCE)
@@ -58,6 +58,30 @@ def test_exceptions_keep_their_class_and_tell_where_they_were_raised(two):
     assert "generator" in str(two.submit(eval, "(i for i in [])").exception(PATIENCE))
     with pytest.raises(TypeError, match="cannot pickle '_thread.lock'"):
         two.submit(double, threading.Lock()).result(PATIENCE)
+
+
+def test_large_buffers_keep_the_contents_that_they_had_at_the_call(two):
+    data = os.urandom(3 << 20)
+    assert two.submit(double, data).result(PATIENCE) == data * 2
+    block = Block(bytearray(data))
+    sent = two.submit(list, [block, Block(data)])
+    block.data[-4:] = b"late"
+    found = [memoryview(one.data) for one in sent.result(PATIENCE)]
+    assert [(one == data, one.readonly) for one in found] == [(True, False), (True, True)]
+    assert [one.data[-1] for one in two.map(refill, range(4), chunksize=4)] == [0, 1, 2, 3]
+
+
+def test_an_embedded_node_runs_functions_without_the_program(with_agent, monkeypatch):
+    def use(masters):
+        with cluster.Cluster(masters, insecure=True, workers=1, settings={"limits.nofile": 99}) as made:
+            return made.submit(os.sysconf, "SC_OPEN_MAX").result(PATIENCE)
+
+    async def body(_, node):
+        monkeypatch.setenv("PATH", "")
+        monkeypatch.delenv("CLUSTER_PROGRAM", raising=False)
+        assert await asyncio.to_thread(use, node.masters()) == 99
+
+    with_agent(body)
 
 
 def test_short_calls_do_not_wait_behind_a_long_one(two, tmp_path):
@@ -178,7 +202,7 @@ def test_a_cluster_that_cannot_run_functions_says_why(up, tmp_path, monkeypatch)
     with cluster.Cluster(python="/no/python") as lost, pytest.raises(cluster.WorkerFailed, match="no /no/python"):
         lost.submit(double, 1).result(PATIENCE)
     with (cluster.Cluster(settings={"imgae": "x"}) as lost,
-          pytest.raises(cluster.WorkerFailed, match="did you mean image")):
+          pytest.raises(cluster.WorkerFailed, match="did you mean 'image'")):
         lost.submit(double, 1).result(PATIENCE)
     monkeypatch.setenv("CLUSTER_DIR", str(tmp_path))
     with pytest.raises(cluster.ClusterError, match="no cluster found"):
