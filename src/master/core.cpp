@@ -228,6 +228,8 @@ LiveView Core::view(Timestamp at) {
   return view;
 }
 
+AgentProcess Core::process_of(const AgentId& id) const { return parts_.agents.process_of(id); }
+
 Metrics Core::metrics() const {
   auto gauge = [](std::string name, std::string help, std::size_t value) {
     return Metric{std::move(name), std::move(help), Metric::Kind::gauge,
@@ -245,6 +247,9 @@ Metrics Core::metrics() const {
             parts_.agents.are_losses_suspended() ? 1 : 0),
       gauge("cluster_master_agents_duplicate", "Rejected copies of agents.",
             parts_.agents.duplicate_count()),
+      gauge("cluster_master_agent_certificates_expiring",
+            "Agents whose certificates must be renewed soon.",
+            parts_.agents.expiring_certificate_count()),
       gauge("cluster_master_frameworks_connected", "Frameworks that are subscribed.",
             parts_.frameworks.connected_count()),
       gauge("cluster_master_offers_outstanding", "Offers that are neither accepted nor declined.",

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/task/task_needs.hpp"
+#include "cluster/client/certificate_expiry.hpp"
 #include "master/volume_reports.hpp"
 #include "model/records.hpp"
 #include "registry/state/table.hpp"
@@ -34,6 +35,12 @@ struct KeyOfLivingTask {
 };
 using LivingTasks = Table<LivingTask, KeyOfLivingTask>;
 
+// What an agent has last reported about its own process.
+struct AgentProcess {
+  std::string version{};
+  std::optional<CertificateExpiry> certificate{};
+};
+
 struct LiveView {
   WallTime at{};                        // When the view was taken.
   std::vector<AgentId> agents;          // Those that are connected, sorted.
@@ -42,6 +49,7 @@ struct LiveView {
   std::map<AgentId, Shared<std::vector<AgentFeature>>> features;  // Has only connected agents.
   LivingTasks::View tasks;
   VolumeReports::ByAgent volumes{};
+  std::map<AgentId, AgentProcess> processes{};
 };
 
 }  // namespace cluster::master

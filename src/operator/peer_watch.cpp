@@ -54,6 +54,12 @@ bool PeerWatch::is_reachable(NodeId id) const {
   return peer != peers_.end() && peer->second.answered > host_.now() - 3 * interval_;
 }
 
+std::optional<CertificateExpiry> PeerWatch::certificate_of(NodeId id) const {
+  if (id == self_) return host_.transport().certificate_expiry(host_.wall_now());
+  const auto peer = peers_.find(id);
+  return peer == peers_.end() ? std::nullopt : peer->second.certificate;
+}
+
 std::string PeerWatch::http_of(NodeId id) const {
   auto peer = peers_.find(id);
   return peer == peers_.end() ? "" : peer->second.http;
@@ -92,7 +98,11 @@ void PeerWatch::on_message(runtime::SessionId session, Bytes bytes) {
   peer->answered = host_.now();
   auto message = wire::decode_admin_message(bytes.view());
   auto* status = message ? message->body.get_if<wire::MasterStatus>() : nullptr;
-  if (status) set_http(*peer, std::move(status->http));
+  if (!status) return;
+  for (const wire::MasterRow& member : status->members) {
+    if (member.id == status->self) peer->certificate = member.certificate;
+  }
+  set_http(*peer, std::move(status->http));
 }
 
 void PeerWatch::on_close(runtime::SessionId session, const Error&) {

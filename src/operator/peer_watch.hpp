@@ -5,9 +5,11 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "cluster/client/certificate_expiry.hpp"
 #include "cluster/log.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"
@@ -28,6 +30,8 @@ class PeerWatch final : private runtime::SessionHandler {
   // True if the member responded within the last three intervals; always true for `self`.
   bool is_reachable(NodeId) const;
 
+  // Returns what a member has last reported, or the certificate of this master.
+  std::optional<CertificateExpiry> certificate_of(NodeId) const;
   // Returns where another member serves HTTP, or "" if it does not, or is not connected.
   std::string http_of(NodeId) const;
   // Called when a result of `http_of` has changed.
@@ -40,6 +44,7 @@ class PeerWatch final : private runtime::SessionHandler {
     bool open = false;
     Time answered = Time::min();
     std::string http{};  // Empty while the session is closed.
+    std::optional<CertificateExpiry> certificate{};
   };
 
   void on_open(runtime::SessionId, const Endpoint& peer) override;

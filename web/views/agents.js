@@ -283,6 +283,7 @@ export function agentView(page) {
               facts([
                 ["Address", agent.endpoint],
                 ["Since", [dateText(agent.since), " (", since(agent.since), " ago)"]],
+                ["Version", agent.version],
                 ["Isolation", agent.isolation],
                 [
                   "Maintenance",

@@ -140,6 +140,7 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   agent.told_enforced.reset();
   agent.strays.clear();
   agent.registering = request;
+  agent.process = {.version = request.version, .certificate = request.certificate};
   agent.features = request.features;
   agent.attributes = request.attributes;
   agent.reserved = request.reserved;
@@ -260,6 +261,7 @@ void Agents::on(Timestamp at, const AgentId& id, const wire::AgentCondition& con
   } else {
     volumes_.set(id, condition.volumes);
   }
+  agents_.at(id).process.certificate = condition.certificate;
   agents_.at(id).health.report(condition.problems, at.now);
   parts_.activity.on_agent(id);
   health_changed(at, id, effects);
@@ -533,9 +535,23 @@ SessionId Agents::session_of(const AgentId& id) const {
   return entry != agents_.end() && entry->second.reconciled ? entry->second.session : SessionId();
 }
 
+AgentProcess Agents::process_of(const AgentId& id) const {
+  const auto entry = agents_.find(id);
+  return entry == agents_.end() ? AgentProcess() : entry->second.process;
+}
+
+std::size_t Agents::expiring_certificate_count() const {
+  std::size_t count = 0;
+  for (const auto& [id, agent] : agents_) {
+    if (agent.process.certificate && agent.process.certificate->is_due) ++count;
+  }
+  return count;
+}
+
 void Agents::add_to(LiveView& view, Time now) const {
   for (const auto& [id, agent] : agents_) {
     if (agent.reconciled) view.agents.push_back(id);
+    view.processes.emplace_hint(view.processes.end(), id, agent.process);
     auto problems = problems_of(id, agent, now);
     if (!problems.empty()) view.problems.emplace(id, std::move(problems));
   }

@@ -83,6 +83,8 @@ class Agents {
   bool are_losses_suspended() const { return is_suspended_; }
   // True while a `ResumeTasks` command is in progress.
   bool is_resuming_tasks() const { return resumptions_ > 0; }
+  AgentProcess process_of(const AgentId&) const;
+  std::size_t expiring_certificate_count() const;
   void add_to(LiveView&, Time now) const;
 
  private:
@@ -95,6 +97,7 @@ class Agents {
     Time last_message{};  // Unlike `heard`, the end of its session does not change it.
     bool losing = false;  // A LoseAgent command is in progress.
     AgentHealth health;
+    AgentProcess process;
     Shared<std::vector<AgentFeature>> features;     // As of its last registration.
     std::map<std::string, std::string> attributes;  // The same.
     std::vector<Reservation> reserved;              // The same.

@@ -12,8 +12,8 @@ namespace cluster::master {
 constexpr std::size_t framework_info_max = 64u << 10;
 
 std::string problem_of(const wire::RegisterAgentRequest& request) {
-  std::size_t text =
-      request.hostname.size() + request.isolation.size() + request.endpoint.host.size();
+  std::size_t text = request.hostname.size() + request.isolation.size() +
+                     request.endpoint.host.size() + request.version.size();
   for (const AgentFeature& one : request.features) text += one.name.size() + one.missing.size();
   for (const auto& [name, value] : request.attributes) text += name.size() + value.size();
   if (std::string problem = rules::problem_of_agent(request.agent.value(), request.total, text);

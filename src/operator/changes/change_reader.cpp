@@ -81,7 +81,8 @@ class ChangeReader::Rows {
                            .connected = core_.is_connected(id),
                            .used = held.used(),
                            .tasks = held.tasks(),
-                           .problems = core_.problems_of(id, at_.now)});
+                           .problems = core_.problems_of(id, at_.now),
+                           .version = core_.process_of(id).version});
   }
 
   void add(const FrameworkId& id) {

@@ -5,8 +5,8 @@
 
 #include "base/task/task_settings_fields.hpp"
 #include "base/text/json_text.hpp"
-#include "base/text/text_values.hpp"
 #include "cluster/fields.hpp"
+#include "cluster/text.hpp"
 #include "operator/json/json_parts.hpp"
 #include "operator/lists/lists.hpp"
 #include "operator/lists/text.hpp"
@@ -69,7 +69,8 @@ Json amounts_json(const std::map<std::string, Scalar>& amounts) {
 Json json_of(const AgentRecord& agent) {
   const wire::AgentRow row{.record = agent, .connected = true};
   Json json = row_json(wire::AgentRows{{row}});
-  for (const char* of_leader : {"tasks", "cpus_used", "mem_used", "problem"}) json.erase(of_leader);
+  for (const char* of_leader : {"tasks", "cpus_used", "mem_used", "version", "problem"})
+    json.erase(of_leader);
   json["service"] = registry::to_string(agent.service);
   if (!agent.reservations.empty()) {
     json["reservations"] = list_json(agent.reservations, reservation_json);

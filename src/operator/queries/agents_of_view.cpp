@@ -29,6 +29,11 @@ wire::AgentRow AgentsOfView::row(const AgentOfView& agent) const {
   if (agent.problems != nullptr) row.problems = *agent.problems;
   const auto features = view_.live.features.find(agent.record->id);
   if (features != view_.live.features.end()) row.features = features->second;
+  const auto process = view_.live.processes.find(agent.record->id);
+  if (process != view_.live.processes.end()) {
+    row.version = process->second.version;
+    row.certificate = process->second.certificate;
+  }
   return row;
 }
 
