@@ -107,3 +107,42 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} requests were refused because a permission was missing"
           description: "`cluster audit` shows who sent them."
+      - alert: ClusterServiceDown
+        expr: >-
+          max by (service) (cluster_service_instances_ready) == 0
+          and max by (service) (cluster_service_instances_desired) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: Service {{ $labels.service }} has no ready instance
+          description: "`cluster why {{ $labels.service }}` says why."
+      - alert: ClusterServiceDegraded
+        expr: >-
+          (max by (service) (cluster_service_instances_ready) > 0)
+          < max by (service) (cluster_service_instances_desired)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Service {{ $labels.service }} has too few ready instances
+          description: "`cluster why {{ $labels.service }}` says why."
+      - alert: ClusterCertificateExpiring
+        expr: cluster_certificate_expiring > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The certificate of a process expires soon
+          description: "`cluster doctor` says when, and how to renew."
+      - alert: ClusterAgentCertificatesExpiring
+        expr: max(cluster_master_agent_certificates_expiring) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Certificates of agents expire soon
+          description: "`cluster doctor` says when, and how to renew."
+      - alert: ClusterBackupFailing
+        expr: max(cluster_backup_failing) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: Scheduled backups of the masters fail
+          description: "`cluster doctor` says why."

@@ -100,3 +100,55 @@ tests:
             exp_annotations:
               summary: Two agents have the same id
               description: The copy is rejected. `cluster doctor` names both.
+
+  - interval: 1m
+    input_series:
+      - series: cluster_service_instances_ready{service="db"}
+        values: 1x5 0x25
+      - series: cluster_service_instances_desired{service="db"}
+        values: 1x30
+      - series: cluster_service_instances_ready{service="web"}
+        values: 3x5 2x25
+      - series: cluster_service_instances_desired{service="web"}
+        values: 3x30
+      - series: cluster_service_instances_ready{service="idle"}
+        values: 0x30
+      - series: cluster_service_instances_desired{service="idle"}
+        values: 0x30
+      - series: cluster_certificate_expiring{process="master-1"}
+        values: 0x5 1x25
+      - series: cluster_master_agent_certificates_expiring
+        values: 0x5 2x25
+    alert_rule_test:
+      - {eval_time: 7m, alertname: ClusterServiceDown, exp_alerts: []}
+      - eval_time: 25m
+        alertname: ClusterServiceDown
+        exp_alerts:
+          - exp_labels: {service: db, severity: critical}
+            exp_annotations:
+              summary: Service db has no ready instance
+              description: "`cluster why db` says why."
+      - {eval_time: 7m, alertname: ClusterServiceDegraded, exp_alerts: []}
+      - eval_time: 25m
+        alertname: ClusterServiceDegraded
+        exp_alerts:
+          - exp_labels: {service: web, severity: warning}
+            exp_annotations:
+              summary: Service web has too few ready instances
+              description: "`cluster why web` says why."
+      - {eval_time: 7m, alertname: ClusterCertificateExpiring, exp_alerts: []}
+      - eval_time: 25m
+        alertname: ClusterCertificateExpiring
+        exp_alerts:
+          - exp_labels: {process: master-1, severity: warning}
+            exp_annotations:
+              summary: The certificate of a process expires soon
+              description: "`cluster doctor` says when, and how to renew."
+      - {eval_time: 7m, alertname: ClusterAgentCertificatesExpiring, exp_alerts: []}
+      - eval_time: 25m
+        alertname: ClusterAgentCertificatesExpiring
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: Certificates of agents expire soon
+              description: "`cluster doctor` says when, and how to renew."

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/metrics/metrics.hpp"
 #include "services/departures.hpp"
 #include "services/rollout.hpp"
 #include "services/round.hpp"
@@ -267,6 +268,7 @@ void ServiceCore::count_instances(Round& round) {
   }
   std::erase_if(round.live.readiness,
                 [&](const auto& entry) { return !round.versions.contains(entry.first); });
+  round.live.desired = round.service.is_stopping ? 0 : round.service.instances;
   if (std::exchange(round.live.counts, counts) != counts) {
     round.effects.changed_counts.push_back(round.name);
   }
@@ -417,6 +419,16 @@ Metrics ServiceCore::metrics() const {
                    .help = "Deployments that ended so, in this term.",
                    .kind = Metric::Kind::counter,
                    .value = count == ended_.end() ? 0 : static_cast<double>(count->second)});
+  }
+  for (const auto& [name, live] : services_) {
+    all.push_back(gauge(labelled("cluster_service_instances_desired", "service", name),
+                        "Instances that a service should have.", live.desired));
+  }
+  for (const auto& [name, live] : services_) {
+    std::uint32_t ready = 0;
+    for (const wire::VersionCount& count : live.counts) ready += count.ready;
+    all.push_back(gauge(labelled("cluster_service_instances_ready", "service", name),
+                        "Ready instances of a service, of all versions.", ready));
   }
   return all;
 }

@@ -53,6 +53,7 @@ struct LiveService {
   std::map<std::uint32_t, std::vector<Readiness>> readiness;
   // As of the last examination.
   std::vector<wire::VersionCount> counts;
+  std::uint32_t desired = 0;    // For metrics: without the extra instances of a deployment.
   std::uint32_t instances = 0;  // Includes those that are being stopped.
   bool is_healthy = false;      // Enough of them were ready.
   bool is_ordered = false;
