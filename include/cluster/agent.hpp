@@ -94,6 +94,12 @@ struct AgentOptions {
   // If a registry rejects the credentials, tasks get the cached image of that name instead of
   // failing.
   bool cached_images_on_auth_error = false;
+  // The address at which others reach the agent and its tasks. Port 0: that of `listen`. Empty
+  // host: that of `listen`, or if `listen` is the default or a wildcard, the address from which the
+  // agent reaches the masters.
+  Endpoint advertise{};
+  AgentId initial_id{};   // The id that a new directory gets. Empty: a random one.
+  std::string version{};  // Shown by `cluster agents`. Default: `NodeOptions::version`.
 };
 
 // Returns this machine's cpus and memory (minus what the system itself needs), or the limits of the
@@ -121,7 +127,7 @@ class Agent {
   ~Agent();  // Leaves the tasks running.
 
   AgentId id() const;           // Created with the directory.
-  Endpoint endpoint() const;    // Where the agent listens.
+  Endpoint endpoint() const;    // The one that the agent advertises now.
   Resources resources() const;  // The agent offers these to masters.
   // Returns what enforces the tasks' limits: "cgroup v1 (cpu, memory)", or "none: " and the reason.
   std::string isolation() const;

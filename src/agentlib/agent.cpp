@@ -4,12 +4,14 @@
 #include <atomic>
 #include <filesystem>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include "admin/client.hpp"
 #include "agentlib/admin_service.hpp"
+#include "agentlib/advertised_address.hpp"
 #include "agentlib/agent_parts.hpp"
 #include "agentlib/agent_setup.hpp"
 #include "agentlib/csi/csi_launcher.hpp"
@@ -19,6 +21,7 @@
 #include "agentlib/extensions/host_launcher.hpp"
 #include "agentlib/extensions/output_forwarder.hpp"
 #include "agentlib/health/task_prober.hpp"
+#include "agentlib/known_masters.hpp"
 #include "agentlib/limits/machine.hpp"
 #include "agentlib/lmdb_checkpoint.hpp"
 #include "agentlib/monitor/task_monitor.hpp"
@@ -28,6 +31,7 @@
 #include "agentlib/removed_masters.hpp"
 #include "agentlib/volumes/operations/staging.hpp"
 #include "agentlib/volumes/volume_inventory.hpp"
+#include "base/certificate_expiry.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster {
@@ -38,8 +42,6 @@ namespace {
 
 // Other agents send parts of files within this time.
 constexpr Duration agent_answer_max = std::chrono::seconds(20);
-
-bool is_any_address(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
 
 // Returns the name by which others reach this machine. The attribute says it if `hostname` is only
 // a name for people.
@@ -90,6 +92,8 @@ struct Agent::Impl {
   std::unique_ptr<TaskMonitor> make_monitor(const AgentOptions& options);
   AskAgent make_asker() const;
   void watch_plugins();
+  Endpoint advertise(runtime::SessionId, const Endpoint& master);
+  void follow_masters(const std::vector<Endpoint>& current);
   void watch_volumes();
   void tell_external_volumes(const Identity& identity);
   CoreOptions core_options(const AgentOptions& options) const;
@@ -102,6 +106,8 @@ struct Agent::Impl {
   runtime::Host& host;
   AgentId id;
   std::string directory;
+  AddressOptions address;
+  std::mutex endpoint_mutex;  // The node thread changes `endpoint`, and any thread reads it.
   Endpoint endpoint;
   Resources resources;
   std::string isolation;
@@ -115,6 +121,8 @@ struct Agent::Impl {
 
   // These are used only on the node thread.
   std::shared_ptr<Checkpoint> checkpoint;
+  std::optional<KnownMasters> known_masters;
+  std::function<void(const std::vector<Endpoint>&)> on_masters;
   std::unique_ptr<admin::Client> agents;  // For the inputs of tasks, also from masters.
   std::unique_ptr<Launcher> launcher;
   std::unique_ptr<TaskCommands> commands;
@@ -144,6 +152,7 @@ Result<void> Agent::Impl::open(AgentOptions options, OpenedCheckpoint opened,
                                std::string supervisor) {
   id = opened.saved.identity.agent;
   directory = options.directory;
+  options.masters = known_masters.emplace(directory, options.masters).all();
   checkpoint = std::move(opened.checkpoint);
   const auto gpus = options.find_gpus ? std::make_shared<GpuPool>(options.find_gpus())
                                       : std::make_shared<GpuPool>(
@@ -169,6 +178,7 @@ Result<void> Agent::Impl::open(AgentOptions options, OpenedCheckpoint opened,
   }
   AgentSupport support = find_support(options, supervisor, limits);
   features = std::move(support.features);
+  features.push_back({.name = wire::feature_relay, .missing = ""});
   auto external = std::make_shared<ExternalVolumes>(directory, options.csi_plugins, logger);
   if (!external->is_unused()) {
     features = external->plugins().with_features(std::move(features));
@@ -197,6 +207,8 @@ Result<void> Agent::Impl::open(AgentOptions options, OpenedCheckpoint opened,
           };
     }
     support.files.stage_copies.ask = make_asker();
+    const auto certificates = host.transport().certificate_source();
+    support.files.stage_copies.needs_agent_id = certificates && certificates->revokes_connections();
     support.files.volumes.holds = volume_holds;
     launcher = make_launcher(host, options,
                              {.directory = options.directory,
@@ -215,7 +227,9 @@ Result<void> Agent::Impl::open(AgentOptions options, OpenedCheckpoint opened,
                              gpus);
     result = open_on_node(options, std::move(opened.saved));
   });
-  if (result) logger.info("started", "agent", id, "endpoint", endpoint, "isolation", isolation);
+  if (result)
+    logger.info("started", "agent", id, "endpoint", initial_address(address), "isolation",
+                isolation);
   return result;
 }
 
@@ -223,9 +237,11 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
   auto listening = host.transport().listen(options.listen);
   if (!listening) return std::move(listening).error();
   listener = *listening;
-  endpoint = host.transport().endpoint(listener);
-  // Other machines can't connect to "any address".
-  if (is_any_address(endpoint.host)) endpoint.host = system_hostname();
+  address = {.bound = host.transport().endpoint(listener),
+             .is_default = options.listen == AgentOptions().listen,
+             .advertise = options.advertise,
+             .hostname = system_hostname()};
+  endpoint = initial_address(address);
 
   for (const TaskRow& row : saved.tasks) {
     if (row.ends_with_agent) orphans.insert(row.key.task);
@@ -260,6 +276,7 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
           .on_verdict =
               [this](const wire::AccessVerdict& verdict) {
                 gate->on_verdict(verdict);
+                follow_masters(verdict.masters);
                 if (verdict.id != 0 ||
                     save_removed_masters(directory, verdict.removed_members) == 0)
                   return;
@@ -272,6 +289,12 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
                   done(is_gone ? std::string() : answer.error().context);
                 });
               },
+          .attach_relay =
+              [this](const AttachRelay& attach) {
+                admin->connections().attach(attach.master, relay::Ticket(attach.ticket));
+              },
+          .advertise = [this](runtime::SessionId session,
+                              const Endpoint& master) { return advertise(session, master); },
       });
   sockets = std::make_unique<ExecutorSockets>(host, directory, *driver);
   driver->report_again();
@@ -297,7 +320,7 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
         all.insert(all.end(), own.begin(), own.end());
         return all;
       });
-  host.transport().serve(listener, runtime::Lane::admin, admin.get());
+  admin->connections().serve(listener, id);
   return {};
 }
 
@@ -323,6 +346,27 @@ std::unique_ptr<TaskMonitor> Agent::Impl::make_monitor(const AgentOptions& optio
           .evict = [this](const TaskKey& key, const std::string& why,
                           bool is_urgent) { driver->evict(key, why, is_urgent); },
           .set_total = [this](const Resources& total) { driver->set_total(total); }});
+}
+
+Endpoint Agent::Impl::advertise(runtime::SessionId session, const Endpoint& master) {
+  runtime::Transport& transport = host.transport();
+  Endpoint next = next_address(address, endpoint,
+                               {transport.local_host(session), master.host, transport.own_names()});
+  if (next != endpoint) host.logger().with_part("agent").info("advertising", "endpoint", next);
+  const std::lock_guard lock(endpoint_mutex);
+  endpoint = next;
+  return next;
+}
+
+void Agent::Impl::follow_masters(const std::vector<Endpoint>& current) {
+  if (!known_masters->update(current)) return;
+  host.post_disk([known = *known_masters, logger = host.logger().with_part("agent")] {
+    if (known.save() != 0) logger.warning("cannot store the addresses of the masters");
+  });
+  const std::vector<Endpoint> all = known_masters->all();
+  driver->set_masters(all);
+  agents->set_masters(all);
+  if (on_masters) on_masters(all);
 }
 
 void Agent::Impl::watch_plugins() {
@@ -354,10 +398,10 @@ AskAgent Agent::Impl::make_asker() const {
         admin->ask(request, std::move(on_answer));
       });
   return [&to = host, client = agents.get(), ask_own](
-             const std::optional<Endpoint>& agent, wire::AdminBody request,
+             const std::optional<admin::AgentTarget>& agent, wire::AdminBody request,
              std::function<void(Result<wire::AdminBody>)> on_answer) {
     if (agent) {
-      return client->ask_at(*agent, std::move(request), agent_answer_max)
+      return client->ask_agent(*agent, std::move(request), agent_answer_max)
           .then(std::move(on_answer));
     }
     to.post([ask = ask_own, request = std::move(request),
@@ -384,7 +428,8 @@ CoreOptions Agent::Impl::core_options(const AgentOptions& options) const {
           .features = features,
           .directory = directory,
           .stop_timeout = options.stop_timeout,
-          .holder = holder_of_directory(directory)};
+          .holder = holder_of_directory(directory),
+          .version = options.version};
 }
 
 Agent::Impl::~Impl() {
@@ -414,6 +459,7 @@ void Agent::Impl::close_on_node() {
 
 void Agent::Impl::stop_listening() {
   if (!listener) return;
+  if (admin) admin->connections().stop();
   host.transport().stop_listening(std::exchange(listener, runtime::ListenerId()));
 }
 
@@ -472,7 +518,8 @@ Result<Agent> Agent::start(Runtime& runtime, AgentOptions options) {
   while (options.directory.size() > 1 && options.directory.back() == '/') {
     options.directory.pop_back();
   }
-  auto opened = open_lmdb_checkpoint(options.directory, make_agent_id());
+  auto opened = open_lmdb_checkpoint(options.directory,
+                                     options.initial_id ? options.initial_id : make_agent_id());
   if (!opened) return std::move(opened).error();
   auto impl = std::make_unique<Impl>(runtime.host());
   auto result = impl->open(std::move(options), std::move(*opened), std::move(*supervisor));
@@ -489,7 +536,10 @@ Agent::~Agent() {
 }
 
 AgentId Agent::id() const { return impl_->id; }
-Endpoint Agent::endpoint() const { return impl_->endpoint; }
+Endpoint Agent::endpoint() const {
+  const std::lock_guard lock(impl_->endpoint_mutex);
+  return impl_->endpoint;
+}
 Resources Agent::resources() const { return impl_->resources; }
 std::string Agent::isolation() const { return impl_->isolation; }
 bool Agent::is_registered() const { return impl_->is_registered; }
@@ -563,6 +613,7 @@ std::string Agent::sandbox_of(const TaskId& task) const {
 
 Metrics Agent::Impl::metrics() const {
   Metrics all = driver->metrics();
+  add_certificate_metrics(host.transport().certificate_expiry(host.wall_now()), all);
   for (const Metrics& more : {admin->metrics(), monitor->metrics()}) {
     all.insert(all.end(), more.begin(), more.end());
   }
@@ -592,6 +643,13 @@ Metrics Agent::metrics() const {
 
 RuntimeHost& AgentParts::host(const Agent& agent) { return agent.impl_->host; }
 const std::string& AgentParts::directory(const Agent& agent) { return agent.impl_->directory; }
+std::vector<Endpoint> AgentParts::masters(const Agent& agent) {
+  return agent.impl_->known_masters->all();
+}
+void AgentParts::on_masters(Agent& agent,
+                            std::function<void(const std::vector<Endpoint>&)> observer) {
+  agent.impl_->on_masters = std::move(observer);
+}
 ExecutorPort& AgentParts::executors(Agent& agent) { return *agent.impl_->driver; }
 TaskCommands& AgentParts::commands(Agent& agent) { return *agent.impl_->commands; }
 const AgentCore& AgentParts::core(const Agent& agent) { return agent.impl_->driver->core(); }

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "agentlib/access/task_commands.hpp"
 #include "agentlib/executor/executor_link.hpp"
@@ -20,6 +21,9 @@ class AgentCore;
 struct AgentParts {
   static RuntimeHost& host(const Agent&);
   static const std::string& directory(const Agent&);  // Absolute; contains the sandboxes.
+  // The masters that the agent knows. The observer hears of each change.
+  static std::vector<Endpoint> masters(const Agent&);
+  static void on_masters(Agent&, std::function<void(const std::vector<Endpoint>&)> observer);
   static agentlib::ExecutorPort& executors(Agent&);
   static agentlib::TaskCommands& commands(Agent&);
   // Has the tasks, and what the agent reports about itself. It changes with each input: do not keep

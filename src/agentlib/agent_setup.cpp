@@ -124,6 +124,10 @@ Result<void> check_options(const AgentOptions& options) {
   if (options.directory.empty()) {
     return Error{Errc::invalid_argument, "an agent needs a directory to keep its tasks in"};
   }
+  if (options.advertise.host == "0.0.0.0" || options.advertise.host == "::") {
+    return Error{Errc::invalid_argument, "an agent cannot advertise " + options.advertise.host +
+                                             "; name an address that others reach"};
+  }
   if (!rules::is_id(options.cgroup_root) || options.cgroup_root.size() > 100) {
     return Error{Errc::invalid_argument,
                  "a cgroup root is one name of up to 100 letters, digits, '.', '_' and '-', not '" +

@@ -33,6 +33,7 @@ class MasterLink {
   void on_heard(Time now);  // Called for every message from the master.
   void on_time(Time now, Effects&);
   void quit(Effects&);  // Ends the link for good.
+  void set_masters(const std::vector<Endpoint>& masters) { finder_.set_candidates(masters); }
 
   Time deadline() const { return deadline_; }
   bool is_registered() const { return state_ == State::registered; }

@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
 #include "master/follower.hpp"
 #include "master/handover.hpp"
 #include "master/parts/access.hpp"
@@ -80,6 +80,7 @@ struct MasterDriver::Impl {
     alarm = host.make_alarm([this] {
       run([this] {
         follow_removals();
+        follow_masters();
         if (core) act([this](Effects& effects) { core->wake(moment(), effects); });
       });
     });
@@ -176,6 +177,7 @@ struct MasterDriver::Impl {
     auto* verdict = to_agent == nullptr ? nullptr : to_agent->get_if<wire::AccessVerdict>();
     if (verdict != nullptr && verdict->id == 0) {
       verdict->removed_members = replog::removed_members(log, removed);
+      verdict->masters = announced_masters;
       sessions.at(send.session).takes_verdicts = true;
     }
     Bytes bytes =
@@ -316,6 +318,23 @@ struct MasterDriver::Impl {
     }
   }
 
+  // Tells the agents where the masters are, so that they find the cluster after all were replaced.
+  void follow_masters() {
+    if (!core || host.now() < masters_checked_at + std::chrono::milliseconds(250)) return;
+    masters_checked_at = host.now();
+    update_members();
+    std::vector<Endpoint> now;
+    for (const Peer& member : options.members) now.push_back(member.endpoint);
+    if (std::exchange(announced_masters, now) == now) return;
+    const wire::AccessVerdict news{.is_enforced =
+                                       registry::AccessControl(registry.state()).is_enforced()};
+    Effects effects;
+    for (const auto& [id, open] : sessions) {
+      if (open.takes_verdicts) effects.send(id, wire::AgentMessage(news));
+    }
+    perform(effects);
+  }
+
   // Returns true if the session is closed afterwards.
   bool close_if_removed(SessionId id) {
     const auto session = sessions.find(id);
@@ -436,6 +455,8 @@ struct MasterDriver::Impl {
     bool takes_verdicts = false;  // The agent has asked whether there are permissions.
   };
   std::size_t announced_removals = 0;
+  std::vector<Endpoint> announced_masters;
+  Time masters_checked_at = Time::min();
   std::vector<NodeId> removed;  // The last result of `removed_members`.
   std::map<SessionId, OpenSession> sessions;
   std::map<SessionId, Receiver> inner;  // Schedulers in this process.
@@ -523,6 +544,8 @@ Result<Caller> MasterDriver::identify(Caller caller) const {
 }
 
 const std::string& MasterDriver::own_token() const { return impl_->options.own_token; }
+const Endpoint& MasterDriver::own_endpoint() const { return impl_->options.own_endpoint; }
+Delegations& MasterDriver::delegations() { return *impl_->options.delegations; }
 
 std::optional<Endpoint> MasterDriver::leader() { return impl_->leader(); }
 

@@ -29,6 +29,7 @@ class ServiceProxy {
  public:
   ServiceProxy(runtime::Host&, const ServiceProxyOptions&);
 
+  void set_masters(const std::vector<Endpoint>& masters) { client_.set_masters(masters); }
   void stop_following() { worker_.stop_following(); }  // On the node thread before the end.
 
  private:

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/random.hpp"
@@ -36,6 +37,7 @@ class LeaderFinder {
 
   const std::vector<Endpoint>& candidates() const { return options_.candidates; }
   const std::optional<Endpoint>& leader() const { return leader_; }  // None if it is unknown.
+  void set_candidates(std::vector<Endpoint> all) { options_.candidates = std::move(all); }
 
   // Returns the leader, or the next candidate if the leader is unknown. There must be a candidate.
   Endpoint next() { return leader_ ? *leader_ : next_candidate(); }
@@ -51,6 +53,9 @@ class LeaderFinder {
     }
     return take_turn();
   }
+
+  // Does nothing if it is known, or if there are `candidates_max`.
+  void add_candidate(const Endpoint&);
 
   // Each attempt ends with one of these calls. The returned time is the pause before the next one.
   void on_served(const Endpoint& by);
