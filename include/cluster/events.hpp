@@ -22,6 +22,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/fields.hpp"
 #include "cluster/op.hpp"
 #include "cluster/result.hpp"
 #include "cluster/runtime.hpp"
@@ -37,6 +38,7 @@ struct RowChange {
   // ended appears once more with its last state before it is removed.
   std::string row;
 
+  CLUSTER_FIELDS(table, key, row)
   friend bool operator==(const RowChange&, const RowChange&) = default;
 };
 
@@ -47,6 +49,7 @@ struct EventBatch {
   bool is_reset = false;        // Forget all rows before you apply this batch.
   bool is_partial = false;      // More rows follow before the state is that of `position`.
 
+  CLUSTER_FIELDS(rows, cursor, position, is_reset, is_partial)
   friend bool operator==(const EventBatch&, const EventBatch&) = default;
 };
 

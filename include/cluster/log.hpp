@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/fields.hpp"
 #include "cluster/members.hpp"
 #include "cluster/metrics.hpp"
 #include "cluster/op.hpp"
@@ -41,6 +42,7 @@ struct LogRange {
   Position first;
   Position end;
 
+  CLUSTER_FIELDS(first | named("logFirst"), end | named("logEnd"))
   friend bool operator==(const LogRange&, const LogRange&) = default;
 };
 
@@ -123,6 +125,7 @@ struct Leadership {
   bool is_self = false;
   Position since;  // Position of the first entry of the term, if known.
 
+  CLUSTER_FIELDS(term, leader, is_self | named("isLeader"), since | named("termSince"))
   friend bool operator==(const Leadership&, const Leadership&) = default;
 };
 

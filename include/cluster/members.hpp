@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "cluster/fields.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 
@@ -23,6 +24,10 @@ enum class MemberRole : std::uint8_t {
   witness = 1,  // Counts for the quorum, but stores no payload, never leads and cannot be read.
   // Stores all entries, but does not count for the quorum. Newcomers start as learners.
   learner = 2,
+};
+template <>
+struct Words<MemberRole> {
+  static constexpr std::array<std::string_view, 3> all{"voter", "witness", "learner"};
 };
 
 std::string_view to_string(MemberRole);
@@ -37,6 +42,7 @@ struct MemberInfo {
   bool is_heard = false;  // It responded within the last election timeout.
   Position chosen_end;    // It has all entries before this position; 0: unknown.
 
+  CLUSTER_FIELDS(id, endpoint, role, has_joined, is_heard, chosen_end)
   friend bool operator==(const MemberInfo&, const MemberInfo&) = default;
 };
 

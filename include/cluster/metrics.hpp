@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "cluster/fields.hpp"
+
 namespace cluster {
 
 struct Metric {
@@ -20,7 +22,12 @@ struct Metric {
   Kind kind = Kind::counter;
   double value = 0;
 
+  CLUSTER_FIELDS(name, help, kind, value)
   friend bool operator==(const Metric&, const Metric&) = default;
+};
+template <>
+struct Words<Metric::Kind> {
+  static constexpr std::array<std::string_view, 3> all{"counter", "gauge", "histogram"};
 };
 
 using Metrics = std::vector<Metric>;

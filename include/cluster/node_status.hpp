@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/fields.hpp"
 #include "cluster/log.hpp"
 #include "cluster/members.hpp"
 #include "cluster/types.hpp"
@@ -25,6 +26,11 @@ enum class NodeState : std::uint8_t {
   failed = 5,     // The node has stopped permanently.
   closed = 6,     // Stopped by `close` or `leave`.
 };
+template <>
+struct Words<NodeState> {
+  static constexpr std::array<std::string_view, 7> all{
+      "forming", "joining", "serving", "electing", "no_quorum", "failed", "closed"};
+};
 
 std::string_view to_string(NodeState);
 
@@ -36,6 +42,7 @@ struct NodeStatus {
     MemberRole role = MemberRole::voter;
     bool is_up = false;   // This node has a connection to it.
     std::string problem;  // Why it is not up, if known.
+    CLUSTER_FIELDS(id, endpoint, role, is_up, problem)
     friend bool operator==(const Other&, const Other&) = default;
   };
   struct AgentPart {
@@ -44,6 +51,7 @@ struct NodeStatus {
     bool is_registered = false;
     std::string problem;    // Why it is not registered.
     std::string isolation;  // Names the mechanism that limits its tasks.
+    CLUSTER_FIELDS(id, endpoint, is_registered, problem, isolation)
     friend bool operator==(const AgentPart&, const AgentPart&) = default;
   };
 
@@ -61,6 +69,8 @@ struct NodeStatus {
   std::vector<Other> others;
   std::optional<AgentPart> agent;
 
+  CLUSTER_FIELDS(state, reason, advice, cluster, self, endpoint, leadership, leads_tasks, log,
+                 voters, voters_up, others, agent)
   friend bool operator==(const NodeStatus&, const NodeStatus&) = default;
 };
 

@@ -1,50 +1,35 @@
 // `cluster audit` shows who did what, and which requests were refused.
-#include <algorithm>
 #include <cstdio>
-#include <limits>
 #include <memory>
 
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/client/listings.hpp"
 #include "listing.hpp"
-#include "operator/lists/lists.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
 namespace {
 
-struct AuditOptions {
+struct AuditCommand {
   ConnectOptions client;
   bool json = false;
   bool json_lines = false;
-  std::uint32_t limit = 1000;
-  Duration since{};         // 0: no limit.
-  std::uint64_t after = 0;  // Only rows after this position.
-  std::string who;          // A part of the name.
-  bool refused = false;     // Only refused requests.
+  AuditOptions filter;
+  Duration since{};  // 0: no limit.
 };
 
-int cmd_audit(const AuditOptions& options) {
+int cmd_audit(const AuditCommand& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const bool has_filter =
-      options.since > Duration{} || options.after > 0 || options.refused || !options.who.empty();
-  const std::uint32_t asked =
-      has_filter ? std::numeric_limits<std::uint32_t>::max() : options.limit;
-  auto audit = (*client)->ask<wire::AuditRows>(wire::GetAudit{.limit = asked});
+  AuditOptions filter = options.filter;
+  if (options.since > Duration{})
+    filter.since = wall_now() - std::chrono::ceil<WallTime::duration>(options.since);
+  const auto audit = (*client)->audit(filter).get();
   if (!audit) return fail(audit.error());
-  const WallTime now = wall_now();
-  std::erase_if(audit->rows, [&](const AuditRecord& row) {
-    return row.position <= options.after || (options.refused && row.refused.empty()) ||
-           row.who.find(options.who) == std::string::npos ||
-           (options.since > Duration{} && now - row.at > options.since);
-  });
-  const std::size_t extra =
-      audit->rows.size() - std::min<std::size_t>(options.limit, audit->rows.size());
-  audit->rows.erase(audit->rows.begin(), audit->rows.begin() + static_cast<std::ptrdiff_t>(extra));
-  const Listing list(operators::list_of(*audit));
+  const Listing list = list_of(*audit);
   if (!options.json_lines) {
-    list.print(options.json);
+    print(list, options.json);
     return 0;
   }
   for (std::size_t i = 0; i < list.size(); ++i) std::printf("%s\n", list.json_row(i).c_str());
@@ -54,22 +39,22 @@ int cmd_audit(const AuditOptions& options) {
 }  // namespace
 
 void add_audit(CliCommand program) {
-  const auto options = std::make_shared<AuditOptions>();
+  const auto options = std::make_shared<AuditCommand>();
   const CliCommand command =
       program.add("audit", "List who did what, from where, and what was refused",
                   [options] { return cmd_audit(*options); });
-  const CliOption json =
-      command.flag("--json", options->json, "An array of objects instead of a table");
+  const CliOption json = command.json(options->json);
   command.flag("--json-lines", options->json_lines, "One object on each line").excludes(json);
-  command.number("--limit", options->limit, "At most this many entries, the latest ones")
+  command.number("--limit", options->filter.limit, "At most this many entries, the latest ones")
       .shows_default();
   command.duration("--since", options->since,
                    "Only entries since this long ago, or since a time; 0s: all",
                    {.takes_zero = true, .takes_time = true});
-  command.number("--after", options->after,
+  command.number("--after", options->filter.after,
                  "Only entries after this position, to continue an export");
-  command.option("--who", options->who, "Only entries whose author has this text in the name");
-  command.flag("--refused", options->refused, "Only refused requests");
+  command.option("--who", options->filter.who,
+                 "Only entries whose author has this text in the name");
+  command.flag("--refused", options->filter.only_refused, "Only refused requests");
   add_client(command, options->client);
   command.footer(
       "Examples:\n"

@@ -1,15 +1,16 @@
 // `cluster rights` shows and changes who may do what. `cluster can-i` asks for one right.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
-#include <algorithm>
 #include <cstdio>
 #include <memory>
 
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/client/json.hpp"
+#include "cluster/client/listings.hpp"
 #include "listing.hpp"
-#include "operator/lists/lists.hpp"
-#include "operator/queries/group_names.hpp"
+#include "operating/change_output.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -17,149 +18,81 @@ namespace {
 
 struct RightsOptions {
   ConnectOptions client;
+  ChangeOptions change;
   bool json = false;
   std::string principal;
   std::vector<std::string> rights;
-  std::string role;
-  std::string job;
-  std::vector<std::string> users;
+  GrantOptions scope;
 };
 
-GrantRecord grant_of(const RightsOptions& options) {
-  GrantRecord grant{.principal = operators::stored_principal(options.principal),
-                    .role = options.role,
-                    .job = options.job,
-                    .rights = options.rights,
-                    .users = options.users};
-  grant.id = grant_id(grant);
-  return grant;
-}
-
-void add_to(std::vector<std::string>& list, const std::vector<std::string>& more) {
-  for (const std::string& one : more) {
-    if (std::ranges::find(list, one) == list.end()) list.push_back(one);
-  }
-}
-
-std::string joined(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
-  return text;
-}
-
 // Says why the caller may not see everybody's grants; empty if they may.
-std::string refusal_of_list(CliClient& client) {
-  const auto answer =
-      client.ask<wire::AccessAnswer>(wire::CheckAccess{.right = Right::permissions});
-  return answer ? answer->refusal : "";
+std::string refusal_of_list(const Client& client) {
+  const auto check = client.check_permission("permissions").get();
+  return check ? check->reason : "";
 }
 
-const GrantRecord* find(const wire::AccessRows& access, const std::string& id) {
-  const auto grant = std::ranges::find(access.grants, id, &GrantRecord::id);
-  return grant == access.grants.end() ? nullptr : &*grant;
-}
-
-// Removes the named rights from the grant. Fails if it does not name one of them itself.
-Result<void> take(GrantRecord& grant, const std::vector<std::string>& rights) {
-  for (const std::string& right : rights) {
-    if (std::erase(grant.rights, right) > 0) continue;
-    return Error{Errc::not_found, fmt::format("the grant to {} does not name {}; it has {}",
-                                              grant.id, right, joined(grant.rights))};
-  }
-  return {};
+int print_grant(const GrantRecord& grant, bool json) {
+  if (json) return print_changed_row(list_of(std::vector{grant}, wall_now()));
+  const std::string rights = fmt::format("{}", fmt::join(grant.rights, ", "));
+  std::printf("%s has: %s\n", grant.id.c_str(), rights.empty() ? "nothing" : rights.c_str());
+  return 0;
 }
 
 int cmd_rights(const RightsOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto access = (*client)->ask<wire::AccessRows>(wire::GetAccess{});
-  if (!access) return fail(access.error());
+  const auto grants = (*client)->grants().get();
+  if (!grants) return fail(grants.error());
   // People without the right `permissions` see only the grants that concern them.
-  const std::string refusal = access->grants.empty() ? refusal_of_list(**client) : "";
-  if (access->grants.empty() && refusal.empty() && !options.json) {
+  const std::string refusal = grants->empty() ? refusal_of_list(**client) : "";
+  if (grants->empty() && refusal.empty() && !options.json) {
     complain("nobody was granted anything yet, so everybody who can connect may do everything");
   }
-  Listing(operators::grants_of(*access, wall_now())).print(options.json);
+  print(list_of(*grants, wall_now()), options.json);
   if (refusal.empty()) return 0;
   complain("you have no rights, and may not see those of others: " + refusal);
   return 1;
 }
 
-// Adds to what the principal has for this role and job.
 int cmd_grant(const RightsOptions& options) {
-  GrantRecord grant = grant_of(options);
-  if (std::string problem = problem_of(grant); !problem.empty()) {
-    return fail(Error{Errc::invalid_argument, std::move(problem)});
-  }
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto access = (*client)->ask<wire::AccessRows>(wire::GetAccess{});
-  if (!access) return fail(access.error());
-  if (const GrantRecord* known = find(*access, grant.id)) {
-    std::vector<std::string> rights = known->rights;
-    std::vector<std::string> users = known->users;
-    add_to(rights, grant.rights);
-    add_to(users, grant.users);
-    grant.rights = std::move(rights);
-    grant.users = std::move(users);
-  }
-  auto done = ask_when_able<wire::Done>(**client, wire::SetGrantRequest{grant});
-  if (!done) return fail(done.error());
-  std::printf("%s has: %s\n", grant.id.c_str(), joined(grant.rights).c_str());
-  if (access->grants.empty()) complain("from now on, everybody else needs rights too");
-  return 0;
+  const auto before = (*client)->check_permission("view").get();
+  if (!before) return fail(before.error());
+  const auto grant =
+      (*client)->grant(options.principal, options.rights, options.scope, options.change).get();
+  if (!grant) return fail(grant.error());
+  if (!before->is_enforced) complain("from now on, everybody else needs rights too");
+  return print_grant(*grant, options.json);
 }
 
 int cmd_revoke(const RightsOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto access = (*client)->ask<wire::AccessRows>(wire::GetAccess{});
-  if (!access) return fail(access.error());
-  const std::string id = grant_of(options).id;
-  const GrantRecord* known = find(*access, id);
-  if (known == nullptr) {
-    if (const std::string refusal = refusal_of_list(**client); !refusal.empty()) {
-      return fail(Error{Errc::permission, refusal});
-    }
-    return fail(Error{Errc::not_found, "there is no grant to " + id + "; see `cluster rights`"});
-  }
-  GrantRecord left = *known;
-  if (auto taken = take(left, options.rights); !taken) return fail(taken.error());
-  const bool is_over = options.rights.empty() || left.rights.empty();
-  auto done = is_over ? (*client)->ask<wire::Done>(wire::RemoveGrantRequest{id})
-                      : (*client)->ask<wire::Done>(wire::SetGrantRequest{left});
-  if (!done) return fail(done.error());
-  std::printf("%s has: %s\n", id.c_str(), is_over ? "nothing" : joined(left.rights).c_str());
-  if (is_over && access->grants.size() == 1) {
+  const auto left =
+      (*client)->revoke(options.principal, options.rights, options.scope, options.change).get();
+  if (!left) return fail(left.error());
+  if (const auto after = (*client)->check_permission("view").get(); after && !after->is_enforced) {
     complain("there is no grant left, so everybody who can connect may do everything");
   }
-  return 0;
+  return print_grant(*left, options.json);
 }
 
 int cmd_can_i(const RightsOptions& options) {
-  const std::string& name = options.rights.front();
-  std::optional<Right> right;
-  std::vector<std::string> known;
-  for (std::size_t i = 0; i < right_count; ++i) {
-    known.emplace_back(to_string(static_cast<Right>(i)));
-    if (known.back() == name) right = static_cast<Right>(i);
-  }
-  if (!right) {
-    return fail(Error{Errc::invalid_argument,
-                      fmt::format("there is no right '{}'; choose from {}", name, joined(known))});
-  }
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  wire::CheckAccess check{.right = *right, .object = {.role = options.role, .job = options.job}};
-  if (!options.users.empty()) check.object.user = options.users.front();
-  auto answer = (*client)->ask<wire::AccessAnswer>(check);
-  if (!answer) return fail(answer.error());
-  if (!answer->refusal.empty()) {
-    std::printf("no: %s\n", with_called_name(answer->refusal).c_str());
-    return 1;
+  PermissionOptions scope{.role = options.scope.role, .job = options.scope.job};
+  if (!options.scope.users.empty()) scope.user = options.scope.users.front();
+  const auto check = (*client)->check_permission(options.rights.front(), scope).get();
+  if (!check) return fail(check.error());
+  if (options.json) {
+    std::printf("%s\n", record_to_json(*check, 2).c_str());
+  } else if (check->is_allowed) {
+    std::printf("yes%s\n", check->is_enforced ? "" : ": everybody may, until a right is granted");
+  } else {
+    std::printf("no: %s\n", with_called_name(check->reason).c_str());
   }
-  std::printf("yes%s\n", answer->is_enforced ? "" : ": everybody may, until a right is granted");
-  return 0;
+  return check->is_allowed ? 0 : 1;
 }
 
 constexpr const char* rights_help =
@@ -167,8 +100,8 @@ constexpr const char* rights_help =
     "permissions; or viewer, developer, operator, admin";
 
 void add_object(CliCommand command, RightsOptions& options) {
-  command.option("--role", options.role, "Only for this role and its subroles; may end in *");
-  command.option("--job", options.job, "Only for this job or framework; may end in *");
+  command.option("--role", options.scope.role, "Only for this role and its subroles; may end in *");
+  command.option("--job", options.scope.job, "Only for this job or framework; may end in *");
 }
 
 }  // namespace
@@ -179,24 +112,28 @@ void add_rights(CliCommand program) {
   const CliCommand rights = program.add("rights", "Show and change who may do what", list);
   for (const CliCommand& command :
        {rights, rights.add("list", "List them, as without `list`", list)}) {
-    command.flag("--json", options->json, "An array of objects instead of a table");
+    command.json(options->json);
     add_client(command, options->client);
   }
   const CliCommand grant = rights.add("grant", "Give rights, beside those that somebody has",
                                       [options] { return cmd_grant(*options); });
   const CliCommand revoke =
       rights.add("revoke", "Take rights back", [options] { return cmd_revoke(*options); });
-  for (const CliCommand& command : {grant, revoke}) {
+  const CliCommand remove =
+      rights.add("remove", "Remove a whole grant", [options] { return cmd_revoke(*options); });
+  for (const CliCommand& command : {grant, revoke, remove}) {
     command
         .option("principal", options->principal,
                 "A user (alice), a group (group:web-team), or * for everybody")
         .required();
     add_object(command, *options);
+    command.json(options->json);
+    add_change_options(command, options->change, false);
     add_client(command, options->client);
   }
   grant.option("rights", options->rights, rights_help).required();
   grant
-      .option("--user", options->users,
+      .option("--user", options->scope.users,
               "With run-as: only as this user of the machines; may be repeated")
       .one_at_a_time();
   revoke.option("rights", options->rights, "Which; default: all of this grant");
@@ -220,7 +157,8 @@ void add_can_i(CliCommand program) {
       .required()
       .count(1, 1);
   add_object(command, *options);
-  command.option("--user", options->users, "With run-as: this user").count(1, 1);
+  command.json(options->json);
+  command.option("--user", options->scope.users, "With run-as: this user").count(1, 1);
   add_client(command, options->client);
   command.footer(
       "Examples:\n  cluster can-i kill --job web-1f0c9a3b\n  cluster can-i run-as --user "

@@ -1,19 +1,20 @@
 // `cluster secrets`: stores values that tasks get as environment variables or files. A value is
 // never an argument, because other users of the machine can read those.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <termios.h>
 #include <unistd.h>
 #include <memory>
 
-#include <algorithm>
 #include <cstdio>
 #include <iostream>
 
-#include "base/task/secret_name.hpp"
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/client/listings.hpp"
 #include "input_file.hpp"
 #include "listing.hpp"
-#include "operator/lists/lists.hpp"
+#include "operating/change_output.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -21,6 +22,7 @@ namespace {
 
 struct SecretOptions {
   ConnectOptions client;
+  ChangeOptions change;
   std::string name;
   std::string file = "-";  // Has the value. "-": standard input.
   bool json = false;
@@ -54,75 +56,58 @@ Result<std::string> read_value(const SecretOptions& options) {
   return value;
 }
 
-// Returns the ids of the living jobs whose tasks get this secret: "web.3, sums-1f0c9a3b".
-std::string users_of(CliClient& client, const std::string& secret) {
-  const auto jobs = client.ask<wire::JobRows>(wire::GetJobs{});
-  if (!jobs) return {};
-  std::string users;
-  for (const JobRecord& job : jobs->jobs) {
-    if (is_terminal(job.state)) continue;
-    const auto whole = client.ask<wire::JobAnswer>(wire::GetJob{.job = job.spec.id});
-    if (!whole) continue;
-    const bool is_user = std::ranges::any_of(whole->job.spec.stages, [&](const StageSpec& stage) {
-      const auto& secrets = stage.settings.secrets;
-      return std::ranges::find(secrets, secret, &SecretUse::name) != secrets.end();
-    });
-    if (is_user) users += (users.empty() ? "" : ", ") + job.spec.id.value();
-  }
-  return users;
-}
-
 int cmd_set_secret(const SecretOptions& options) {
-  const std::string problem = rules::problem_of_secret_name("the secret's name", options.name);
-  if (!problem.empty()) return fail(Error{Errc::invalid_argument, problem});
+  // Both checks come before the user types the value.
+  if (auto valid = check_secret_name(options.name); !valid) return fail(valid.error());
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   if (auto checked = check_privacy((*client)->found(), "the value"); !checked)
     return fail(checked.error());
   auto value = read_value(options);
   if (!value) return fail(value.error());
-  const std::size_t size = value->size();
-  auto done = ask_when_able<wire::Done>(
-      **client, wire::SetSecretRequest{options.name, Bytes(*std::move(value))});
-  if (!done) return fail(done.error());
-  std::printf("secret %s is stored (%s)\n", options.name.c_str(), count_of(size, "byte").c_str());
+  const auto secret =
+      (*client)->set_secret(options.name, Bytes(*std::move(value)), options.change).get();
+  if (!secret) return fail(secret.error());
+  if (options.json) return print_changed_row(list_of(std::vector{*secret}, wall_now()));
+  std::printf("secret %s is stored (%s)\n", options.name.c_str(),
+              count_of(secret->size, "byte").c_str());
   return 0;
 }
 
 int cmd_secrets(const SecretOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto secrets = (*client)->ask<wire::SecretRows>(wire::GetSecrets{});
+  const auto secrets = (*client)->secrets().get();
   if (!secrets) return fail(secrets.error());
-  Listing(operators::list_of(*secrets, wall_now())).print(options.json);
+  print(list_of(*secrets, wall_now()), options.json);
   return 0;
 }
 
 int cmd_remove_secret(const SecretOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto done = (*client)->ask<wire::Done>(wire::RemoveSecretRequest{options.name});
+  const auto done = (*client)->remove_secret(options.name, options.change).get();
   if (!done) return fail(done.error());
-  std::printf("secret %s is removed; running tasks keep its value\n", options.name.c_str());
-  if (const std::string users = users_of(**client, options.name); !users.empty()) {
-    complain(users + " cannot start again without it");
+  if (const auto users = (*client)->jobs_using_secret(options.name).get();
+      users && !users->empty()) {
+    complain(fmt::format("{} cannot start again without it", fmt::join(*users, ", ")));
   }
+  if (options.json) return print_removed_name(options.name);
+  std::printf("secret %s is removed; running tasks keep its value\n", options.name.c_str());
   return 0;
 }
 
 int cmd_reseal_secrets(const SecretOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto secrets = (*client)->ask<wire::SecretRows>(wire::GetSecrets{});
+  const auto secrets = (*client)->reseal_secrets().get();
   if (!secrets) return fail(secrets.error());
-  for (const SecretRecord& secret : secrets->rows) {
-    auto done = (*client)->ask<wire::Done>(wire::ResealSecretRequest{secret.name});
-    // It may have been removed since the list was made.
-    if (!done && done.error().code != Errc::not_found) return fail(done.error());
+  if (options.json) {
+    print(list_of(*secrets, wall_now()), true);
+    return 0;
   }
-  std::printf("%s encrypted with the newest key\n", (count_of(secrets->rows.size(), "secret") +
-                                                     (secrets->rows.size() == 1 ? " is" : " are"))
-                                                        .c_str());
+  std::printf("%s %s encrypted with the newest key\n", count_of(secrets->size(), "secret").c_str(),
+              secrets->size() == 1 ? "is" : "are");
   return 0;
 }
 
@@ -138,6 +123,7 @@ void add_secrets(CliCommand program) {
                                         [options] { return cmd_remove_secret(*options); });
   for (const CliCommand& command : {set, remove}) {
     command.option("name", options->name, "The secret's name").not_empty().required();
+    add_change_options(command, options->change);
   }
   set.option("--file", options->file, "A file with the value; default: standard input");
   set.explain_extra_argument(
@@ -147,10 +133,8 @@ void add_secrets(CliCommand program) {
       secrets.add("reseal", "Encrypt all secrets again, after the masters got a new key",
                   [options] { return cmd_reseal_secrets(*options); });
   const CliCommand again = secrets.add("list", "List secrets without values", list);
-  for (const CliCommand& command : {secrets, again}) {
-    command.flag("--json", options->json, "An array of objects instead of a table");
-  }
   for (const CliCommand& command : {secrets, set, remove, reseal, again}) {
+    command.json(options->json);
     add_client(command, options->client);  // Accepts these options before and after the subcommand.
   }
   secrets.footer(

@@ -7,8 +7,10 @@
 
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/client/json.hpp"
+#include "cluster/client/listings.hpp"
 #include "listing.hpp"
-#include "operator/lists/lists.hpp"
+#include "operating/change_output.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -16,55 +18,41 @@ namespace {
 
 struct TokensOptions {
   ConnectOptions client;
+  ChangeOptions change;
   bool json = false;
-  std::string name;  // The principal of a new token; empty: the caller. Or the id of one to remove.
-  std::vector<std::string> groups;
-  Duration lifetime = std::chrono::hours(24 * 30);
-  std::string description;
+  TokenOptions token;
+  std::string id;  // The token to remove.
 };
 
 int cmd_tokens(const TokensOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto access = (*client)->ask<wire::AccessRows>(wire::GetAccess{});
-  if (!access) return fail(access.error());
-  Listing(operators::tokens_of(*access, wall_now())).print(options.json);
+  const auto tokens = (*client)->tokens().get();
+  if (!tokens) return fail(tokens.error());
+  print(list_of(*tokens, wall_now()), options.json);
   return 0;
 }
 
 int cmd_make_token(const TokensOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  std::string principal = options.name;
-  if (principal.empty()) {
-    auto self = (*client)->ask<wire::AccessAnswer>(wire::CheckAccess{});
-    if (!self) return fail(self.error());
-    principal = self->principal;
-  }
-  if (principal.empty()) {
-    return fail(
-        Error{Errc::invalid_argument, "say for whom the token is: cluster tokens make NAME"});
-  }
-  auto token = ask_when_able<wire::TokenAnswer>(
-      **client, wire::MakeTokenRequest{.principal = principal,
-                                       .groups = options.groups,
-                                       .lifetime = options.lifetime,
-                                       .description = options.description});
+  const auto token = (*client)->create_token(options.token, options.change).get();
   if (!token) return fail(token.error());
   // Only the token goes to standard output, so that a script can store it.
-  std::printf("%s\n", token->token.c_str());
+  std::printf("%s\n", (options.json ? record_to_json(*token, 2) : token->token).c_str());
   complain(
       fmt::format("this is {} for {}; it is not shown again. To end it: cluster tokens remove {}",
-                  principal, to_text(options.lifetime), token->id));
+                  token->principal, to_text(options.token.lifetime), token->id));
   return 0;
 }
 
 int cmd_remove_token(const TokensOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto done = (*client)->ask<wire::Done>(wire::RemoveTokenRequest{options.name});
+  const auto done = (*client)->remove_token(options.id, options.change).get();
   if (!done) return fail(done.error());
-  std::printf("token %s is removed\n", options.name.c_str());
+  if (options.json) return print_removed_name(options.id);
+  std::printf("token %s is removed\n", options.id.c_str());
   return 0;
 }
 
@@ -76,21 +64,25 @@ void add_tokens(CliCommand program) {
   const CliCommand tokens = program.add("tokens", "Make texts that prove who somebody is", list);
   for (const CliCommand& command :
        {tokens, tokens.add("list", "List them, as without `list`", list)}) {
-    command.flag("--json", options->json, "An array of objects instead of a table");
+    command.json(options->json);
     add_client(command, options->client);
   }
   const CliCommand make = tokens.add("make", "Make a token, and print it once",
                                      [options] { return cmd_make_token(*options); });
-  make.option("name", options->name, "Who its holder is; default: you");
-  make.option("--group", options->groups, "A group of the holder; may be repeated").one_at_a_time();
-  make.duration("--for", options->lifetime, "How long it is valid",
+  make.option("name", options->token.principal, "Who its holder is; default: you");
+  make.option("--group", options->token.groups, "A group of the holder; may be repeated")
+      .one_at_a_time();
+  make.duration("--for", options->token.lifetime, "How long it is valid",
                 {.least = std::chrono::seconds(1), .most = std::chrono::hours(24 * 3650)});
-  make.option("--description", options->description, "What it is for, shown in the list");
-  add_client(make, options->client);
+  make.option("--description", options->token.description, "What it is for, shown in the list");
   const CliCommand remove =
       tokens.add("remove", "End a token at once", [options] { return cmd_remove_token(*options); });
-  remove.option("id", options->name, "Its id, from the list").required();
-  add_client(remove, options->client);
+  remove.option("id", options->id, "Its id, from the list").required();
+  for (const CliCommand& command : {make, remove}) {
+    command.json(options->json);
+    add_change_options(command, options->change, false);
+    add_client(command, options->client);
+  }
   tokens.footer(
       "Examples:\n"
       "  cluster tokens make > ~/.cluster-token             # for yourself, for up to 30 days\n"

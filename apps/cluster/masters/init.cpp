@@ -8,12 +8,9 @@
 #include <cstdio>
 #include <memory>
 
-#include "base/endpoint.hpp"
-#include "base/random.hpp"
 #include "cli.hpp"
 #include "daemons/daemon.hpp"
 #include "listing.hpp"
-#include "shell_word.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -52,7 +49,7 @@ Result<std::vector<Endpoint>> founders_of(const InitOptions& options) {
 int cmd_init(const InitOptions& options) {
   auto founders = founders_of(options);
   if (!founders) return fail(founders.error());
-  ClusterUid cluster(system_random() | 1);
+  ClusterUid cluster(random_number() | 1);
   const std::string program = called_name();
   std::string members;
   for (std::size_t i = 0; i < founders->size(); ++i) {
@@ -84,7 +81,7 @@ int cmd_init(const InitOptions& options) {
     std::printf("cluster %s with %s. Start each on its own machine, with an empty directory:\n\n",
                 to_hex(cluster).c_str(), count_of(founders->size(), "master").c_str());
   }
-  list.print(options.json);
+  print(list, options.json);
   if (!options.json) {
     std::printf(
         "\nUnder systemd, put each machine's line into /etc/cluster/master.conf instead, and run\n"
@@ -119,7 +116,7 @@ void add_init(CliCommand program) {
   command.option("--certs", options->certificates, "Directory of the certificates on each machine")
       .shows_default();
   command.flag("--insecure", options->insecure, "Plain text instead of certificates");
-  command.flag("--json", options->json, "An array of objects instead of text");
+  command.json(options->json);
   command.footer(
       "Examples:\n"
       "  cluster init 10.0.0.1:5050 10.0.0.2:5050 10.0.0.3:5050\n"

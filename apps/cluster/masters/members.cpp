@@ -1,18 +1,13 @@
 // `cluster members ...`: shows and changes the members that keep the log.
-//
-// Any master accepts these requests and forwards them to the leader. A change is sent only once,
-// because a repeated request would be carried out again. If the answer is lost, the error says that
-// the change may have been carried out, and `members list` shows whether it was.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdio>
 #include <memory>
-#include <thread>
 
-#include "base/endpoint.hpp"
 #include "cli.hpp"
 #include "client.hpp"
+#include "json.hpp"
 #include "listing.hpp"
 #include "text.hpp"
 
@@ -34,33 +29,14 @@ struct ChangeMembersOptions {
   std::uint64_t move = 0;  // The member that moves to `endpoint`.
   std::string endpoint;
   Duration wait{};  // How long to wait for members that have not caught up.
+  bool json = false;
 };
 
 struct TransferOptions {
   ConnectOptions client;
   std::uint64_t to = 0;
+  bool json = false;
 };
-
-constexpr Duration look_patience = std::chrono::seconds(3);
-constexpr auto promote_again_after = std::chrono::milliseconds(200);
-
-// Returns the leader's endpoint, else that of any master that answers.
-Result<Endpoint> find_master(std::unique_ptr<CliClient>& client) {
-  auto answers = ask_all_members(client, std::min(client->timeout(), look_patience));
-  const wire::MasterStatus* leader = leader_of(answers);
-  for (std::size_t i = 0; i < answers.size(); ++i) {
-    if (answers[i] && (leader == nullptr || &*answers[i] == leader)) return client->masters()[i];
-  }
-  return Error{Errc::unreachable, "no master answers; name one that runs with --master HOST:PORT"};
-}
-
-template <class Answer>
-Result<Answer> ask_once(std::unique_ptr<CliClient>& client, wire::AdminBody request) {
-  auto master = find_master(client);
-  if (!master) return std::move(master).error();
-  return admin::expect<Answer>(
-      client->admin().ask_at(*master, std::move(request), client->timeout()).get());
-}
 
 std::string ids_text(const std::vector<std::uint64_t>& ids) {
   std::string text;
@@ -69,9 +45,9 @@ std::string ids_text(const std::vector<std::uint64_t>& ids) {
 }
 
 // Prints what was done and the members that remain.
-void print_members(const wire::MembersAnswer& answer, bool json) {
+void print_members(const MembershipInfo& answer, bool json) {
   Position leaders_end;
-  for (const MemberInfo& member : answer.members.members) {
+  for (const MemberInfo& member : answer.members) {
     if (member.id == answer.leader) leaders_end = member.chosen_end;
   }
   Listing list({{"id", "MEMBER"},
@@ -83,7 +59,7 @@ void print_members(const wire::MembersAnswer& answer, bool json) {
                 {"state", "STATE"},
                 {"chosen_end", "LOG END"},
                 {"behind", "BEHIND"}});
-  for (const MemberInfo& member : answer.members.members) {
+  for (const MemberInfo& member : answer.members) {
     bool leads = member.id == answer.leader;
     std::string state = !member.has_joined ? "has not joined"
                         : leads            ? "leads"
@@ -100,60 +76,25 @@ void print_members(const wire::MembersAnswer& answer, bool json) {
               to_string(member.endpoint), std::string(to_string(member.role)), Cell::truth(leads),
               Cell::truth(member.has_joined), Cell::truth(member.is_heard), state, end, behind});
   }
-  list.print(json);
+  print(list, json);
 }
 
-std::vector<MemberEdit> edits_of(const ChangeMembersOptions& options, const Endpoint& endpoint) {
-  std::vector<MemberEdit> edits;
-  for (std::uint64_t id : options.promote) {
-    edits.push_back(SetMemberRole{.id = NodeId(id), .role = MemberRole::voter});
-  }
-  for (std::uint64_t id : options.remove) edits.push_back(RemoveMember{.id = NodeId(id)});
-  if (options.move != 0) {
-    edits.push_back(SetMemberEndpoint{.id = NodeId(options.move), .endpoint = endpoint});
-  }
-  return edits;
-}
-
-// True if all members to be promoted are learners. A refused promotion may then succeed later.
-bool are_learners(const wire::MembersAnswer& answer, const std::vector<std::uint64_t>& ids) {
-  return std::all_of(ids.begin(), ids.end(), [&](std::uint64_t id) {
-    return std::any_of(answer.members.members.begin(), answer.members.members.end(),
-                       [&](const MemberInfo& member) {
-                         return member.id == NodeId(id) && member.role == MemberRole::learner;
-                       });
-  });
-}
-
-Result<wire::MembersAnswer> change(std::unique_ptr<CliClient>& client,
-                                   std::vector<MemberEdit> edits,
-                                   const ChangeMembersOptions& options) {
-  auto deadline = std::chrono::steady_clock::now() + options.wait;
-  bool has_said = false;
-  while (true) {
-    auto answer = ask_once<wire::MembersAnswer>(client, wire::ChangeMembersRequest{edits});
-    if (answer || options.promote.empty() || answer.error().outcome == Outcome::maybe ||
-        std::chrono::steady_clock::now() >= deadline) {
-      return answer;
-    }
-    bool is_worth_waiting = answer.error().code == Errc::overloaded;
-    if (answer.error().code == Errc::invalid_argument) {
-      auto now = ask_once<wire::MembersAnswer>(client, wire::GetMembers{});
-      is_worth_waiting = now && are_learners(*now, options.promote);
-    }
-    if (!is_worth_waiting) return answer;
-    if (!std::exchange(has_said, true)) {
-      complain(
-          fmt::format("waiting at most {}: {}", to_text(options.wait), answer.error().context));
-    }
-    std::this_thread::sleep_for(promote_again_after);
-  }
+// Says why it waits, if a learner has not caught up.
+Result<MembershipInfo> change_or_wait(const Client& client, MemberChange change, Duration wait) {
+  auto changed = client.change_members(change).get();
+  if (changed || wait == Duration::zero() || changed.error().outcome == Outcome::maybe)
+    return changed;
+  if (changed.error().code != Errc::invalid_argument && changed.error().code != Errc::overloaded)
+    return changed;
+  complain(fmt::format("waiting at most {}: {}", to_text(wait), changed.error().context));
+  change.catch_up_timeout = wait;
+  return client.change_members(change).get();
 }
 
 int cmd_members(const ListOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto answer = ask_once<wire::MembersAnswer>(*client, wire::GetMembers{});
+  auto answer = (*client)->members().get();
   if (!answer) return fail(answer.error());
   print_members(*answer, options.json);
   if (!answer->leader) complain("there is no leader: the data about other members is old");
@@ -162,28 +103,24 @@ int cmd_members(const ListOptions& options) {
 
 int cmd_add_member(const AddMemberOptions& options) {
   auto endpoint = parse_endpoint(options.endpoint);
-  if (endpoint && endpoint->port == 0) {
-    endpoint = Error{Errc::invalid_argument, options.endpoint + ": a master's port cannot be 0"};
-  }
   if (!endpoint) return fail(endpoint.error());
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  MemberRole role = options.witness ? MemberRole::witness : MemberRole::learner;
-  auto answer = ask_once<wire::JoinTokenAnswer>(
-      *client, wire::AddMemberRequest{{.endpoint = *endpoint, .role = role}});
-  if (!answer) return fail(answer.error());
-  std::string token = to_string(answer->token);
+  const auto member = (*client)->add_member(*endpoint, {.is_witness = options.witness}).get();
+  if (!member) return fail(member.error());
+  const MemberRole role = member->role;
+  const std::string& token = member->join_token;
   if (options.json) {
     Listing list({{"id", ""}, {"endpoint", ""}, {"role", ""}, {"token", ""}});
-    list.add({Cell::number(static_cast<std::int64_t>(answer->token.id.value())),
-              to_string(*endpoint), std::string(to_string(role)), token});
-    list.print(true);
+    list.add({Cell::number(static_cast<std::int64_t>(member->id.value())), to_string(*endpoint),
+              std::string(to_string(role)), token});
+    print(list, true);
     return 0;
   }
   std::printf("%s\n", token.c_str());
   const FoundCluster& found = (*client)->found();
   const bool has_tls = found.gate || !std::holds_alternative<Insecure>(found.security);
-  const std::uint64_t id = answer->token.id.value();
+  const std::uint64_t id = member->id.value();
   const std::string security = has_tls ? fmt::format("--certs CERTS/member-{}", id) : "--insecure";
   complain(fmt::format(
       "member {0} is a {1} at {2}. Start it there with an empty directory:\n"
@@ -204,8 +141,16 @@ int cmd_change_members(const ChangeMembersOptions& options) {
   }
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto answer = change(*client, edits_of(options, endpoint), options);
+  MemberChange change;
+  for (const std::uint64_t id : options.promote) change.promote.emplace_back(id);
+  for (const std::uint64_t id : options.remove) change.remove.emplace_back(id);
+  if (options.move != 0) change.move.push_back({.id = NodeId(options.move), .endpoint = endpoint});
+  const auto answer = change_or_wait(**client, change, options.wait);
   if (!answer) return fail(answer.error());
+  if (options.json) {
+    print_members(*answer, true);
+    return 0;
+  }
   if (!options.promote.empty()) std::printf("promoted: %s\n", ids_text(options.promote).c_str());
   if (!options.remove.empty()) {
     std::printf("removed: %s. You can stop the process and delete its directory.\n",
@@ -222,10 +167,13 @@ int cmd_change_members(const ChangeMembersOptions& options) {
 int cmd_transfer(const TransferOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto answer = ask_once<wire::LeaderAnswer>(
-      *client, wire::TransferLeadershipRequest{.to = NodeId(options.to)});
-  if (!answer) return fail(answer.error());
-  std::printf("%llu leads\n", static_cast<unsigned long long>(answer->leader.value()));
+  const auto done = (*client)->transfer_leadership(NodeId(options.to)).get();
+  if (!done) return fail(done.error());
+  if (options.json) {
+    print_json({{"leader", options.to}});
+  } else {
+    std::printf("%llu leads\n", static_cast<unsigned long long>(options.to));
+  }
   return 0;
 }
 
@@ -237,7 +185,7 @@ void add_add(CliCommand members) {
       .required();
   command.flag("--witness", options->witness,
                "Add a witness: it votes at once, stores no data and never leads");
-  command.flag("--json", options->json, "An array of one object instead of text");
+  command.json(options->json);
   add_client(command, options->client);
   command.footer(
       "Examples:\n  cluster members add 10.0.0.4:5050\n"
@@ -253,6 +201,7 @@ CliCommand add_change(CliCommand members, const char* name, const char* help,
                       const MembersChange& options) {
   const CliCommand command =
       members.add(name, help, [options] { return cmd_change_members(*options); });
+  command.json(options->json);
   add_client(command, options->client);
   return command;
 }
@@ -261,21 +210,10 @@ void add_promote(CliCommand members) {
   const auto options = std::make_shared<ChangeMembersOptions>();
   const CliCommand command = add_change(members, "promote", "Turn learners into voters", options);
   command.number("ids", options->promote, "The learners' numbers", 1).required();
-  command.duration("--wait", options->wait,
-                   "How long to wait for learners that have not caught up");
+  command.wait(options->wait, "How long to wait for learners that have not caught up");
   command.footer(
       "Examples:\n  cluster members promote --wait 60s 4\n\n"
       "Fails while a learner has not caught up, because it would delay every write.");
-}
-
-void add_remove(CliCommand members) {
-  const auto options = std::make_shared<ChangeMembersOptions>();
-  const CliCommand command =
-      add_change(members, "remove", "Remove members; the leader too", options);
-  command.number("ids", options->remove, "Their numbers", 1).required();
-  command.footer(
-      "Examples:\n  cluster members remove 2\n\n"
-      "Fails if the remaining members could not reach a majority. Numbers are never used again.");
 }
 
 void add_replace(CliCommand members) {
@@ -288,7 +226,7 @@ void add_replace(CliCommand members) {
   command
       .number("new", options->promote.front(), "The number of the learner that takes its place", 1)
       .required();
-  command.duration("--wait", options->wait, "How long to wait while the learner has not caught up");
+  command.wait(options->wait, "How long to wait while the learner has not caught up");
   command.footer(
       "Examples:\n"
       "  cluster members add 10.0.0.4:5050          # prints the token to start it with\n"
@@ -308,6 +246,7 @@ void add_transfer(CliCommand members) {
   const CliCommand command = members.add("transfer", "Make another voter the leader",
                                          [options] { return cmd_transfer(*options); });
   command.number("id", options->to, "Its number", 1).required();
+  command.json(options->json);
   add_client(command, options->client);
   command.footer(
       "Examples:\n  cluster members transfer 3\n\n"
@@ -316,8 +255,19 @@ void add_transfer(CliCommand members) {
 
 }  // namespace
 
+void add_member_removal(CliCommand parent) {
+  const auto options = std::make_shared<ChangeMembersOptions>();
+  const CliCommand command =
+      add_change(parent, "remove", "Remove members; the leader too", options);
+  command.number("ids", options->remove, "Their numbers", 1).required();
+  command.footer(
+      "Examples:\n  cluster members remove 2\n\n"
+      "Fails if the remaining members could not reach a majority. Numbers are never used again.");
+}
+
 void add_members(CliCommand program) {
-  const CliCommand members = program.add("members", "List and change the masters of the cluster");
+  const CliCommand members =
+      add_list(program, "members", "List and change the masters of the cluster", cmd_members);
   members.footer(
       "Examples:\n"
       "  cluster members list\n"
@@ -327,10 +277,9 @@ void add_members(CliCommand program) {
       "  cluster members remove 2\n"
       "  cluster members transfer 3\n\n"
       "Any master accepts these commands. The leader makes one change at a time.");
-  add_list(members, "members list", "List the members and how far the log of each is", cmd_members);
   add_add(members);
   add_promote(members);
-  add_remove(members);
+  add_member_removal(members);
   add_replace(members);
   add_move(members);
   add_transfer(members);

@@ -4,17 +4,13 @@
 
 #include <cstdio>
 #include <memory>
-#include <thread>
 
-#include "agent_finder.hpp"
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/client/listings.hpp"
 #include "listing.hpp"
-#include "operator/lists/lists.hpp"
-#include "registry/state/holdings.hpp"
+#include "operating/change_output.hpp"
 #include "text.hpp"
-#include "transfers/outputs.hpp"
-#include "volumes/moves.hpp"
 
 namespace cluster::app {
 namespace {
@@ -30,6 +26,8 @@ enum class AgentAction { drain, deactivate, reactivate, gone, maintain };
 // Selects an agent by its id, or by its host name if that is unique.
 struct ChangeAgentOptions {
   ConnectOptions client;
+  ChangeOptions change;
+  bool json = false;
   AgentAction action = AgentAction::drain;
   std::string agent;
   Duration wait{};       // How long to wait until the agent is drained.
@@ -38,69 +36,64 @@ struct ChangeAgentOptions {
   bool cancel = false;
 };
 
-using Service = AgentRecord::Service;
-constexpr auto look_again_after = std::chrono::milliseconds(200);
-
-wire::ChangeAgentRequest request_of(const ChangeAgentOptions& options, const AgentId& agent) {
-  using Change = wire::ChangeAgentRequest;
+Op<AgentInfo> start_agent_change(const Client& client, const ChangeAgentOptions& options) {
   switch (options.action) {
-    case AgentAction::drain: return {.agent = agent, .to = Service::draining};
-    case AgentAction::deactivate: return {.agent = agent, .to = Service::deactivated};
-    case AgentAction::reactivate: return {.agent = agent, .to = Service::active};
-    case AgentAction::gone: return {.agent = agent, .to = Change::Gone{}};
+    case AgentAction::drain: return client.drain_agent(options.agent, options.change);
+    case AgentAction::deactivate: return client.deactivate_agent(options.agent, options.change);
+    case AgentAction::reactivate: return client.activate_agent(options.agent, options.change);
+    case AgentAction::gone: return client.remove_agent(options.agent, options.change);
     case AgentAction::maintain: break;
   }
-  if (options.cancel) return {.agent = agent, .to = Change::Window()};
-  const auto in = [](Duration duration) {
-    return std::chrono::time_point_cast<std::chrono::milliseconds>(
-        std::chrono::system_clock::now() +
-        std::chrono::duration_cast<std::chrono::milliseconds>(duration));
-  };
-  return {.agent = agent,
-          .to = Change::Window(MaintenanceWindow{.begins = in(options.begins_in),
-                                                 .ends = in(options.begins_in + options.lasts)})};
+  if (options.cancel) return client.cancel_maintenance(options.agent, options.change);
+  const WallTime begins = wall_now() + std::chrono::ceil<WallTime::duration>(options.begins_in);
+  const WallTime ends = begins + std::chrono::ceil<WallTime::duration>(options.lasts);
+  return client.schedule_maintenance(options.agent, {.begins = begins, .ends = ends},
+                                     options.change);
 }
 
-Result<AgentRecord> wait_until_drained(CliClient& client, const AgentId& agent, Duration wait) {
-  const auto deadline = std::chrono::steady_clock::now() + wait;
-  while (true) {
-    auto now = find_agent(client, agent.value());
-    if (!now || now->service == Service::active) return now;
-    // The last difference of a volume is copied when its instance has ended.
-    const auto service = service_that_leaves(client, agent);
-    if (!service) return service.error();
-    if (now->service != Service::draining && service->empty()) return now;
-    if (std::chrono::steady_clock::now() >= deadline) {
-      return Error{
-          Errc::timed_out,
-          service->empty()
-              ? fmt::format(
-                    "agent {} still runs something after {}: `cluster tasks --open` lists it",
-                    agent.value(), to_text(wait))
-              : fmt::format(
-                    "volumes of {0} have not left agent {1} after {2}: `cluster why {0}` says why",
-                    *service, agent.value(), to_text(wait))};
-    }
-    std::this_thread::sleep_for(look_again_after);
+int print_agent(const AgentInfo& agent, bool json) {
+  if (json) return print_changed_row(list_of(std::vector{agent}, wall_now()));
+  const bool is_registered = agent.state == AgentPresence::registered;
+  std::string text = fmt::format("agent {} is {}", agent.id.value(),
+                                 is_registered ? word_of(agent.mode) : word_of(agent.state));
+  if (agent.maintenance) {
+    text += fmt::format("; maintenance from {} to {}", utc_text(agent.maintenance->begins),
+                        utc_text(agent.maintenance->ends));
   }
+  std::printf("%s\n", text.c_str());
+  std::fflush(stdout);
+  return 0;
 }
 
-// Waits until later tasks have copied the outputs on the agent. Returns those that they have not.
-Result<std::string> await_copies(CliClient& client, const AgentId& agent,
-                                 std::chrono::steady_clock::time_point deadline) {
-  for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
-    auto needed = transfers::needed_outputs(client.admin(), client.timeout());
-    if (!needed) return std::move(needed).error();
-    if (!needed->contains(agent) || std::chrono::steady_clock::now() >= deadline)
-      return (*needed)[agent];
+int report_drain(const Client& client, const std::string& agent,
+                 const ChangeAgentOptions& options) {
+  const bool waits = options.wait > Duration::zero();
+  if (waits) {
+    const auto drained = client.with({.timeout = options.wait}).wait_until_drained(agent).get();
+    if (drained) return print_agent(drained->agent, options.json);
+    if (drained.error().code != Errc::timed_out) return fail(drained.error());
   }
-}
-
-std::string told(const AgentRecord& agent) {
-  std::string text = fmt::format("agent {} is {}", agent.id.value(), registry::standing_of(agent));
-  if (!agent.maintenance) return text;
-  return fmt::format("{}; maintenance from {} to {}", text, iso_text(agent.maintenance->begins),
-                     iso_text(agent.maintenance->ends));
+  const auto status = client.drain_status(agent).get();
+  if (!status) return fail(status.error());
+  if (waits && !status->moving_service.empty()) {
+    complain(
+        fmt::format("volumes of {0} have not left agent {1} after {2}: `cluster why {0}` says why",
+                    status->moving_service, agent, to_text(options.wait)));
+    return 1;
+  }
+  if (waits && status->agent.mode == AgentMode::draining) {
+    complain(fmt::format("agent {} still runs something after {}: `cluster tasks --open` lists it",
+                         agent, to_text(options.wait)));
+    return 1;
+  }
+  print_agent(status->agent, options.json);
+  if (!status->needed_outputs.empty()) {
+    complain(
+        fmt::format("warning: later tasks still need the outputs of {} from this agent; if it "
+                    "stops before they have copied them, these are computed again",
+                    status->needed_outputs));
+  }
+  return waits && !status->is_complete ? 1 : 0;
 }
 
 int cmd_change_agent(const ChangeAgentOptions& options) {
@@ -110,38 +103,21 @@ int cmd_change_agent(const ChangeAgentOptions& options) {
   }
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto agent = find_agent(**client, options.agent);
+  const auto agent = start_agent_change(**client, options).get();
   if (!agent) return fail(agent.error());
-  auto done = ask_when_able<wire::Done>(**client, request_of(options, agent->id));
-  if (!done) return fail(done.error());
-  const auto deadline = std::chrono::steady_clock::now() + options.wait;
-  auto now = options.wait > Duration::zero() ? wait_until_drained(**client, agent->id, options.wait)
-                                             : find_agent(**client, agent->id.value());
-  if (!now) return fail(now.error());
-  std::printf("%s\n", told(*now).c_str());
-  std::fflush(stdout);
-  if (options.action != AgentAction::drain) return 0;
-  const auto needed = await_copies(**client, agent->id, deadline);
-  if (!needed) return fail(needed.error());
-  if (needed->empty()) return 0;
-  complain(
-      fmt::format("warning: later tasks still need the outputs of {} from this agent; if it stops "
-                  "before they have copied them, these are computed again",
-                  *needed));
-  return options.wait > Duration::zero() ? 1 : 0;
+  if (options.action == AgentAction::drain)
+    return report_drain(**client, agent->id.value(), options);
+  return print_agent(*agent, options.json);
 }
 
 int cmd_agents(const AgentsOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto agents = (*client)->ask<wire::AgentRows>(wire::GetAgents{});
+  auto agents = (*client)->agents().get();
   if (!agents) return fail(agents.error());
   // An earlier version of the masters knows no reservations.
-  const auto bookings = (*client)->ask<wire::BookingRows>(wire::GetBookings{});
-  if (bookings) operators::add_bookings(*agents, *bookings);
-  Listing(options.features ? operators::features_of(*agents)
-                           : operators::list_of(*agents, wall_now()))
-      .print(options.json);
+  if (const auto reserved = (*client)->reservations().get()) note_reservations(*agents, *reserved);
+  print(options.features ? features_of(*agents) : list_of(*agents, wall_now()), options.json);
   return 0;
 }
 
@@ -156,11 +132,14 @@ CliCommand add_change(CliCommand agents, const AgentsList& list, AgentAction act
   options->action = action;
   const CliCommand command = agents.add(name, help, [options, list] {
     options->client = list->client;
+    options->json = list->json;
     return cmd_change_agent(*options);
   });
   command.option("agent", options->agent, "Its id, or its host name if no other agent has the same")
       .not_empty()
       .required();
+  command.json(list->json);
+  add_change_options(command, options->change);
   add_client(command, list->client);
   return command;
 }
@@ -187,20 +166,22 @@ void add_maintain(CliCommand agents, const AgentsList& list) {
 
 void add_agents(CliCommand program) {
   const auto list = std::make_shared<AgentsOptions>();
-  const CliCommand agents = program.add("agents", "List agents, or take them out of service",
-                                        [list] { return cmd_agents(*list); });
-  agents.flag("--json", list->json, "An array of objects instead of a table");
-  agents.flag("--features", list->features,
-              "List what each agent supports for tasks, and why it lacks the rest");
-  add_client(agents, list->client);
+  const CliCommand agents = program.add_kind(
+      "agents", "List agents, or take them out of service", [list] { return cmd_agents(*list); },
+      [list](CliCommand command) {
+        command.json(list->json);
+        command.flag("--features", list->features,
+                     "List what each agent supports for tasks, and why it lacks the rest");
+        add_client(command, list->client);
+      });
   agents.footer(
       "Examples:\n  cluster agents\n  cluster agents --json\n"
       "  cluster agents drain --wait 10m web-7");
   const auto drain = std::make_shared<ChangeAgentOptions>();
   const CliCommand command = add_change(agents, list, AgentAction::drain, "drain",
                                         "End an agent's tasks, before work on its machine", drain);
-  command.duration("--wait", drain->wait,
-                   "How long to wait for the last task to end, and for its outputs to be copied");
+  command.wait(drain->wait,
+               "How long to wait for the last task to end, and for its outputs to be copied");
   command.footer(
       "Examples:\n"
       "  cluster agents drain --wait 10m web-7 && ssh web-7 reboot\n"
@@ -219,6 +200,8 @@ void add_agents(CliCommand program) {
           "Use it for a destroyed machine. Its tasks count as lost. If the agent comes back after "
           "all,\n"
           "it is refused and ends its tasks; with a new directory the machine can join again.");
+  add_change(agents, list, AgentAction::gone, "remove", "The same as `gone`")
+      .footer("Examples:\n  cluster agents remove web-7");
   add_maintain(agents, list);
 }
 

@@ -5,15 +5,13 @@
 #include <cstring>
 #include <map>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
-#include "base/text/json_text.hpp"
 #include "cli.hpp"
 #include "client.hpp"
+#include "json.hpp"
 #include "text.hpp"
-#include "wire/task_messages.hpp"
 
 namespace cluster::app {
 namespace {
@@ -26,12 +24,8 @@ struct EventsOptions {
   bool json = false;
 };
 
-using EventJson = nlohmann::ordered_json;
-
-constexpr Duration events_wait = std::chrono::seconds(30);
-
-std::string short_value(const EventJson& value) {
-  return value.is_string() ? value.get<std::string>() : printed(value);
+std::string short_value(const Json& value) {
+  return value.is_string() ? value.get<std::string>() : dump_json(value);
 }
 
 // Remembers the rows, to say what has changed in them.
@@ -39,47 +33,46 @@ class EventPrinter {
  public:
   explicit EventPrinter(bool json) : json_(json) {}
 
-  std::string text_of(const wire::ChangesAnswer& answer) {
-    if (answer.is_reset) rows_.clear();
+  std::string text_of(const EventBatch& batch) {
+    if (batch.is_reset) rows_.clear();
     std::string text;
-    for (const wire::ChangedRow& change : answer.rows) {
+    for (const RowChange& change : batch.rows) {
       text += json_ ? json_line(change) : line(change);
     }
     if (!json_) return text;
-    const EventJson end = {{"position", answer.position},
-                           {"cursor", answer.cursor},
-                           {"reset", answer.is_reset},
-                           {"partial", answer.is_partial}};
-    return text + printed(end) + "\n";
+    const Json end = {{"position", batch.position},
+                      {"cursor", batch.cursor},
+                      {"reset", batch.is_reset},
+                      {"partial", batch.is_partial}};
+    return text + dump_json(end) + "\n";
   }
 
  private:
-  static std::string json_line(const wire::ChangedRow& change) {
-    const EventJson line = {
-        {"table", change.table},
-        {"key", change.key},
-        {"row", change.row.empty() ? EventJson() : json_from<EventJson>(change.row)}};
-    return printed(line) + "\n";
+  static std::string json_line(const RowChange& change) {
+    const Json line = {{"table", change.table},
+                       {"key", change.key},
+                       {"row", change.row.empty() ? Json() : parse_json(change.row)}};
+    return dump_json(line) + "\n";
   }
 
-  std::string line(const wire::ChangedRow& change) {
+  std::string line(const RowChange& change) {
     const std::string name = change.table + " " + change.key;
     if (change.row.empty()) {
       rows_.erase(name);
       return for_terminal("- " + name) + "\n";
     }
-    EventJson now = json_from<EventJson>(change.row);
+    Json now = parse_json(change.row);
     if (now.is_object()) now.erase("counts");  // The numbers of a service's versions are too long.
-    EventJson& before = rows_[name];
+    Json& before = rows_[name];
     if (before == now) return {};  // No column shows the change.
     std::string text = (before.is_null() ? "  " : "~ ") + name;
     // All columns would be too long: a new row shows its state, and a known one what has changed.
     for (const auto& [field, value] : now.items()) {
       const bool is_shown = before.is_null() ? field == "state" || field == "hostname"
-                                             : before.value(field, EventJson()) != value;
+                                             : before.value(field, Json()) != value;
       if (!is_shown) continue;
       text += "  " + field + " ";
-      if (!before.is_null()) text += short_value(before.value(field, EventJson())) + " -> ";
+      if (!before.is_null()) text += short_value(before.value(field, Json())) + " -> ";
       text += short_value(value);
     }
     before = std::move(now);
@@ -87,7 +80,7 @@ class EventPrinter {
   }
 
   const bool json_;
-  std::map<std::string, EventJson> rows_;
+  std::map<std::string, Json> rows_;
 };
 
 // Returns the exit code if the output is closed or broken.
@@ -105,23 +98,12 @@ int cmd_events(const EventsOptions& options) {
   EventPrinter printer(options.json);
   std::string cursor = options.from;
   if (cursor.empty() && options.follow && !options.all) cursor = "now";
-  bool is_partial = false;
-  for (bool is_first = true;; is_first = false) {
-    // The first answer shows that the cluster exists. Later, the command waits for it to come back.
-    const Duration wait = options.follow && !is_first ? events_wait : Duration();
-    const Duration timeout = (*client)->timeout() + wait;
-    auto asked = (*client)->admin().ask(wire::GetChanges{.cursor = cursor, .wait = wait}, timeout);
-    auto answer = admin::expect<wire::ChangesAnswer>(
-        (*client)->await_leader(std::move(asked), timeout, wait));
-    if (!answer && !is_first && answer.error().code == Errc::no_leader) continue;
-    if (!answer) return fail(answer.error());
-    cursor = answer->cursor;
-    const bool completes = std::exchange(is_partial, answer->is_partial) && !answer->is_partial;
-    const bool has_news = is_first || completes || !answer->rows.empty() || answer->is_reset;
-    if (has_news) {
-      if (const auto code = write_out(printer.text_of(*answer))) return *code;
-    }
-    if (!options.follow && !answer->is_partial) return 0;
+  auto events = (*client)->events({.cursor = cursor, .follow = options.follow});
+  while (true) {
+    const auto batch = events.next().get();
+    if (!batch) return fail(batch.error());
+    if (!*batch) return 0;
+    if (const auto code = write_out(printer.text_of(**batch))) return *code;
   }
 }
 
@@ -139,10 +121,10 @@ void add_events(CliCommand program) {
       .option("--from", options->from,
               "Print what has changed since this cursor, which --json prints")
       .excludes(all);
-  command.flag("--json", options->json, "One object in each line");
+  command.json(options->json);
   add_client(command, options->client);
   command.footer(
-      "Without options it prints all rows once.\n\n"
+      "Without options it prints all rows once. --json prints one object on each line.\n\n"
       "Examples:\n  cluster events --follow\n  cluster events --follow --all --json");
 }
 

@@ -5,57 +5,70 @@
 
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/client/listings.hpp"
 #include "listing.hpp"
-#include "operator/lists/lists.hpp"
+#include "operating/change_output.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
 namespace {
 
-struct RemoveFrameworkOptions {
+struct FrameworksOptions {
   ConnectOptions client;
+  ChangeOptions change;
+  bool json = false;
+  WaitOption wait;
   std::string framework;
 };
 
-int cmd_frameworks(const ListOptions& options) {
+int cmd_frameworks(const FrameworksOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto frameworks = (*client)->ask<wire::FrameworkRows>(wire::GetFrameworks{});
+  const auto frameworks = (*client)->frameworks().get();
   if (!frameworks) return fail(frameworks.error());
-  Listing(operators::list_of(*frameworks, wall_now())).print(options.json);
+  print(list_of(*frameworks, wall_now()), options.json);
   return 0;
 }
 
-int cmd_remove_framework(const RemoveFrameworkOptions& options) {
+int cmd_remove_framework(const FrameworksOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto done =
-      (*client)->ask<wire::Done>(wire::RemoveFrameworkRequest{FrameworkId(options.framework)});
+  const auto done = (*client)->remove_framework(options.framework, options.change).get();
   if (!done) return fail(done.error());
-  std::printf("framework %s is removed; its tasks are being ended\n", options.framework.c_str());
+  if (options.wait) {
+    const auto ended = (*client)
+                           ->with({.timeout = options.wait.limit})
+                           .wait_for_framework_tasks(options.framework)
+                           .get();
+    if (!ended) return fail(ended.error());
+  }
+  if (options.json) return print_removed_name(options.framework);
+  std::printf("framework %s is removed; its tasks %s\n", options.framework.c_str(),
+              options.wait ? "have ended" : "are being ended");
   return 0;
 }
 
 }  // namespace
 
 void add_frameworks(CliCommand program) {
-  const auto list = std::make_shared<ListOptions>();
-  const CliCommand command =
-      program.add("frameworks", "List frameworks (schedulers) and the resources that each uses",
-                  [list] { return cmd_frameworks(*list); });
-  command.flag("--json", list->json, "An array of objects instead of a table");
-  add_client(command, list->client);
+  const auto options = std::make_shared<FrameworksOptions>();
+  const auto add_shared = [options](CliCommand command) {
+    command.json(options->json);
+    add_client(command, options->client);
+  };
+  const CliCommand command = program.add_kind(
+      "frameworks", "List frameworks (schedulers) and the resources that each uses",
+      [options] { return cmd_frameworks(*options); }, add_shared);
   command.footer(
       "Examples:\n  cluster frameworks\n  cluster frameworks --json\n"
       "  cluster frameworks remove framework-000007");
-  const auto options = std::make_shared<RemoveFrameworkOptions>();
-  const CliCommand remove = command.add(
-      "remove", "End a framework's tasks, and refuse its scheduler from now on", [list, options] {
-        options->client = list->client;
-        return cmd_remove_framework(*options);
-      });
+  const CliCommand remove =
+      command.add("remove", "End a framework's tasks, and refuse its scheduler from now on",
+                  [options] { return cmd_remove_framework(*options); });
   remove.option("framework", options->framework, "Its id").required();
-  add_client(remove, list->client);
+  remove.wait(options->wait, "Wait until its tasks have ended");
+  add_change_options(remove, options->change, false);
+  add_shared(remove);
 }
 
 }  // namespace cluster::app

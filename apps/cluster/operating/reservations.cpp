@@ -8,9 +8,9 @@
 
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/client/listings.hpp"
 #include "listing.hpp"
-#include "operator/lists/lists.hpp"
-#include "schedules/deadline.hpp"
+#include "operating/change_output.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -18,7 +18,10 @@ namespace {
 
 struct ReserveOptions {
   ConnectOptions client;
-  BookingRecord booking;
+  ChangeOptions change;
+  bool json = false;
+  AgentReservationSpec spec;
+  std::string resources;
   std::string from;
   std::string until;
   std::string time_zone;
@@ -27,6 +30,7 @@ struct ReserveOptions {
 
 struct ReservationsOptions {
   ConnectOptions client;
+  ChangeOptions change;
   bool json = false;
   std::string role;
   std::string remove;
@@ -37,32 +41,34 @@ Error in_option(const char* option, const Error& error) {
 }
 
 int cmd_reserve(const ReserveOptions& options) {
-  BookingRecord booking = options.booking;
+  AgentReservationSpec spec = options.spec;
+  auto resources = Resources::parse(options.resources);
+  if (!resources) return fail(in_option("the resources", resources.error()));
+  spec.resources = *std::move(resources);
   const WallTime now = wall_now();
   if (!options.from.empty()) {
-    const auto from = schedules::resolve_time(options.from, options.time_zone, now);
+    const auto from = parse_future_time(options.from, options.time_zone, now);
     if (!from) return fail(in_option("--from", from.error()));
-    booking.from = *from;
+    spec.begins = *from;
   }
   if (!options.until.empty()) {
-    const auto until =
-        schedules::resolve_time(options.until, options.time_zone, std::max(booking.from, now));
+    const auto until = parse_future_time(options.until, options.time_zone,
+                                         std::max(spec.begins.value_or(now), now));
     if (!until) return fail(in_option("--until", until.error()));
-    booking.until = *until;
+    spec.ends = *until;
   }
   for (const std::string& text : options.attributes) {
     const std::size_t sign = text.find('=');
-    booking.attributes[text.substr(0, sign)] = text.substr(sign + 1);
+    spec.attributes[text.substr(0, sign)] = text.substr(sign + 1);
   }
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto done =
-      ask_when_able<wire::Done>(**client, wire::ChangeBookingRequest{.booking = booking});
-  if (!done) return fail(done.error());
-  // The right to reserve does not include the right to see it.
-  const auto bookings =
-      (*client)->ask<wire::BookingRows>(wire::GetBookings{.role = options.booking.role});
-  if (bookings) Listing(operators::list_of(*bookings)).print(false);
+  const auto reservation = (*client)->reserve_agents(spec, options.change).get();
+  if (!reservation) return fail(reservation.error());
+  if (options.json) return print_changed_row(list_of(std::vector{*reservation}));
+  // The right to reserve does not include the right to see other reservations.
+  const auto all = (*client)->reservations({.role = spec.role}).get();
+  print(list_of(all ? *all : std::vector{*reservation}), false);
   return 0;
 }
 
@@ -70,17 +76,15 @@ int cmd_reservations(const ReservationsOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   if (!options.remove.empty()) {
-    const wire::ChangeBookingRequest removal{.booking = {.name = options.remove},
-                                             .is_removal = true};
-    const auto done = ask_when_able<wire::Done>(**client, removal);
+    const auto done = (*client)->remove_reservation(options.remove, options.change).get();
     if (!done) return fail(done.error());
+    if (options.json) return print_removed_name(options.remove);
     std::printf("reservation %s is removed\n", options.remove.c_str());
     return 0;
   }
-  const auto bookings =
-      ask_when_able<wire::BookingRows>(**client, wire::GetBookings{.role = options.role});
-  if (!bookings) return fail(bookings.error());
-  Listing(operators::list_of(*bookings)).print(options.json);
+  const auto reservations = (*client)->reservations({.role = options.role}).get();
+  if (!reservations) return fail(reservations.error());
+  print(list_of(*reservations), options.json);
   return 0;
 }
 
@@ -91,12 +95,12 @@ void add_reserve(CliCommand program) {
   const CliCommand command =
       program.add("reserve", "Reserve machines for a role, now or for a later time",
                   [options] { return cmd_reserve(*options); });
-  command.option("role", options->booking.role, "The role, such as eng or eng/search")
+  command.option("role", options->spec.role, "The role, such as eng or eng/search")
       .not_empty()
       .required();
-  const CliOption agents = command.number("--agents", options->booking.count, "How many agents", 1);
+  const CliOption agents = command.number("--agents", options->spec.count, "How many agents", 1);
   command
-      .option("--resources", options->booking.resources,
+      .option("--resources", options->resources,
               "Instead: what the agents must have together: 'cpus:40;gpus:8'")
       .not_empty()
       .excludes(agents);
@@ -112,14 +116,15 @@ void add_reserve(CliCommand program) {
               "Only agents with this attribute, such as rack=a7")
       .assignment()
       .one_at_a_time();
-  command.option("--name", options->booking.name, "Its name; default: made from the role")
-      .not_empty();
+  command.option("--name", options->spec.name, "Its name; default: made from the role").not_empty();
+  command.json(options->json);
+  add_change_options(command, options->change, false);
   add_client(command, options->client);
   command.footer(
       "Examples:\n"
       "  cluster reserve training --agents 20 --from 'fri 20:00' --until 'sun 24:00'\n"
       "  cluster reserve eng/search --resources 'cpus:40;gpus:8' --attribute rack=a7\n"
-      "  cluster reservations --remove training\n\n"
+      "  cluster reservations remove training\n\n"
       "Times are also such as '20:00' and '2026-01-31 20:00'. The agents are those on which the "
       "fewest\n"
       "tasks have to end. Until it begins, only tasks start there that end in time or can be "
@@ -129,16 +134,23 @@ void add_reserve(CliCommand program) {
 
 void add_reservations(CliCommand program) {
   const auto options = std::make_shared<ReservationsOptions>();
-  const CliCommand command =
-      program.add("reservations", "List the machines that are reserved for roles, or free them",
-                  [options] { return cmd_reservations(*options); });
-  command.option("role", options->role, "Only those of this role and of those within it")
-      .not_empty();
+  const auto run = [options] { return cmd_reservations(*options); };
+  const CliCommand command = program.add_kind(
+      "reservations", "List the machines that are reserved for roles, or free them", run,
+      [options](CliCommand list) {
+        list.option("role", options->role, "Only those of this role and of those within it")
+            .not_empty();
+        list.json(options->json);
+        add_client(list, options->client);
+      });
   command.option("--remove", options->remove, "Remove the reservation with this name").not_empty();
-  command.flag("--json", options->json, "An array of objects instead of a table");
-  add_client(command, options->client);
+  const CliCommand remove = command.add("remove", "Release the machines of a reservation", run);
+  remove.option("name", options->remove, "Its name").not_empty().required();
+  remove.json(options->json);
+  add_change_options(remove, options->change, false);
+  add_client(remove, options->client);
   command.footer(
-      "Examples:\n  cluster reservations\n  cluster reservations --remove training\n\n"
+      "Examples:\n  cluster reservations\n  cluster reservations remove training\n\n"
       "`cluster reserve` makes them. One that has ended is shown for a day.");
 }
 

@@ -4,8 +4,9 @@
 
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/client/listings.hpp"
 #include "listing.hpp"
-#include "operator/lists/lists.hpp"
+#include "operating/change_output.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -13,6 +14,7 @@ namespace {
 
 struct RolesOptions {
   ConnectOptions client;
+  ChangeOptions change;
   bool json = false;
   std::string role;  // Empty: list all roles.
   std::optional<double> weight;
@@ -26,15 +28,25 @@ int cmd_roles(const RolesOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   if (options.weight) {
-    const Scalar weight = Scalar::from_double(*options.weight);
-    auto done = ask_when_able<wire::Done>(**client, wire::SetWeightRequest{options.role, weight});
-    if (!done) return fail(done.error());
-    std::printf("role %s has weight %s\n", options.role.c_str(), weight.to_string().c_str());
+    const auto role = (*client)->set_weight(options.role, *options.weight, options.change).get();
+    if (!role) return fail(role.error());
+    if (options.json) return print_changed_row(list_of(std::vector{*role}));
+    std::printf("role %s has weight %s\n", options.role.c_str(), role->weight.to_string().c_str());
     return 0;
   }
-  auto roles = (*client)->ask<wire::RoleRows>(wire::GetRoles{});
+  const auto roles = (*client)->roles().get();
   if (!roles) return fail(roles.error());
-  Listing(operators::list_of(*roles)).print(options.json);
+  print(list_of(*roles), options.json);
+  return 0;
+}
+
+int cmd_remove_role(const RolesOptions& options) {
+  auto client = CliClient::open(options.client);
+  if (!client) return fail(client.error());
+  const auto done = (*client)->remove_role(options.role, options.change).get();
+  if (!done) return fail(done.error());
+  if (options.json) return print_removed_name(options.role);
+  std::printf("role %s has no quota and the default weight\n", options.role.c_str());
   return 0;
 }
 
@@ -42,14 +54,23 @@ int cmd_roles(const RolesOptions& options) {
 
 void add_roles(CliCommand program) {
   const auto options = std::make_shared<RolesOptions>();
-  const CliCommand command = program.add("roles", "List roles, or change the share of one",
-                                         [options] { return cmd_roles(*options); });
+  const auto add_shared = [options](CliCommand command) {
+    command.json(options->json);
+    add_client(command, options->client);
+  };
+  const CliCommand command = program.add_kind(
+      "roles", "List roles, or change the share of one", [options] { return cmd_roles(*options); },
+      add_shared);
   command.option("role", options->role, "The role to change; default: list all");
   command.amount("--weight", options->weight,
                  "Its share relative to that of other roles, which is 1", Scalar::thousandths(1),
                  rules::weight_max);
-  command.flag("--json", options->json, "An array of objects instead of a table");
-  add_client(command, options->client);
+  add_change_options(command, options->change);
+  const CliCommand remove = command.add("remove", "Reset the weight and the quota of a role",
+                                        [options] { return cmd_remove_role(*options); });
+  remove.option("role", options->role, "The role; its tasks keep running").not_empty().required();
+  add_change_options(remove, options->change);
+  add_shared(remove);
   command.footer(
       "Examples:\n  cluster roles\n  cluster roles batch --weight 2\n\n"
       "Free resources go to the role that has the smallest share for its weight. Running tasks "

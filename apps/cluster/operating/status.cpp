@@ -4,16 +4,12 @@
 #include <cstdio>
 #include <map>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <optional>
-#include <thread>
 
-#include "base/text/json_text.hpp"
 #include "cli.hpp"
 #include "client.hpp"
+#include "json.hpp"
 #include "text.hpp"
-#include "wire/resource_messages.hpp"
-#include "wire/task_messages.hpp"
 
 namespace cluster::app {
 namespace {
@@ -24,70 +20,19 @@ struct StatusOptions {
   Duration wait{};  // How long to wait for a leader.
 };
 
-using Clock = std::chrono::steady_clock;
-using Json = nlohmann::ordered_json;
-
-struct Summary {
-  wire::MasterStatus leader;
-  std::size_t masters = 0;
-  std::size_t masters_answering = 0;
-  std::map<std::string, std::uint64_t> agents;  // The number of agents in each state.
-  Resources total, used;
-  std::map<std::string, std::uint64_t> tasks, jobs;
-};
-
 constexpr Duration election_patience = std::chrono::seconds(5);
 
-// Asks for the leader's status for up to `wait`. If a majority of the masters answers, it also
-// waits for the duration of an election.
-Result<Summary> find_leader(std::unique_ptr<CliClient>& client, Duration wait) {
-  auto began = Clock::now();
-  Duration election = std::max(wait, std::min(election_patience, client->timeout()));
-  bool said = false;
-  while (true) {
-    auto answers = ask_all_members(client, std::chrono::seconds(2));
-    if (const auto* leader = leader_of(answers)) {
-      Summary summary;
-      summary.leader = *leader;
-      summary.masters = answers.size();
-      for (const auto& answer : answers) summary.masters_answering += answer ? 1 : 0;
-      return summary;
-    }
-    std::size_t answering = 0;
-    for (const auto& answer : answers) answering += answer ? 1 : 0;
-    std::string problem = no_leader_text(answering, answers.size());
-    if (answering == 0) problem += " (" + answers.front().error().context + ")";
-    Duration patience = is_majority(answering, answers.size()) ? election : wait;
-    if (Clock::now() - began >= patience) return Error{Errc::no_leader, problem};
-    if (!said) complain(problem + "; waiting for at most " + to_text(patience));
-    said = true;
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  }
-}
-
-Result<Summary> summarise(std::unique_ptr<CliClient>& client, Duration wait) {
-  auto summary = find_leader(client, wait);
-  if (!summary) return summary;
-  auto agents = client->ask<wire::AgentRows>(wire::GetAgents{});
-  if (!agents) return std::move(agents).error();
-  auto tasks = client->ask<wire::TaskRows>(wire::GetTasks{.limit = 100'000});
-  if (!tasks) return std::move(tasks).error();
-  auto jobs = client->ask<wire::JobRows>(wire::GetJobs{});
-  if (!jobs) return std::move(jobs).error();
-  for (const auto& row : agents->rows) {
-    if (row.record.state == AgentRecord::State::gone) continue;
-    const bool is_lost = row.record.state == AgentRecord::State::unreachable;
-    ++summary->agents[is_lost ? "unreachable" : row.connected ? "registered" : "disconnected"];
-    if (is_lost) continue;
-    summary->total += row.record.total;
-    summary->used += row.used;
-  }
-  for (const auto& row : tasks->rows) {
-    bool waits = row.agent.empty() && !is_terminal(row.status.state);
-    ++summary->tasks[waits ? "waiting" : std::string(to_string(row.status.state))];
-  }
-  for (const auto& job : jobs->jobs) ++summary->jobs[std::string(to_string(job.state))];
-  return summary;
+// Waits for a leader for up to `wait`. If a majority of the masters answers, it also waits for the
+// duration of an election.
+Result<ClusterStatus> summarise(const CliClient& client, Duration wait) {
+  auto status = client.status({.leader_timeout = Duration::zero()}).get();
+  if (status) return status;
+  const bool is_electing = status.error().code == Errc::no_leader;
+  if (is_electing) wait = std::max(wait, std::min(election_patience, client.timeout()));
+  if (wait == Duration::zero() || (!is_electing && status.error().code != Errc::unreachable))
+    return status;
+  complain(status.error().context + "; waiting for at most " + to_text(wait));
+  return client.status({.leader_timeout = wait}).get();
 }
 
 std::string counts_text(const std::map<std::string, std::uint64_t>& counts) {
@@ -98,16 +43,15 @@ std::string counts_text(const std::map<std::string, std::uint64_t>& counts) {
   return text.empty() ? "none" : text;
 }
 
-std::string table_of(const Summary& summary) {
+std::string table_of(const ClusterStatus& summary) {
   const auto& leader = summary.leader;
   std::string endpoint;
   for (const auto& member : leader.members) {
-    if (member.id == leader.self) endpoint = " (" + to_string(member.endpoint) + ")";
+    if (member.id == leader.id) endpoint = " (" + to_string(member.endpoint) + ")";
   }
   std::string text = fmt::format("cluster  {}\n", to_hex(leader.cluster));
-  text +=
-      fmt::format("leader   master {}{}, term {}\n", leader.self.value(), endpoint, leader.term);
-  text += fmt::format("masters  {} of {} answer\n", summary.masters_answering, summary.masters);
+  text += fmt::format("leader   master {}{}, term {}\n", leader.id.value(), endpoint, leader.term);
+  text += fmt::format("masters  {} of {} answer\n", summary.masters_up, summary.masters);
   text += fmt::format("agents   {}\n", counts_text(summary.agents));
   text += fmt::format("cpus     {} of {} used, mem {} of {} MiB\n", summary.used.cpus().to_string(),
                       summary.total.cpus().to_string(), summary.used.mem().to_string(),
@@ -117,38 +61,36 @@ std::string table_of(const Summary& summary) {
   return text;
 }
 
-std::string summary_json(const Summary& summary) {
+std::string summary_json(const ClusterStatus& summary) {
   const auto& leader = summary.leader;
   auto masters = Json::array();
   for (const auto& member : leader.members) {
     masters.push_back({{"id", member.id.value()},
                        {"endpoint", to_string(member.endpoint)},
-                       {"reachable", member.reachable}});
+                       {"reachable", member.is_reachable}});
   }
   Json root;
   root["cluster"] = to_hex(leader.cluster);
-  root["leader"] = leader.self.value();
+  root["leader"] = leader.id.value();
   root["term"] = leader.term;
-  root["pid"] = leader.process;
+  root["pid"] = leader.pid;
   root["version"] = leader.version;
   root["masters"] = std::move(masters);
-  root["masters_answering"] = summary.masters_answering;
+  root["masters_answering"] = summary.masters_up;
   root["agents"] = summary.agents;
   root["resources"] = summary.total.to_string();
   root["used"] = summary.used.to_string();
   root["tasks"] = summary.tasks;
   root["jobs"] = summary.jobs;
-  return printed(root, 2) + "\n";
+  return dump_json(root, 2) + "\n";
 }
 
 // Prints why the node whose socket is used does not serve.
 void explain(CliClient& client) {
-  const auto& gate = client.found().gate;
-  if (!gate) return;
-  auto answer = admin::expect<wire::NodeAnswer>(
-      client.admin().ask_at(*gate, wire::GetNode{}, std::chrono::seconds(2)).get());
-  if (!answer || answer->status.state == NodeState::serving) return;
-  const NodeStatus& node = answer->status;
+  if (!client.found().gate) return;
+  const auto status = client.with({.timeout = std::chrono::seconds(2)}).node_status().get();
+  if (!status || status->state == NodeState::serving) return;
+  const NodeStatus& node = *status;
   complain(fmt::format("this node is {}: {}", to_string(node.state), node.reason));
   if (!node.advice.empty()) complain(node.advice);
 }
@@ -156,7 +98,7 @@ void explain(CliClient& client) {
 int cmd_status(const StatusOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto summary = summarise(*client, options.wait);
+  auto summary = summarise(**client, options.wait);
   if (!summary) {
     explain(**client);
     return fail(summary.error());
@@ -173,8 +115,8 @@ void add_status(CliCommand program) {
   const CliCommand command =
       program.add("status", "Show the state of the whole cluster in a few lines",
                   [options] { return cmd_status(*options); });
-  command.flag("--json", options->json, "An object instead of text");
-  command.duration("--wait", options->wait, "How long to wait for a leader");
+  command.json(options->json);
+  command.wait(options->wait, "How long to wait for a leader");
   add_client(command, options->client);
   command.footer(
       "Examples:\n  cluster status\n  cluster status --wait 10s --json\n"

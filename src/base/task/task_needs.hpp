@@ -6,19 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "cluster/fields.hpp"
+#include "cluster/client/agent_parts.hpp"
 #include "cluster/task_settings.hpp"
 
 namespace cluster {
-
-// Says whether an agent fulfils one need.
-struct AgentFeature {
-  std::string name;       // As in `needs_of`.
-  std::string missing{};  // Why the agent lacks it: "skopeo is not installed". Empty: it has it.
-
-  CLUSTER_FIELDS(name, missing)
-  friend bool operator==(const AgentFeature&, const AgentFeature&) = default;
-};
 
 // Returns sorted names: "image", "isolate.pid", "network.bridge", "volumes" ... Default settings
 // need nothing.

@@ -4,7 +4,6 @@
 #pragma once
 
 #include "base/shape.hpp"
-#include "base/task/task_class_words.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/task_settings.hpp"
 

@@ -48,7 +48,7 @@ std::string free_name(const ClusterState& state, std::string role) {
 
 Result<ChangedDocument> make_booking(const ClusterState& state, const DocumentRecord* known,
                                      BookingRecord booking, WallTime now,
-                                     const std::string& managed) {
+                                     const std::string& managed, bool wants_record) {
   if (known != nullptr) {
     const auto old = parse_booking_record(known->value.view());
     if (!old || old->state != BookingState::ended) {
@@ -65,7 +65,9 @@ Result<ChangedDocument> make_booking(const ClusterState& state, const DocumentRe
   if (!problem.empty()) return wrong_booking(std::move(problem));
   if (!managed.empty()) problem = jobs::problem_of_allowance(state, booking, managed);
   if (!problem.empty()) return Error{Errc::permission, std::move(problem)};
-  return ChangedDocument{.value = Bytes(to_json(booking))};
+  ChangedDocument made{.value = Bytes(to_json(booking))};
+  if (wants_record) made.response = wire::BookingRows{.rows = {std::move(booking)}};
+  return made;
 }
 
 std::string audit_text(const wire::ChangeBookingRequest& change) {
@@ -127,8 +129,8 @@ void change_booking(const Call& call, const wire::ChangeBookingRequest& change) 
   const std::string document = document_of_booking(booking.name);
   call.change_document(document, audit_text(change),
                        [&state = call.state, booking = std::move(booking), now = call.at.wall,
-                        managed](const DocumentRecord* known) {
-                         return make_booking(state, known, booking, now, managed);
+                        managed, wants_record = change.wants_record](const DocumentRecord* known) {
+                         return make_booking(state, known, booking, now, managed, wants_record);
                        });
 }
 

@@ -1,0 +1,13 @@
+// What `cluster backup` and `cluster restore` both print.
+#pragma once
+
+#include "cluster/client/masters.hpp"
+#include "json.hpp"
+
+namespace cluster::app {
+
+Json head_json(const MasterBackup&);
+void warn_of_undecided(const MasterBackup&);
+void remind_of_secrets_key(const MasterBackup&);
+
+}  // namespace cluster::app

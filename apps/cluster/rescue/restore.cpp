@@ -1,0 +1,126 @@
+// `cluster restore FILE`: checks a backup of the masters, or creates a new cluster from it.
+#include <cstdio>
+#include <memory>
+
+#include "cli.hpp"
+#include "client/backups/stored_backups.hpp"
+#include "client/masters/master_backup.hpp"
+#include "client/masters/stream_file.hpp"
+#include "masters/backup_output.hpp"
+#include "new_cluster_text.hpp"
+#include "replog/recovery/backup_restore.hpp"
+#include "text.hpp"
+
+namespace cluster::app {
+namespace {
+
+struct RestoreOptions {
+  std::string file;
+  std::string directory;  // Empty: only check the file.
+  std::string listen;     // HOST:PORT of the new cluster's first master.
+  std::uint64_t id = 1;
+  bool json = false;
+};
+
+Result<replog::CheckedBackup> read_through(const std::string& path) {
+  auto reader = calls::StreamFileReader::open(path);
+  if (!reader) return std::move(reader).error();
+  auto checked = replog::check_backup(**reader);
+  if (checked) return checked;
+  return Error{checked.error().code, path + ": " + checked.error().context};
+}
+
+int describe(const RestoreOptions& options, const replog::CheckedBackup& checked,
+             const MasterBackup& backup) {
+  if (options.json) {
+    Json json = head_json(backup);
+    json["entries"] = checked.entries;
+    std::printf("%s\n", dump_json(json, 2).c_str());
+    return 0;
+  }
+  const replog::BackupHead& head = checked.head;
+  std::printf("%s is sound: cluster %s, taken %s from master %llu\n", options.file.c_str(),
+              to_hex(head.cluster).c_str(), utc_text(head.taken_at).c_str(),
+              static_cast<unsigned long long>(head.member.value()));
+  std::printf("  everything before position %s: %s%s\n", number(head.end).c_str(),
+              head.snapshot ? ("a snapshot to " + number(head.first) + " and ").c_str() : "",
+              count_of(checked.entries, "entry").c_str());
+  remind_of_secrets_key(backup);
+  warn_of_undecided(backup);
+  return 0;
+}
+
+int cmd_restore(const RestoreOptions& options) {
+  // Reads the whole file once before anything is created.
+  auto checked = read_through(options.file);
+  if (!checked) return fail(checked.error());
+  MasterBackup backup = calls::master_backup_of(checked->head, 0);
+  backup.secrets_keys = calls::secrets_keys_in_backup(options.file);
+  if (options.directory.empty()) return describe(options, *checked, backup);
+  auto listen = parse_endpoint(options.listen);
+  if (!listen) return fail(Error{Errc::invalid_argument, "--listen: " + listen.error().context});
+  if (listen->port == 0) {
+    return fail(Error{Errc::invalid_argument, "--listen: a master's port cannot be 0"});
+  }
+  auto reader = calls::StreamFileReader::open(options.file);
+  if (!reader) return fail(reader.error());
+  auto restored =
+      replog::restore_backup(**reader, {.directory = options.directory,
+                                        .cluster = ClusterUid(random_number() | 1),
+                                        .member = NodeId(options.id),
+                                        .endpoint = *listen,
+                                        .seed = random_number(),
+                                        .store_bytes_max = LogOptions{}.store_bytes_max});
+  if (!restored) return fail(restored.error());
+  if (options.json) {
+    Json json = {{"directory", options.directory},
+                 {"cluster", to_hex(restored->identity.cluster)},
+                 {"member", restored->identity.member.value()},
+                 {"from", head_json(backup)},
+                 {"entries", restored->entries},
+                 {"end", restored->end.value()}};
+    std::printf("%s\n", dump_json(json, 2).c_str());
+    return 0;
+  }
+  std::printf(
+      "%s is the only member, %llu, of the NEW cluster %s.\n"
+      "  it has: everything before position %s of cluster %s\n\n"
+      "%s\n"
+      "Do not start masters of the old cluster again: agents and clients would use them.\n",
+      options.directory.c_str(), static_cast<unsigned long long>(restored->identity.member.value()),
+      to_hex(restored->identity.cluster).c_str(), number(restored->from.end).c_str(),
+      to_hex(restored->from.cluster).c_str(), how_to_start(options.directory).c_str());
+  remind_of_secrets_key(backup);
+  return 0;
+}
+
+}  // namespace
+
+void add_restore(CliCommand program) {
+  const auto options = std::make_shared<RestoreOptions>();
+  const CliCommand command =
+      program.add("restore", "Check a backup, or create a new cluster from it",
+                  [options] { return cmd_restore(*options); });
+  command.option("file", options->file, "A file that `cluster backup` made").required();
+  // This --dir is the master's own directory, not that of `up`.
+  const CliOption directory = command.option(
+      "--dir", options->directory, "A new or empty directory for the new cluster's first master");
+  const CliOption listen =
+      command.option("--listen", options->listen, "HOST:PORT of the new cluster's first master");
+  command.number("--id", options->id, "Its number among the members", 1, 65'535)
+      .needs(directory)
+      .shows_default();
+  directory.needs(listen);
+  listen.needs(directory);
+  command.json(options->json);
+  command.footer(
+      "Examples:\n"
+      "  cluster restore /backup/cluster-2026-01-31            # reads and checks all of it\n"
+      "  cluster restore /backup/cluster-2026-01-31 --dir /var/lib/cluster/new --listen "
+      "10.0.0.1:5050\n\n"
+      "The new cluster has a new id and higher terms than the old one: agents that know its "
+      "address\n"
+      "join it and ignore the old masters from then on. Do not start the old masters again.");
+}
+
+}  // namespace cluster::app

@@ -1,0 +1,21 @@
+#include "rescue/stopped_backup.hpp"
+
+#include "client/backups/stored_backups.hpp"
+#include "client/masters/master_backup.hpp"
+#include "client/masters/stream_file.hpp"
+#include "text.hpp"
+
+namespace cluster::app {
+
+Result<MasterBackup> back_up_stopped_master(const std::string& directory, const std::string& path) {
+  const auto file = calls::StreamFile::create(path);
+  if (!file) return file.error();
+  const auto head = replog::back_up_directory(directory, wall_now(), **file);
+  if (!head) return head.error();
+  if (auto finished = (*file)->finish(); !finished) return finished.error();
+  MasterBackup backup = calls::master_backup_of(*head, (*file)->size());
+  backup.secrets_keys = calls::secrets_keys_in_backup(path);
+  return backup;
+}
+
+}  // namespace cluster::app

@@ -1,0 +1,43 @@
+// Grants and the audit trail, as the masters store them and `Client` returns them.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "cluster/fields.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster {
+
+// Gives rights to a principal. There is one grant for each principal, role and job.
+struct GrantRecord {
+  std::string id{};  // "alice", or "alice role=web job=front-*".
+  // "alice", "group:web-team", or "*" for everybody, also without a login.
+  std::string principal{};
+  // The rights apply to this role with its subroles, and to this job or framework. Both may end in
+  // "*". Empty: to all.
+  std::string role{};
+  std::string job{};
+  // Single rights such as "kill", or the sets "viewer", "developer", "operator" and "admin".
+  std::vector<std::string> rights{};
+  std::vector<std::string> users{};  // For "run-as": these users. Empty: any.
+  WallTime set_at{};
+  std::string set_by{};  // As `who` in the audit trail.
+  CLUSTER_FIELDS(id, principal, role, job, rights, users, set_at, set_by)
+  friend bool operator==(const GrantRecord&, const GrantRecord&) = default;
+};
+
+// A row of the audit trail.
+struct AuditEntry {
+  std::uint64_t position = 0;  // Log position of the entry.
+  WallTime at{};
+  std::string who{};      // "cluster:client:alice", or an address if clients show no certificate.
+  std::string what{};     // "drain agent web-1"
+  std::string from{};     // The address of whoever sent the request, if it is known.
+  std::string refused{};  // Why it was refused; empty: it was done.
+  CLUSTER_FIELDS(position, at, who, what, from, refused)
+  friend bool operator==(const AuditEntry&, const AuditEntry&) = default;
+};
+
+}  // namespace cluster

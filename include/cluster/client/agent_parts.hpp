@@ -1,0 +1,65 @@
+// The parts of an agent's description (agents.hpp) that masters and agents also store or send.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cluster/fields.hpp"
+#include "cluster/resources.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster {
+
+// A period in which an agent is out of service: it is drained at the beginning and returns to
+// service at the end.
+struct MaintenanceWindow {
+  WallTime begins{};
+  WallTime ends{};
+  CLUSTER_FIELDS(begins, ends)
+  friend bool operator==(const MaintenanceWindow&, const MaintenanceWindow&) = default;
+};
+
+// Says why an agent cannot run tasks at present, or should get fewer of them.
+struct AgentProblem {
+  // "disk", "supervisor", "memory", "scope", "shutdown" or "launches". Readers must accept others.
+  std::string kind{};
+  std::string message{};  // A text for users: "2 MB are free in /var/lib/cluster".
+  // True if launches would fail; the master then offers none of the agent's resources. Otherwise
+  // the agent still runs tasks, but jobs prefer other agents.
+  bool blocks_launches = false;
+  CLUSTER_FIELDS(kind, message, blocks_launches)
+  friend bool operator==(const AgentProblem&, const AgentProblem&) = default;
+};
+
+// Says whether an agent supports something that tasks may need.
+struct AgentFeature {
+  std::string name{};     // "image", "isolate.pid", "network.bridge"
+  std::string missing{};  // Why the agent lacks it: "skopeo is not installed". Empty: it has it.
+  CLUSTER_FIELDS(name, missing)
+  friend bool operator==(const AgentFeature&, const AgentFeature&) = default;
+};
+
+// A role for which resources of an agent are reserved.
+struct Holder {
+  std::string role{};
+  bool is_static = false;  // True: the agent's own configuration reserves them.
+  // These two distinguish reservations of one role.
+  std::string principal{};  // The name of its creator; empty: unknown.
+  std::map<std::string, std::string> labels{};
+  CLUSTER_FIELDS(role, is_static, principal | added_later, labels)
+  friend bool operator==(const Holder&, const Holder&) = default;
+  friend auto operator<=>(const Holder&, const Holder&) = default;
+};
+
+// A part of one agent's resources that only one role may use.
+struct Reservation {
+  // Usually one. Each further role lies within the one before, and refines its reservation: what
+  // is reserved for `eng` may be reserved further for `eng/prod`.
+  std::vector<Holder> holders{};
+  Resources resources{};
+  CLUSTER_FIELDS(holders, resources)
+  friend bool operator==(const Reservation&, const Reservation&) = default;
+};
+
+}  // namespace cluster

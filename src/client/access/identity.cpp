@@ -1,0 +1,118 @@
+// The calls of `Client` for access tokens, the caller's own permissions, and the audit trail.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "client/agents/plain_calls.hpp"
+#include "client/start.hpp"
+#include "operator/queries/group_names.hpp"
+
+namespace cluster::calls {
+namespace {
+
+Op<CallerInfo> get_caller(Call call) {
+  const wire::CheckAccess query;
+  const auto answer = co_await call.ask<wire::AccessAnswer>(query);
+  if (!answer) co_return answer.error();
+  CallerInfo caller{.principal = answer->principal};
+  for (const std::string& group : answer->groups)
+    caller.groups.push_back(operators::shown_name(group));
+  co_return caller;
+}
+
+Result<Right> parse_right(const std::string& name) {
+  std::string known;
+  for (std::size_t i = 0; i < right_count; ++i) {
+    const auto right = static_cast<Right>(i);
+    if (to_string(right) == name) return right;
+    known += (i == 0 ? "" : ", ") + std::string(to_string(right));
+  }
+  return Error{Errc::invalid_argument,
+               fmt::format("there is no right '{}'; choose from {}", name, known)};
+}
+
+Op<PermissionCheck> check_own_permission(Call call, std::string name, PermissionOptions scope) {
+  const auto right = parse_right(name);
+  if (!right) co_return right.error();
+  const wire::CheckAccess query{
+      .right = *right, .object = {.role = scope.role, .job = scope.job, .user = scope.user}};
+  const auto answer = co_await call.ask<wire::AccessAnswer>(query);
+  if (!answer) co_return answer.error();
+  co_return PermissionCheck{.is_allowed = answer->refusal.empty(),
+                            .is_enforced = answer->is_enforced,
+                            .reason = answer->refusal};
+}
+
+Op<std::vector<TokenInfo>> list_tokens(Call call) {
+  auto access = co_await call.ask<wire::AccessRows>(wire::GetAccess());
+  if (!access) co_return std::move(access).error();
+  co_return public_records(std::move(access->tokens));
+}
+
+Op<NewToken> issue_token(Call call, TokenOptions settings, ChangeOptions options) {
+  if (settings.principal.empty()) {
+    const auto caller = co_await get_caller(call);
+    if (!caller) co_return caller.error();
+    settings.principal = caller->principal;
+  }
+  if (settings.principal.empty()) {
+    co_return Error{Errc::invalid_argument, "say for whom the token is: the caller has no name"};
+  }
+  const wire::MakeTokenRequest request{.principal = settings.principal,
+                                       .groups = settings.groups,
+                                       .lifetime = settings.lifetime,
+                                       .description = settings.description};
+  const auto token = co_await call.change<wire::TokenAnswer>(request, options);
+  if (!token) co_return token.error();
+  co_return NewToken{.id = token->id, .principal = settings.principal, .token = token->token};
+}
+
+Op<std::vector<AuditEntry>> read_audit(Call call, AuditOptions filter) {
+  wire::GetAudit query{.limit = filter.limit};
+  // Matching records may be anywhere in the trail.
+  if (filter.since || filter.only_refused || !filter.who.empty()) {
+    query.limit = std::numeric_limits<std::uint32_t>::max();
+  }
+  auto audit = co_await call.ask<wire::AuditRows>(query);
+  if (!audit) co_return std::move(audit).error();
+  std::vector<AuditRecord>& rows = audit->rows;
+  std::erase_if(rows, [&](const AuditRecord& row) {
+    return row.position <= filter.after || (filter.only_refused && row.refused.empty()) ||
+           row.who.find(filter.who) == std::string::npos ||
+           (filter.since && row.at < *filter.since);
+  });
+  if (rows.size() > filter.limit) rows.erase(rows.begin(), rows.end() - filter.limit);
+  co_return public_records(std::move(rows));
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<CallerInfo> Client::who_am_i() const { return calls::start(*this, calls::get_caller); }
+
+Op<PermissionCheck> Client::check_permission(std::string right, PermissionOptions scope) const {
+  return calls::start(*this, calls::check_own_permission, std::move(right), std::move(scope));
+}
+
+Op<std::vector<TokenInfo>> Client::tokens() const {
+  return calls::start(*this, calls::list_tokens);
+}
+
+Op<NewToken> Client::create_token(TokenOptions settings, ChangeOptions options) const {
+  return calls::start(*this, calls::issue_token, std::move(settings), std::move(options));
+}
+
+Op<void> Client::remove_token(std::string id, ChangeOptions options) const {
+  return calls::start(*this, calls::apply_change, wire::RemoveTokenRequest{std::move(id)},
+                      std::move(options));
+}
+
+Op<std::vector<AuditEntry>> Client::audit(AuditOptions filter) const {
+  return calls::start(*this, calls::read_audit, std::move(filter));
+}
+
+}  // namespace cluster

@@ -1,0 +1,129 @@
+// The calls of `Client` for secrets.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/task/secret_name.hpp"
+#include "client/agents/plain_calls.hpp"
+#include "client/start.hpp"
+#include "registry/state/format.hpp"
+#include "wire/identity_messages.hpp"
+#include "wire/member_messages.hpp"
+#include "wire/task_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+Op<std::vector<SecretInfo>> list_secrets(Call call) {
+  auto secrets = co_await call.ask<wire::SecretRows>(wire::GetSecrets());
+  if (!secrets) co_return std::move(secrets).error();
+  co_return public_records(std::move(secrets->rows));
+}
+
+Op<SecretInfo> get_secret(Call call, std::string name) {
+  auto secrets = co_await list_secrets(call);
+  if (!secrets) co_return std::move(secrets).error();
+  const auto secret = std::ranges::find(*secrets, name, &SecretInfo::name);
+  if (secret == secrets->end()) co_return Error{Errc::not_found, "no secret " + name};
+  co_return std::move(*secret);
+}
+
+Op<SecretInfo> store_secret(Call call, wire::SetSecretRequest request, ChangeOptions options) {
+  if (auto valid = check_secret_name(request.name); !valid) co_return valid.error();
+  // A master closes the connection on a very large message, which would look like an outage.
+  if (request.value.size() > rules::secret_size_max) {
+    co_return Error{Errc::invalid_argument,
+                    fmt::format("the value has {} bytes; the most is {}", request.value.size(),
+                                rules::secret_size_max)};
+  }
+  if (auto safe = call.check_privacy("the value"); !safe) co_return safe.error();
+  const auto done = co_await call.change<void>(request, options);
+  if (!done) co_return done.error();
+  auto secret = co_await get_secret(call, request.name);
+  if (!secret) co_return unreadable_result(secret.error());
+  co_return secret;
+}
+
+bool uses_secret(const JobSpec& job, const std::string& secret) {
+  return std::ranges::any_of(job.stages, [&](const StageSpec& stage) {
+    const auto& secrets = stage.settings.secrets;
+    return std::ranges::find(secrets, secret, &SecretUse::name) != secrets.end();
+  });
+}
+
+Op<std::vector<std::string>> find_secret_users(Call call, std::string secret) {
+  const auto jobs = co_await call.ask<wire::JobRows>(wire::GetJobs());
+  if (!jobs) co_return jobs.error();
+  std::vector<std::string> users;
+  for (const JobRecord& job : jobs->jobs) {
+    if (is_terminal(job.state)) continue;
+    const wire::GetJob query{.job = job.spec.id};
+    const auto whole = co_await call.ask<wire::JobAnswer>(query);
+    if (!whole && whole.error().code != Errc::not_found) co_return whole.error();
+    if (whole && uses_secret(whole->job.spec, secret)) users.push_back(job.spec.id.value());
+  }
+  co_return users;
+}
+
+Op<std::vector<SecretInfo>> reseal_all_secrets(Call call) {
+  auto secrets = co_await list_secrets(call);
+  if (!secrets) co_return secrets;
+  for (const SecretInfo& secret : *secrets) {
+    const wire::ResealSecretRequest request{secret.name};
+    const auto done = co_await call.ask<void>(request);
+    // It may have been removed since the list was made.
+    if (!done && done.error().code != Errc::not_found) co_return done.error();
+  }
+  // The same key encrypts that of the cluster's own CA. Older masters have no such CA.
+  const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
+  if (!status) co_return status.error();
+  if (status->format >= registry::format_of_guards) {
+    const wire::ChangeAuthorityRequest request{.reseals = true};
+    const auto done = co_await call.ask<void>(request);
+    if (!done && done.error().code != Errc::not_found && done.error().code != Errc::permission) {
+      co_return done.error();
+    }
+  }
+  co_return co_await list_secrets(call);
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Result<void> check_secret_name(const std::string& name) {
+  std::string problem = rules::problem_of_secret_name("the secret's name", name);
+  if (problem.empty()) return {};
+  return Error{Errc::invalid_argument, std::move(problem)};
+}
+
+Op<std::vector<SecretInfo>> Client::secrets() const {
+  return calls::start(*this, calls::list_secrets);
+}
+
+Op<SecretInfo> Client::secret(std::string name) const {
+  return calls::start(*this, calls::get_secret, std::move(name));
+}
+
+Op<SecretInfo> Client::set_secret(std::string name, Bytes value, ChangeOptions options) const {
+  return calls::start(*this, calls::store_secret,
+                      wire::SetSecretRequest{std::move(name), std::move(value)},
+                      std::move(options));
+}
+
+Op<void> Client::remove_secret(std::string name, ChangeOptions options) const {
+  return calls::start(*this, calls::apply_change, wire::RemoveSecretRequest{std::move(name)},
+                      std::move(options));
+}
+
+Op<std::vector<std::string>> Client::jobs_using_secret(std::string name) const {
+  return calls::start(*this, calls::find_secret_users, std::move(name));
+}
+
+Op<std::vector<SecretInfo>> Client::reseal_secrets() const {
+  return calls::start(*this, calls::reseal_all_secrets);
+}
+
+}  // namespace cluster

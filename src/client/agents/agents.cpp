@@ -1,0 +1,242 @@
+// The calls of `Client` for agents and frameworks.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/task/spec_rules.hpp"
+#include "client/agents/agent_finder.hpp"
+#include "client/agents/plain_calls.hpp"
+#include "client/jobs/outputs.hpp"
+#include "client/start.hpp"
+#include "client/volumes/moves.hpp"
+#include "runtime/transport.hpp"
+#include "wire/monitor_messages.hpp"
+#include "wire/service_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr Duration drain_poll_interval = std::chrono::milliseconds(200);
+constexpr Duration outputs_poll_interval = std::chrono::seconds(1);  // This reads all active jobs.
+
+Op<std::vector<AgentInfo>> list_agents(Call call) {
+  auto agents = co_await call.ask<wire::AgentRows>(wire::GetAgents());
+  if (!agents) co_return std::move(agents).error();
+  co_return public_records(std::move(agents->rows));
+}
+
+Op<AgentInfo> get_agent(Call call, std::string name) {
+  auto agents = co_await call.ask<wire::AgentRows>(wire::GetAgents());
+  if (!agents) co_return std::move(agents).error();
+  auto row = find_agent(*agents, name);
+  if (!row) co_return std::move(row).error();
+  co_return operators::info_of(*std::move(row));
+}
+
+std::string problem_of_agent_change(const wire::AdminBody& request) {
+  if (const auto* change = request.get_if<wire::ChangeAgentRequest>()) {
+    const auto* window = std::get_if<wire::ChangeAgentRequest::Window>(&change->to);
+    const bool is_empty = window != nullptr && *window && (*window)->ends <= (*window)->begins;
+    return is_empty ? "a maintenance window must end after it begins" : "";
+  }
+  const Reservation& reservation = request.get<wire::ChangeReservationRequest>().reservation;
+  if (reservation.holders.empty()) return "a reservation needs a holder, which names its role";
+  for (const Holder& holder : reservation.holders) {
+    if (std::string problem = rules::problem_of_role(holder.role); !problem.empty()) return problem;
+  }
+  return reservation.resources.empty() ? "a reservation needs resources, such as cpus:4" : "";
+}
+
+// `request` changes an agent or its reservations, and still lacks the agent's id.
+Op<AgentInfo> change_agent(Call call, std::string name, wire::AdminBody request,
+                           ChangeOptions options) {
+  const std::string problem = problem_of_agent_change(request);
+  if (!problem.empty()) co_return Error{Errc::invalid_argument, problem};
+  auto before = co_await get_agent(call, name);
+  if (!before) co_return before;
+  if (auto* change = request.get_if<wire::ChangeAgentRequest>()) change->agent = before->id;
+  if (auto* change = request.get_if<wire::ChangeReservationRequest>()) change->agent = before->id;
+  const auto done = co_await call.change<void>(std::move(request), options);
+  if (!done) co_return done.error();
+  auto after = co_await get_agent(call, before->id.value());
+  if (!after) co_return unreadable_result(after.error());
+  co_return after;
+}
+
+// Without `is_exhaustive`, it returns as soon as it knows that the drain is incomplete.
+Op<DrainStatus> get_drain_status(Call call, std::string name, bool is_exhaustive) {
+  auto agent = co_await get_agent(call, name);
+  if (!agent) co_return std::move(agent).error();
+  DrainStatus status{.agent = *std::move(agent)};
+  status.is_complete = status.agent.state == AgentPresence::gone;
+  const bool is_drained = status.agent.mode == AgentMode::drained;
+  if (status.is_complete || (!is_drained && !is_exhaustive)) co_return status;
+
+  // The last difference of a volume is copied when its instance has ended.
+  const wire::GetServices query{.volumes = true};
+  const auto services = co_await call.ask<wire::ServiceRows>(query);
+  // Not every operator of machines may see services.
+  if (!services && services.error().code != Errc::permission) co_return services.error();
+  if (services) status.moving_service = service_that_leaves(*services, status.agent.id);
+  if (!status.moving_service.empty() && !is_exhaustive) co_return status;
+
+  auto outputs = co_await needed_outputs(call);
+  if (!outputs) co_return std::move(outputs).error();
+  status.needed_outputs = (*outputs)[status.agent.id];
+  status.is_complete = is_drained && status.moving_service.empty() && status.needed_outputs.empty();
+  co_return status;
+}
+
+Op<DrainStatus> wait_for_drain(Call call, std::string name) {
+  while (true) {
+    auto status = co_await get_drain_status(call, name, false);
+    if (!status || status->is_complete) co_return status;
+    name = status->agent.id.value();  // Another agent may appear on its host.
+    const AgentMode mode = status->agent.mode;
+    if (mode != AgentMode::draining && mode != AgentMode::drained) {
+      co_return Error{Errc::failed,
+                      fmt::format("agent {} is {}, not draining", name, word_of(mode))};
+    }
+    const Duration pause =
+        status->needed_outputs.empty() ? drain_poll_interval : outputs_poll_interval;
+    const auto slept = co_await call.sleep(pause);
+    if (!slept) co_return slept.error();
+  }
+}
+
+Op<void> stop_agent_process(Call call, std::string name, StopAgentOptions options) {
+  const wire::StopAgent request{.kill_tasks = options.kill_tasks};
+  const auto endpoint = parse_endpoint(name);
+  if (endpoint) {
+    auto stopped = co_await call.ask_at<void>(*endpoint, request);
+    // A certificate of the cluster's own CA names no host, so it is verified by the agent's id.
+    const auto certificates = call.host().transport().certificate_source();
+    const bool needs_id = !stopped && stopped.error().code == Errc::unreachable &&
+                          stopped.error().outcome == Outcome::not_applied && certificates &&
+                          certificates->revokes_connections();
+    if (!needs_id) co_return stopped;
+  }
+  const auto agent = co_await get_agent(call, name);
+  if (!agent) co_return agent.error();
+  // Another agent may listen at the last address of an absent one.
+  if (!agent->is_connected) {
+    co_return Error{Errc::unreachable, fmt::format("agent {} is not connected; to stop whichever "
+                                                   "agent listens at its last address, name {}",
+                                                   agent->id.value(), to_string(agent->endpoint))};
+  }
+  const admin::AgentTarget target{.id = agent->id, .endpoint = agent->endpoint};
+  co_return co_await call.ask_agent<void>(target, request);
+}
+
+Op<std::vector<FrameworkInfo>> list_frameworks(Call call) {
+  auto frameworks = co_await call.ask<wire::FrameworkRows>(wire::GetFrameworks());
+  if (!frameworks) co_return std::move(frameworks).error();
+  co_return public_records(std::move(frameworks->rows));
+}
+
+Op<void> await_idle_framework(Call call, FrameworkId id) {
+  while (true) {
+    const auto frameworks = co_await list_frameworks(call);
+    if (!frameworks) co_return frameworks.error();
+    const auto framework = std::ranges::find(*frameworks, id, &FrameworkInfo::id);
+    if (framework == frameworks->end() || framework->tasks == 0) co_return Result<void>();
+    auto slept = co_await call.sleep(drain_poll_interval);
+    if (!slept) co_return slept;
+  }
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<std::vector<AgentInfo>> Client::agents() const {
+  return calls::start(*this, calls::list_agents);
+}
+
+Op<AgentInfo> Client::agent(std::string agent) const {
+  return calls::start(*this, calls::get_agent, std::move(agent));
+}
+
+Op<AgentInfo> Client::drain_agent(std::string agent, ChangeOptions options) const {
+  wire::AdminBody request = wire::ChangeAgentRequest{.to = AgentRecord::Service::draining};
+  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+                      std::move(options));
+}
+
+Op<DrainStatus> Client::drain_status(std::string agent) const {
+  return calls::start(*this, calls::get_drain_status, std::move(agent), true);
+}
+
+Op<DrainStatus> Client::wait_until_drained(std::string agent) const {
+  return calls::start(*this, calls::wait_for_drain, std::move(agent));
+}
+
+Op<AgentInfo> Client::deactivate_agent(std::string agent, ChangeOptions options) const {
+  wire::AdminBody request = wire::ChangeAgentRequest{.to = AgentRecord::Service::deactivated};
+  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+                      std::move(options));
+}
+
+Op<AgentInfo> Client::activate_agent(std::string agent, ChangeOptions options) const {
+  wire::AdminBody request = wire::ChangeAgentRequest{.to = AgentRecord::Service::active};
+  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+                      std::move(options));
+}
+
+Op<AgentInfo> Client::schedule_maintenance(std::string agent, MaintenanceWindow window,
+                                           ChangeOptions options) const {
+  wire::AdminBody request = wire::ChangeAgentRequest{.to = std::optional(window)};
+  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+                      std::move(options));
+}
+
+Op<AgentInfo> Client::cancel_maintenance(std::string agent, ChangeOptions options) const {
+  wire::AdminBody request = wire::ChangeAgentRequest{.to = wire::ChangeAgentRequest::Window()};
+  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+                      std::move(options));
+}
+
+Op<AgentInfo> Client::remove_agent(std::string agent, ChangeOptions options) const {
+  wire::AdminBody request = wire::ChangeAgentRequest{.to = wire::ChangeAgentRequest::Gone()};
+  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+                      std::move(options));
+}
+
+Op<void> Client::stop_agent(std::string agent, StopAgentOptions stop) const {
+  return calls::start(*this, calls::stop_agent_process, std::move(agent), stop);
+}
+
+Op<AgentInfo> Client::reserve_resources(std::string agent, Reservation reservation,
+                                        ChangeOptions options) const {
+  wire::AdminBody request = wire::ChangeReservationRequest{.kind = OperationRecord::Kind::reserve,
+                                                           .reservation = std::move(reservation)};
+  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+                      std::move(options));
+}
+
+Op<AgentInfo> Client::unreserve_resources(std::string agent, Reservation reservation,
+                                          ChangeOptions options) const {
+  wire::AdminBody request = wire::ChangeReservationRequest{.kind = OperationRecord::Kind::unreserve,
+                                                           .reservation = std::move(reservation)};
+  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+                      std::move(options));
+}
+
+Op<std::vector<FrameworkInfo>> Client::frameworks() const {
+  return calls::start(*this, calls::list_frameworks);
+}
+
+Op<void> Client::remove_framework(std::string framework, ChangeOptions options) const {
+  return calls::start(*this, calls::apply_change,
+                      wire::RemoveFrameworkRequest{FrameworkId(std::move(framework))},
+                      std::move(options));
+}
+
+Op<void> Client::wait_for_framework_tasks(std::string framework) const {
+  return calls::start(*this, calls::await_idle_framework, FrameworkId(std::move(framework)));
+}
+
+}  // namespace cluster

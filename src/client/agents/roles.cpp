@@ -1,0 +1,195 @@
+// The calls of `Client` for roles: their weights, quotas and reserved agents.
+#include <algorithm>
+#include <utility>
+
+#include "client/agents/plain_calls.hpp"
+#include "client/start.hpp"
+#include "cluster/rules.hpp"
+#include "schedules/deadline.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr std::uint32_t role_priority_max = 1'000'000;
+
+Op<std::vector<RoleInfo>> list_roles(Call call, std::string within) {
+  auto roles = co_await call.ask<wire::RoleRows>(wire::GetRoles());
+  if (!roles) co_return std::move(roles).error();
+  std::erase_if(roles->rows, [&](const wire::RoleRow& row) {
+    return !rules::is_role_within(row.record.name, within);
+  });
+  co_return public_records(std::move(roles->rows));
+}
+
+Op<RoleInfo> get_role(Call call, std::string name) {
+  auto roles = co_await list_roles(call, name);
+  if (!roles) co_return std::move(roles).error();
+  const auto role = std::ranges::find(*roles, name, &RoleInfo::name);
+  if (role != roles->end()) co_return std::move(*role);
+  co_return Error{Errc::not_found,
+                  "role " + name + " has no weight, no quota, no framework and no task"};
+}
+
+// Yields `requested` if the role is not listed afterwards: it has only defaults, or the caller may
+// change it but not view it.
+Op<RoleInfo> change_role(Call call, Result<wire::AdminBody> request, RoleInfo requested,
+                         ChangeOptions options) {
+  if (!request) co_return request.error();
+  const auto done = co_await call.change<void>(*request, options);
+  if (!done) co_return done.error();
+  auto role = co_await get_role(call, requested.name);
+  if (role) co_return role;
+  const Errc code = role.error().code;
+  if (code == Errc::not_found || code == Errc::permission) co_return requested;
+  co_return unreadable_result(role.error());
+}
+
+wire::SetQuotaRequest quota_removal(std::string role) {
+  return {.role = std::move(role), .sets_class = true, .sets_priority = true};
+}
+
+Op<void> reset_role(Call call, std::string name, ChangeOptions options) {
+  auto done = co_await call.change<void>(quota_removal(name), options);
+  if (!done) co_return done;
+  // A weight needs more permissions than a quota, so it is set only if that is necessary.
+  const wire::SetWeightRequest request{name, RoleInfo().weight};
+  const auto role = co_await get_role(call, name);
+  if (role ? role->weight == request.weight : role.error().code == Errc::not_found) co_return done;
+  options.expected_revision.reset();
+  if (!options.idempotency_key.empty()) options.idempotency_key += "/weight";
+  done = co_await call.change<void>(request, options);
+  if (done) co_return done;
+  co_return Error{done.error().code,
+                  "the quota is removed, but not the weight: " + done.error().context,
+                  Outcome::maybe};
+}
+
+Result<wire::AdminBody> weight_request(const RoleInfo& role) {
+  if (role.weight <= Scalar() || role.weight > rules::weight_max) {
+    return Error{Errc::invalid_argument,
+                 "a weight is a number from 0.001 to " + rules::weight_max.to_string()};
+  }
+  return wire::AdminBody(wire::SetWeightRequest{role.name, role.weight});
+}
+
+Result<wire::AdminBody> quota_request(const RoleInfo& role, const QuotaChange& change, bool force) {
+  const bool sets_priority = change.priority_max || change.remove_priority_max;
+  if (!change.guarantee && !change.limit && !change.class_max && !sets_priority) {
+    return Error{Errc::invalid_argument,
+                 "the change is empty; set guarantee, limit, class_max or priority_max"};
+  }
+  if (change.priority_max && change.remove_priority_max) {
+    return Error{Errc::invalid_argument, "set either priority_max or remove_priority_max"};
+  }
+  if (change.priority_max > role_priority_max) {
+    return Error{Errc::invalid_argument,
+                 "priority_max is at most " + std::to_string(role_priority_max)};
+  }
+  return wire::AdminBody(
+      wire::SetQuotaRequest{.role = role.name,
+                            .guarantee = role.guarantee,
+                            .limit = role.limit,
+                            .keeps_guarantee = !change.guarantee,
+                            .keeps_limit = !change.limit,
+                            .is_forced = force,
+                            .importance = {.task_class = role.class_max,
+                                           .has_priority = role.priority_max.has_value(),
+                                           .priority = role.priority_max.value_or(0)},
+                            .sets_class = change.class_max.has_value(),
+                            .sets_priority = sets_priority});
+}
+
+Op<std::vector<AgentReservation>> list_reservations(Call call, std::string within) {
+  const wire::GetBookings query{.role = within};
+  auto bookings = co_await call.ask<wire::BookingRows>(query);
+  if (!bookings) co_return std::move(bookings).error();
+  co_return public_records(std::move(bookings->rows));
+}
+
+Op<AgentReservation> create_reservation(Call call, BookingRecord booking, ChangeOptions options) {
+  const wire::ChangeBookingRequest request{.booking = booking, .wants_record = true};
+  const auto response = co_await call.change<wire::AdminBody>(request, options);
+  if (!response) co_return response.error();
+  const auto* created = response->get_if<wire::BookingRows>();
+  if (created != nullptr && !created->rows.empty())
+    co_return operators::info_of(created->rows.front());
+
+  // Older masters do not return the record, so it is the newest one that matches.
+  auto all = co_await list_reservations(call, booking.role);
+  if (!all && all.error().code != Errc::permission) co_return unreadable_result(all.error());
+  AgentReservation newest = operators::info_of(booking);
+  if (!all) co_return newest;
+  for (AgentReservation& one : *all) {
+    const bool matches =
+        one.role == booking.role && (booking.name.empty() || one.name == booking.name);
+    if (matches && one.created_at >= newest.created_at) newest = std::move(one);
+  }
+  co_return newest;
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<std::vector<RoleInfo>> Client::roles(RoleListOptions filter) const {
+  return calls::start(*this, calls::list_roles, std::move(filter.role));
+}
+
+Op<RoleInfo> Client::role(std::string role) const {
+  return calls::start(*this, calls::get_role, std::move(role));
+}
+
+Op<RoleInfo> Client::set_weight(std::string role, double weight, ChangeOptions options) const {
+  const RoleInfo requested{.name = std::move(role), .weight = Scalar::from_double(weight)};
+  return calls::start(*this, calls::change_role, calls::weight_request(requested), requested,
+                      std::move(options));
+}
+
+Op<RoleInfo> Client::set_quota(std::string role, QuotaChange quota, ChangeOptions options) const {
+  RoleInfo requested{.name = std::move(role),
+                     .class_max = quota.class_max.value_or(TaskClass::standard),
+                     .priority_max = quota.priority_max};
+  if (quota.guarantee) requested.guarantee = std::move(*quota.guarantee);
+  if (quota.limit) requested.limit = std::move(*quota.limit);
+  auto request = calls::quota_request(requested, quota, options.force);
+  return calls::start(*this, calls::change_role, std::move(request), std::move(requested),
+                      std::move(options));
+}
+
+Op<void> Client::remove_quota(std::string role, ChangeOptions options) const {
+  return calls::start(*this, calls::apply_change, calls::quota_removal(std::move(role)),
+                      std::move(options));
+}
+
+Op<void> Client::remove_role(std::string role, ChangeOptions options) const {
+  return calls::start(*this, calls::reset_role, std::move(role), std::move(options));
+}
+
+Op<std::vector<AgentReservation>> Client::reservations(RoleListOptions filter) const {
+  return calls::start(*this, calls::list_reservations, std::move(filter.role));
+}
+
+Op<AgentReservation> Client::reserve_agents(AgentReservationSpec spec,
+                                            ChangeOptions options) const {
+  BookingRecord booking{.name = std::move(spec.name),
+                        .role = std::move(spec.role),
+                        .from = spec.begins.value_or(WallTime()),
+                        .until = spec.ends.value_or(WallTime()),
+                        .count = spec.count,
+                        .resources = spec.resources.to_string(),
+                        .attributes = std::move(spec.attributes)};
+  return calls::start(*this, calls::create_reservation, std::move(booking), std::move(options));
+}
+
+Op<void> Client::remove_reservation(std::string name, ChangeOptions options) const {
+  wire::ChangeBookingRequest request{.booking = {.name = std::move(name)}, .is_removal = true};
+  return calls::start(*this, calls::apply_change, std::move(request), std::move(options));
+}
+
+Result<WallTime> parse_future_time(const std::string& text, const std::string& time_zone,
+                                   WallTime after) {
+  return schedules::resolve_time(text, time_zone, after);
+}
+
+}  // namespace cluster

@@ -1,0 +1,93 @@
+#include "client/doctor/agent_findings.hpp"
+
+#include <fmt/format.h>
+
+#include <set>
+#include <string>
+
+#include "cluster/text.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr const char* start_agent_advice =
+    "Check its network, or start it on its own directory. Tasks of jobs continue if they still run "
+    "and have no replacement. If it runs, its log says why it cannot connect, for example because "
+    "a certificate has expired.";
+
+std::string gone_advice(const std::string& agent) {
+  return "If its machine is lost for good: `cluster agents gone " + agent +
+         "`. This gives up its volumes.";
+}
+
+// Returns the agents that the finding covers.
+std::set<std::string> look_at_partition(const Evidence& seen, std::vector<Finding>& findings) {
+  constexpr std::size_t named_max = 5;
+  std::set<std::string> agents;
+  std::string names;
+  std::string message;
+  for (const auto& [agent, problem] : seen.agent_problems) {
+    if (problem.kind != wire::problem_partition) continue;
+    message = problem.message;
+    agents.insert(agent);
+    if (agents.size() <= named_max) names += (names.empty() ? "" : ", ") + agent;
+  }
+  if (agents.empty()) return agents;
+  if (agents.size() > named_max) names += " and others";
+  findings.push_back(
+      {.severity = FindingSeverity::broken,
+       .what = fmt::format("The leader does not hear from {} of {} ({}): {}. They may still run.",
+                           agents.size(), count_of(seen.agents, "agent"), names, message),
+       .todo = {"Check the network between masters and agents. The agents' logs say why they "
+                "cannot connect, for example because a certificate has expired.",
+                "Start agents that are down on their own directories.",
+                "For a machine that is lost for good: `cluster agents gone AGENT`. This replaces "
+                "its tasks at once, and gives up its volumes."}});
+  return agents;
+}
+
+}  // namespace
+
+bool is_about_absence(const wire::AgentProblem& problem) {
+  return problem.kind == wire::problem_partition || problem.kind == wire::problem_duplicate ||
+         problem.kind == wire::problem_returning;
+}
+
+void look_at_absent_agents(const Evidence& seen, std::vector<Finding>& findings) {
+  const std::set<std::string> cut_off = look_at_partition(seen, findings);
+  for (const std::string& agent : seen.silent_agents) {
+    if (cut_off.contains(agent)) continue;
+    findings.push_back({.severity = FindingSeverity::soon,
+                        .what = "Agent " + agent +
+                                " is not connected. Its tasks may still run; by default they count "
+                                "as lost after the agent timeout.",
+                        .todo = {start_agent_advice}});
+  }
+  for (const auto& [agent, open_tasks] : seen.unreachable_agents) {
+    const std::string tasks = open_tasks == 0 ? "Its tasks"
+                                              : "The masters still wait for " +
+                                                    count_of(open_tasks, "task") + " on it. Others";
+    findings.push_back({.severity = FindingSeverity::soon,
+                        .what = fmt::format("Agent {} is unreachable. {} count as lost; those that "
+                                            "were replaced are killed when it returns.",
+                                            agent, tasks),
+                        .todo = {start_agent_advice, gone_advice(agent)}});
+  }
+  for (const auto& [agent, problem] : seen.agent_problems) {
+    if (problem.kind == wire::problem_returning) {
+      findings.push_back(
+          {.severity = FindingSeverity::advice,
+           .what = fmt::format("Agent {} gets no tasks yet: {}.", agent, problem.message),
+           .todo = {"Wait: this ends within the agent timeout."}});
+    } else if (problem.kind == wire::problem_duplicate) {
+      findings.push_back(
+          {.severity = FindingSeverity::broken,
+           .what = fmt::format("Two agents have the id {}: {}.", agent, problem.message),
+           .todo = {"To use both, start the copy with an empty directory. Keep agents' directories "
+                    "out of machine images.",
+                    "To replace the original, stop it: the copy then takes over."}});
+    }
+  }
+}
+
+}  // namespace cluster::calls

@@ -1,0 +1,93 @@
+// Finds out what is wrong with a cluster and what to do about it, in order of importance. The
+// evidence comes from members that answer, and from the directories of those that do not.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/client/monitoring.hpp"
+#include "cluster/members.hpp"
+#include "cluster/node_status.hpp"
+#include "cluster/result.hpp"
+#include "cluster/types.hpp"
+#include "model/service_volumes.hpp"
+#include "wire/agent_problem.hpp"
+
+namespace cluster::calls {
+
+// The content of a directory on this machine.
+struct SeenDirectory {
+  std::string path;
+  std::optional<Error> problem;    // Why no node can start from it.
+  bool is_in_use = false;          // A process has it open.
+  std::optional<NodeStatus> node;  // The status that the running node reported.
+  // This field and those below describe the content. None: the directory is new.
+  ClusterUid cluster;
+  NodeId member;
+  Position chosen_end;  // Everything before this position was decided.
+  Position end;         // Entries up to here may have been decided.
+  std::vector<MemberInfo> members;
+  std::uint64_t bytes_free = 0;  // Free space on the directory's disk. 0: not known.
+};
+
+struct SeenMember {
+  NodeId id;
+  Endpoint endpoint;
+  MemberRole role = MemberRole::voter;
+  bool is_up = false;
+  std::string problem;  // Why the member does not answer.
+  std::string version;
+  bool is_cut_off = false;   // It answers this program, but has no contact with the leader.
+  std::uint64_t behind = 0;  // The entries that it lacks, although it had time to get them.
+  std::vector<std::string> missing_keys{};  // Stored secrets need these keys.
+};
+
+struct SeenAgentProblem {
+  std::string agent;
+  wire::AgentProblem problem;
+};
+
+struct SeenService {
+  std::string name;
+  std::uint32_t ready = 0;
+  std::uint32_t wanted = 0;
+  std::string message;  // Why its latest deployment is as it is.
+};
+
+struct SeenCertificate {
+  std::string owner;  // "member 1", "agent web-7" or "this client".
+  CertificateExpiry expiry;
+};
+
+struct Evidence {
+  std::vector<SeenDirectory> directories;
+  std::vector<SeenMember> members;  // The members according to the best source.
+  NodeId leader;                    // None: no member leads.
+  std::vector<std::string> silent_agents;
+  std::map<std::string, std::size_t> unreachable_agents;  // With the numbers of their open tasks.
+  std::vector<SeenAgentProblem> agent_problems;
+  // Agents that are out of service or lost, with the outputs that later tasks need from them.
+  std::map<std::string, std::string> outputs_at_risk;
+  std::size_t agents = 0;         // Registered agents.
+  std::size_t active_agents = 0;  // Agents that get new tasks.
+  std::vector<SeenService> unready_services;
+  std::vector<ServiceVolumes> volumes;  // Those of deployed services.
+  std::vector<VolumeHome> unassigned_volumes;
+  // Why the person who asks may not see all of this; empty: they may.
+  std::string refusal;
+  // True if a member reported that too few others are running. This program alone may just be
+  // unable to reach them.
+  bool is_loss_confirmed = false;
+  std::optional<Error> unreachable;  // Why the named cluster cannot be asked.
+  std::string interruption{};        // Why the evidence is incomplete, although a master responded.
+  std::string backup_problem{};      // Why the latest scheduled backup has failed.
+  std::vector<SeenCertificate> certificates{};
+  WallTime now{};
+};
+
+std::vector<Finding> diagnose(const Evidence&);
+
+}  // namespace cluster::calls

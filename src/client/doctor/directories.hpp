@@ -1,0 +1,16 @@
+// Collects evidence for a diagnosis from the directories of nodes on this machine.
+#pragma once
+
+#include <string>
+
+#include "client/doctor/diagnosis.hpp"
+
+namespace cluster::calls {
+
+// Reads the directory, and asks its node if that runs. Blocks.
+void inspect_node_directory(const std::string& path, Evidence&);
+
+// If no member has responded, takes the members from the directory with the most recent knowledge.
+void take_members_from_directories(Evidence&);
+
+}  // namespace cluster::calls

@@ -1,0 +1,187 @@
+// `Client::diagnose`: collects evidence from the masters that respond. It changes nothing.
+#include <algorithm>
+#include <utility>
+
+#include "client/backups/backup_schedule.hpp"
+#include "client/doctor/directories.hpp"
+#include "client/jobs/outputs.hpp"
+#include "client/masters/reports.hpp"
+#include "client/start.hpp"
+#include "runtime/transport.hpp"
+#include "wire/access_messages.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/service_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr Duration lag_poll_interval = std::chrono::milliseconds(100);
+
+// True if this member reports that it reaches too few voters.
+bool misses_quorum(const MasterInfo& member, const std::vector<MemberInfo>& members) {
+  std::size_t voters = 0, reachable = 0;
+  for (const MemberInfo& one : members) {
+    if (one.role == MemberRole::learner) continue;
+    ++voters;
+    reachable += std::any_of(member.members.begin(), member.members.end(),
+                             [&](const auto& row) { return row.id == one.id && row.is_reachable; })
+                     ? 1
+                     : 0;
+  }
+  return !is_majority(reachable, voters);
+}
+
+// A healthy member is behind for a moment after each entry or election, so it is asked repeatedly.
+Op<void> compare_with_leader(Call call, MasterInfo leader, MasterReport report,
+                             SeenMember* member) {
+  const Time deadline = call.host().now() + report_timeout;
+  MasterInfo& status = report.info;
+  while (true) {
+    const auto row = std::ranges::find(status.members, leader.id, &MasterPeer::id);
+    const bool reaches_leader = row == status.members.end() || row->is_reachable;
+    member->is_cut_off = !status.leader || status.term < leader.term ||
+                         (status.term == leader.term && !reaches_leader);
+    member->behind = leader.log_end - std::min(leader.log_end, status.log_end);
+    if ((!member->is_cut_off && member->behind == 0) || call.host().now() >= deadline) break;
+    auto slept = co_await call.sleep(lag_poll_interval);
+    if (!slept) co_return slept;
+    const auto again =
+        co_await call.ask_at<wire::MasterStatus>(report.address, wire::GetStatus(), report_timeout);
+    if (!again) break;
+    status = master_info(member->endpoint, *again);
+  }
+  co_return Result<void>();
+}
+
+// Collects what the members report about themselves and each other.
+Op<void> examine_masters(Call call, Evidence* seen) {
+  const auto reports = co_await ask_all_members(call, report_timeout);
+  const MasterReport* source = reports ? best_informed(*reports) : nullptr;
+  if (source == nullptr) {
+    seen->unreachable = reports ? reports->back().error : reports.error();
+    co_return Result<void>();
+  }
+  if (source->info.is_leader) {
+    seen->leader = source->info.id;
+    const wire::CheckAccess query{.right = Right::view};
+    const auto access = co_await call.ask<wire::AccessAnswer>(query);
+    if (access) seen->refusal = access->refusal;  // Masters of earlier versions know no rights.
+    if (!access && access.error().code == Errc::permission) seen->refusal = access.error().context;
+  }
+  const auto known = co_await call.ask_at<wire::MembersAnswer>(source->address, wire::GetMembers(),
+                                                               report_timeout);
+  if (!known) co_return known.error();
+  for (const MasterReport& report : *reports) {
+    seen->is_loss_confirmed |=
+        report.info.is_up && misses_quorum(report.info, known->members.members);
+  }
+  for (const MemberInfo& member : known->members.members) {
+    if (!member.has_joined) continue;
+    seen->members.push_back({.id = member.id, .endpoint = member.endpoint, .role = member.role});
+    SeenMember& one = seen->members.back();
+    const auto report = std::ranges::find(
+        *reports, member.endpoint, [](const MasterReport& each) { return each.info.endpoint; });
+    if (report == reports->end()) continue;
+    if (const auto& expiry = report->info.certificate) {
+      seen->certificates.push_back({"member " + std::to_string(member.id.value()), *expiry});
+    }
+    one.is_up = report->info.is_up;
+    one.problem = report->info.problem;
+    one.version = report->info.version;
+    one.missing_keys = report->info.missing_keys;
+    if (!one.is_up || !seen->leader) continue;
+    auto compared = co_await compare_with_leader(call, source->info, *report, &one);
+    if (!compared) co_return compared;
+  }
+  co_return Result<void>();
+}
+
+bool is_in_service(const wire::AgentRow& row) {
+  return row.record.state == AgentRecord::State::registered &&
+         row.record.service == AgentRecord::Service::active;
+}
+
+void add_agent_evidence(const wire::AgentRows& agents, Evidence& seen) {
+  for (const auto& row : agents.rows) {
+    const std::string name = row.record.id.value();
+    if (row.record.state == AgentRecord::State::gone) continue;
+    if (row.certificate) seen.certificates.push_back({"agent " + name, *row.certificate});
+    ++seen.agents;
+    seen.active_agents += row.record.service == AgentRecord::Service::active ? 1 : 0;
+    if (row.record.state == AgentRecord::State::unreachable) {
+      seen.unreachable_agents[name] = row.tasks;
+    } else if (!row.connected) {
+      seen.silent_agents.push_back(name);
+    }
+    for (const auto& problem : row.problems) seen.agent_problems.push_back({name, problem});
+  }
+}
+
+void add_service_evidence(const wire::ServiceRows& services, Evidence& seen) {
+  seen.unassigned_volumes = services.unassigned;
+  for (const wire::ServiceRow& row : services.rows) {
+    const auto volumes =
+        std::ranges::find(services.volumes, row.record.name, &ServiceVolumes::service);
+    if (volumes != services.volumes.end()) seen.volumes.push_back(*volumes);
+    std::uint32_t ready = 0;
+    for (const wire::VersionCount& count : row.counts) ready += count.ready;
+    if (row.record.is_stopping || ready >= row.record.instances) continue;
+    const auto& deployment = row.record.deployment;
+    seen.unready_services.push_back({.name = row.record.name,
+                                     .ready = ready,
+                                     .wanted = row.record.instances,
+                                     .message = deployment ? deployment->message : ""});
+  }
+}
+
+Op<void> examine_workloads(Call call, Evidence* seen) {
+  const auto agents = co_await call.ask<wire::AgentRows>(wire::GetAgents());
+  if (!agents) co_return agents.error();
+  add_agent_evidence(*agents, *seen);
+  if (!std::ranges::all_of(agents->rows, is_in_service)) {
+    const auto needed = co_await needed_outputs(call);
+    for (const wire::AgentRow& row : agents->rows) {
+      const AgentId& id = row.record.id;
+      if (!needed || !needed->contains(id) || is_in_service(row)) continue;
+      seen->outputs_at_risk[id.value()] = needed->at(id);
+    }
+  }
+  const auto backups = co_await get_backup_schedule(call);
+  if (backups) seen->backup_problem = backups->problem;
+  const wire::GetServices query{.volumes = true};
+  const auto services = co_await call.ask<wire::ServiceRows>(query);
+  if (services) add_service_evidence(*services, *seen);  // Masters of earlier versions know none.
+  co_return Result<void>();
+}
+
+Op<std::vector<Finding>> diagnose_cluster(Call call, DiagnoseOptions query) {
+  Evidence seen{.now = call.host().wall_now()};
+  if (const auto own = call.host().transport().certificate_expiry(seen.now)) {
+    seen.certificates.push_back({"this client", *own});
+  }
+  for (const std::string& path : query.directories) {
+    auto reading = call.blocking([&] {
+      inspect_node_directory(path, seen);
+      return Result<void>();
+    });
+    const auto read = co_await reading;
+    if (!read) co_return read.error();
+  }
+  auto examined = co_await examine_masters(call, &seen);
+  if (examined && seen.leader) examined = co_await examine_workloads(call, &seen);
+  if (auto ended = call.ended()) co_return *ended;
+  if (!examined && seen.refusal.empty()) seen.interruption = examined.error().context;
+  take_members_from_directories(seen);
+  co_return diagnose(seen);
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<std::vector<Finding>> Client::diagnose(DiagnoseOptions query) const {
+  return calls::start(*this, calls::diagnose_cluster, std::move(query));
+}
+
+}  // namespace cluster

@@ -1,0 +1,167 @@
+#include "client/masters/reports.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "client/start.hpp"
+#include "cluster/text.hpp"
+
+namespace cluster::calls {
+namespace {
+
+Op<MasterReports> ask_each_master(Call call, std::vector<Endpoint> endpoints, Duration timeout) {
+  std::vector<Response<wire::MasterStatus>> responses;
+  responses.reserve(endpoints.size());
+  for (const Endpoint& endpoint : endpoints) {
+    responses.push_back(call.ask_at<wire::MasterStatus>(endpoint, wire::GetStatus(), timeout));
+  }
+  MasterReports reports;
+  for (auto& response : responses) {
+    const auto status = co_await response;
+    const Endpoint& endpoint = endpoints[reports.size()];
+    MasterReport& report = reports.emplace_back();
+    report.address = endpoint;
+    if (status) {
+      report.info = master_info(endpoint, *status);
+    } else {
+      report.info = {.endpoint = endpoint, .problem = status.error().context};
+      report.error = status.error();
+    }
+  }
+  if (auto ended = call.ended()) co_return *ended;
+  co_return reports;
+}
+
+const MasterReport* report_of_member(const MasterReports& reports, ClusterUid cluster,
+                                     const MasterPeer& member) {
+  const MasterReport* at_endpoint = nullptr;
+  for (const MasterReport& report : reports) {
+    if (report.info.cluster == cluster && report.info.id == member.id) return &report;
+    if (report.address == member.endpoint) at_endpoint = &report;
+  }
+  return at_endpoint;
+}
+
+Op<std::vector<MasterInfo>> list_masters(Call call, MasterListOptions query) {
+  auto asked = query.endpoints.empty()
+                   ? ask_all_members(call, query.response_timeout)
+                   : ask_each_master(call, query.endpoints, query.response_timeout);
+  auto reports = co_await asked;
+  if (!reports) co_return std::move(reports).error();
+  const MasterReport* leader = leader_of(*reports);
+  std::vector<MasterInfo> masters;
+  for (MasterReport& report : *reports) {
+    report.info.is_leader = &report == leader;
+    masters.push_back(std::move(report.info));
+  }
+  co_return masters;
+}
+
+Op<NodeStatus> get_node_status(Call call) {
+  const std::optional<Endpoint> socket = call.socket();
+  if (!socket) {
+    co_return Error{Errc::invalid_argument,
+                    "this client has no `socket`; an embedded node has `Node::status`, and "
+                    "`masters` asks remote ones"};
+  }
+  auto answer = co_await call.ask_at<wire::NodeAnswer>(*socket, wire::GetNode());
+  if (!answer) co_return std::move(answer).error();
+  co_return std::move(answer->status);
+}
+
+}  // namespace
+
+std::vector<Endpoint> entry_points(const Call& call) {
+  if (const auto socket = call.socket()) return {*socket};
+  return call.masters();
+}
+
+Op<MasterReports> ask_all_members(Call call, Duration timeout) {
+  auto known = co_await ask_each_master(call, entry_points(call), timeout);
+  if (!known) co_return known;
+  if (known->empty()) co_return Error{Errc::unreachable, "no master is known yet"};
+  const MasterReport* best = best_informed(*known);
+  if (best == nullptr || best->info.members.empty()) co_return known;
+  const MasterInfo source = best->info;
+
+  std::vector<Endpoint> missing;
+  for (const MasterPeer& member : source.members) {
+    if (report_of_member(*known, source.cluster, member) == nullptr)
+      missing.push_back(member.endpoint);
+  }
+  auto others = co_await ask_each_master(call, missing, timeout);
+  if (!others) co_return others;
+  known->insert(known->end(), others->begin(), others->end());
+  MasterReports reports;
+  for (const MasterPeer& member : source.members) {
+    reports.push_back(*report_of_member(*known, source.cluster, member));
+    reports.back().info.endpoint = member.endpoint;
+  }
+  co_return reports;
+}
+
+const MasterReport* leader_of(const MasterReports& reports) {
+  const MasterReport* leader = nullptr;
+  for (const MasterReport& report : reports) {
+    if (!report.info.is_leader) continue;
+    if (leader == nullptr || report.info.term > leader->info.term) leader = &report;
+  }
+  return leader;
+}
+
+const MasterReport* best_informed(const MasterReports& reports) {
+  const MasterReport* best = leader_of(reports);
+  if (best != nullptr) return best;
+  for (const MasterReport& report : reports) {
+    if (!report.info.is_up) continue;
+    if (best == nullptr || report.info.log_end > best->info.log_end) best = &report;
+  }
+  return best;
+}
+
+MasterInfo master_info(const Endpoint& endpoint, const wire::MasterStatus& status) {
+  MasterInfo info{.endpoint = endpoint,
+                  .is_up = true,
+                  .id = status.self,
+                  .cluster = status.cluster,
+                  .is_leader = status.leader && status.leader == status.self,
+                  .leader = status.leader,
+                  .term = status.term,
+                  .log_end = status.log_end,
+                  .applied = status.applied,
+                  .digest = status.digest,
+                  .version = status.version,
+                  .pid = status.process,
+                  .http = status.http,
+                  .missing_keys = status.missing_keys};
+  for (const wire::MasterRow& member : status.members) {
+    if (member.id == status.self) info.certificate = member.certificate;
+    info.members.push_back(
+        {.id = member.id, .endpoint = member.endpoint, .is_reachable = member.reachable});
+  }
+  return info;
+}
+
+bool is_majority(std::size_t answering, std::size_t masters) { return answering > masters / 2; }
+
+std::string no_leader_text(std::size_t answering, std::size_t masters) {
+  std::string of = fmt::format("{} of {} {}", answering, count_of(masters, "master"),
+                               answering == 1 ? "answers" : "answer");
+  if (answering == 0) return "no master answers";
+  if (is_majority(answering, masters)) return of + ", enough to elect one, but none leads yet";
+  return fmt::format("no master leads: {}, and {} are needed", of, masters / 2 + 1);
+}
+
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<std::vector<MasterInfo>> Client::masters(MasterListOptions query) const {
+  return calls::start(*this, calls::list_masters, std::move(query));
+}
+
+Op<NodeStatus> Client::node_status() const { return calls::start(*this, calls::get_node_status); }
+
+}  // namespace cluster

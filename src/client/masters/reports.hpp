@@ -1,0 +1,43 @@
+// Asks every master about itself. This needs no leader, so it also explains why there is none.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "client/call.hpp"
+#include "cluster/client/masters.hpp"
+#include "wire/member_messages.hpp"
+
+namespace cluster::calls {
+
+// A master that has not responded after this time counts as down.
+inline constexpr Duration report_timeout = std::chrono::seconds(3);
+
+struct MasterReport {
+  MasterInfo info{};
+  // This client reaches the master here. Behind a forwarded port it differs from `info.endpoint`.
+  Endpoint address{};
+  Error error{};  // Only if the master is down.
+};
+using MasterReports = std::vector<MasterReport>;
+
+// Returns the node's socket, or else the masters that the client knows.
+std::vector<Endpoint> entry_points(const Call&);
+
+// Asks all members of the cluster to which the entry points belong. Yields at least one report.
+Op<MasterReports> ask_all_members(Call, Duration timeout);
+
+// Returns the leader with the highest term, or null if no report comes from a leader.
+const MasterReport* leader_of(const MasterReports&);
+// Returns the leader, else the master with the longest log, else null.
+const MasterReport* best_informed(const MasterReports&);
+
+MasterInfo master_info(const Endpoint&, const wire::MasterStatus&);
+
+bool is_majority(std::size_t answering, std::size_t masters);
+// Explains why no master leads: too few of them respond, or an election is in progress.
+std::string no_leader_text(std::size_t answering, std::size_t masters);
+
+}  // namespace cluster::calls
