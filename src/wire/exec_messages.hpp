@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/client/exec.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
@@ -54,13 +55,7 @@ enum class ExecKind : std::uint8_t {
 };
 constexpr ExecKind last_value(ExecKind) { return ExecKind::create_volume; }
 
-// The size of a terminal in characters; 0: not known.
-struct WindowSize {
-  std::uint16_t rows = 0;
-  std::uint16_t columns = 0;
-  CLUSTER_FIELDS(rows, columns)
-  friend bool operator==(const WindowSize&, const WindowSize&) = default;
-};
+using WindowSize = TerminalSize;
 
 struct StartExec {
   std::uint64_t session = 0;

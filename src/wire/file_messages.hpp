@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/client/files.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/types.hpp"
 #include "wire/admin_body.hpp"
@@ -22,14 +23,7 @@ struct ListFiles {
   CLUSTER_FIELDS(framework, task, path)
   friend bool operator==(const ListFiles&, const ListFiles&) = default;
 };
-struct FileRow {
-  std::string name;
-  std::uint32_t mode = 0;  // As stat(2) returns it: with the kind of the file.
-  std::uint64_t size = 0;
-  WallTime modified{};
-  CLUSTER_FIELDS(name, mode, size, modified)
-  friend bool operator==(const FileRow&, const FileRow&) = default;
-};
+using FileRow = FileInfo;
 struct FileRows {
   std::vector<FileRow> rows;  // Sorted by name.
   CLUSTER_FIELDS(rows)

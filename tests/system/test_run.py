@@ -148,6 +148,8 @@ class RunTest(ClusterTest):
                                   'shell = "while true; do echo tick; sleep 0.1; done"\n')
         running = until(lambda: len(self.cluster.running(job)) == 2 and self.cluster.running(job),
                         30, "two instances run")
+        until(lambda: sorted(self.cluster("logs", "--tail", "1", "ticks").stdout.splitlines())
+              == sorted(f"[{task['id']}] tick" for task in running), 30, "the name shows both")
         logs = subprocess.Popen([PROGRAM, "logs", "-f", "--dir", self.cluster.directory,
                                  running[0]["id"]], stdout=subprocess.PIPE, text=True)
         try:

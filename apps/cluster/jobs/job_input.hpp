@@ -8,9 +8,9 @@
 
 #include <condition_variable>
 #include <functional>
-#include <memory>
 #include <mutex>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <thread>
 
@@ -23,12 +23,12 @@ class JobInput {
  public:
   // `stop_job` is called on another thread if the job cannot go on. It may be called until `close`
   // returns. `client` must outlive this.
-  JobInput(CliClient& client, JobId job, bool has_terminal, std::function<void()> stop_job);
+  JobInput(const Client& client, bool has_terminal, std::function<void()> stop_job);
   JobInput(const JobInput&) = delete;
   ~JobInput() { close(); }
 
   // A task of the job was launched. Any thread.
-  void on_launch(const TaskKey& task);
+  void on_launch(const std::string& task);
 
   // Waits until the output of the terminal has arrived. Call it after the end of the job.
   void finish();
@@ -39,24 +39,20 @@ class JobInput {
 
  private:
   void work();
-  // Returns none if another task has replaced this one, or the job is over for this program.
-  std::unique_ptr<ExecRun> connect(const TaskKey& task, const wire::StartExec& start);
-  // Returns what the master knows of a task, once it has an agent.
-  std::optional<wire::TaskRow> find(const TaskKey& task);
   // Copies the input, and the output of a terminal, until one side ends it.
-  void serve(std::unique_ptr<ExecRun> run, wire::WindowSize size);
+  void serve(const ExecSession& session, TerminalSize size);
   void stop(const std::string& why);
 
-  CliClient& client_;
-  const JobId job_;
+  const Client& client_;
   const bool has_terminal_;
   const std::function<void()> stop_job_;
+  std::stop_source leaving_;
   std::mutex mutex_;  // Guards the rest.
   std::condition_variable changed_;
-  std::optional<TaskKey> launched_;  // The latest task; none once it is taken care of.
-  bool is_over_ = false;             // This program leaves the task.
-  bool is_busy_ = false;             // The task may be connected.
-  bool has_ended_ = false;           // The agent has sent all that it had.
+  std::optional<std::string> launched_;  // The latest task; none once it is taken care of.
+  bool is_over_ = false;                 // This program leaves the task.
+  bool is_busy_ = false;                 // The task may be connected.
+  bool has_ended_ = false;               // The agent has sent all that it had.
   int output_error_ = 0;
   std::thread thread_;
 };

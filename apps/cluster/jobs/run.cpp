@@ -9,17 +9,10 @@
 #include <memory>
 #include <utility>
 
-#include "base/task/task_disk.hpp"
 #include "cli.hpp"
 #include "client.hpp"
-#include "job_files/batch_settings.hpp"
-#include "job_files/run_settings.hpp"
-#include "job_finder.hpp"
-#include "job_input.hpp"
-#include "job_result.hpp"
-#include "jobs/job_uploads.hpp"
+#include "jobs/run_settings.hpp"
 #include "jobs/schedules.hpp"
-#include "model/job.hpp"
 #include "run_session.hpp"
 #include "signals.hpp"
 #include "tasks/terminal.hpp"
@@ -82,13 +75,6 @@ Result<JobSpec> job_of(const RunOptions& options) {
   if (!settings) return std::move(settings).error();
   auto of_job = job_settings_of(options.settings);
   if (!of_job) return std::move(of_job).error();
-  const auto inputs = count_inputs(*settings);
-  if (!inputs) return std::move(inputs).error();
-  if (*inputs > 0 && options.instances != 1 && options.instances != *inputs) {
-    return Error{Errc::invalid_argument,
-                 fmt::format("--instances is {}, but the settings make {}; leave it out",
-                             options.instances, count_of(*inputs, "task"))};
-  }
   if (options.command.empty() && settings->image.empty()) {
     return Error{Errc::invalid_argument,
                  "nothing to run; write the program after --, or name an image with --image"};
@@ -97,18 +83,13 @@ Result<JobSpec> job_of(const RunOptions& options) {
   std::string program =
       options.command.empty() ? name_of_image(settings->image) : options.command.front();
   job.name = options.name.empty() ? program.substr(program.rfind('/') + 1) : options.name;
-  job.id = new_job_id(job.name);
   StageSpec stage;
   stage.name = "main";
   stage.command.argv = options.command;
   stage.command.environment = options.environment;
-  stage.instances = *inputs > 0 ? *inputs : options.instances;
   stage.attempts_max = options.attempts;
   stage.kill_grace = options.kill_grace;
   stage.settings = *std::move(settings);
-  if (options.is_connected()) {
-    if (auto connected = connect_stage(options, stage); !connected) return connected.error();
-  }
   auto resources = Resources::parse(options.resources);
   if (!resources)
     return Error{Errc::invalid_argument, fmt::format("--resources \"{}\": {}", options.resources,
@@ -116,53 +97,42 @@ Result<JobSpec> job_of(const RunOptions& options) {
   stage.resources = *std::move(resources);
   stage.resources.set("cpus", Scalar::from_double(options.cpus));
   stage.resources.set("mem", Scalar::from_double(options.mem));
-  add_disk_of_volumes(stage.settings, stage.resources);
+  const bool is_array = !stage.settings.array.empty() || !stage.settings.inputs.empty();
+  stage.instances = is_array ? 1 : options.instances;
   job.stages.push_back(std::move(stage));
-  const std::string deadline = of_job->deadline;
-  if (auto set = set_settings(job, *std::move(of_job), options.schedule.time_zone, wall_now());
-      !set) {
-    return std::move(set).error();
+  job.settings = *std::move(of_job);
+  job.schedule = options.schedule;
+  auto complete = job.normalized();
+  if (!complete) return complete;
+  StageSpec& first = complete->stages.front();
+  if (options.instances != 1 && options.instances != first.instances) {
+    return Error{Errc::invalid_argument,
+                 fmt::format("--instances is {}, but the settings make {}; leave it out",
+                             options.instances, count_of(first.instances, "task"))};
   }
-  if (auto problem = problem_of(job); !problem.empty()) {
-    return Error{Errc::invalid_argument, problem};
+  if (options.is_connected()) {
+    if (auto connected = connect_stage(options, first); !connected) return connected.error();
   }
-  if (!options.schedule.times.empty()) job.settings.deadline = deadline;  // Each run resolves it.
-  return job;
+  return complete;
 }
 
 // Prints on standard error why the job failed. If the job has one task that ended by itself, its
 // output and exit code say enough.
-void explain(const RunOptions& options, const JobRecord& job, const JobResult& result) {
-  const bool is_one_task = job.tasks.front().size() == 1 && job.state != JobState::stopped;
+void explain(const RunOptions& options, const JobInfo& job) {
+  const JobFailure result = job.cause.value_or(JobFailure());
+  const bool is_one_task = job.stages.front().tasks.size() == 1 && job.state != JobState::stopped;
   if (is_one_task && result.reason == "memory_limit") {
     return complain(fmt::format(
         "the command used more memory than its limit of {} MiB; give it more with --mem",
         Scalar::from_double(options.mem).to_string()));
   }
   if (is_one_task && !result.reason.empty()) return complain(result.message);
-  if (is_one_task && job.tasks.front()[0].exit) return;
-  complain(fmt::format("job {} {}{}", job.spec.id.value(), to_string(job.state),
+  if (is_one_task && job.stages.front().tasks.front().exit) return;
+  complain(fmt::format("job {} {}{}", job.id, to_string(job.state),
                        job.message.empty() ? "" : ": " + job.message));
 }
 
-// Follows the job until it has ended, this program is to leave it, or nothing can be read any more.
-// Returns the signal that stopped it, or 0.
-int follow_job(RunSession& session, CliClient& client, JobInput* input, SignalWait& signals) {
-  int first_signal = 0;
-  while (int signal = signals.wait()) {
-    if (first_signal != 0)
-      break;  // The second signal ends this command at once. The job is being stopped nevertheless.
-    first_signal = signal;
-    runtime::run_on_node(client.host(), [&] { session.stop(); });
-    if (input != nullptr) input->close();
-    complain("stopping the job; once more to leave at once");
-  }
-  if (input != nullptr && first_signal == 0) input->finish();
-  if (input != nullptr) input->close();
-  return first_signal;
-}
-
-int schedule_command(const RunOptions& options, JobSpec job) {
+int schedule_command(const RunOptions& options, const JobSpec& job) {
   if (options.is_connected()) {
     return fail(Error{Errc::invalid_argument,
                       "a scheduled run has no input; leave out --interactive and --tty"});
@@ -170,66 +140,40 @@ int schedule_command(const RunOptions& options, JobSpec job) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   // Different commands often begin with the same program.
-  if (options.name.empty() && scheduled_job_toml(**client, job.name, nullptr)) {
+  if (options.name.empty() && (*client)->schedule(job.name).get()) {
     return fail(Error{
         Errc::already_exists,
         fmt::format(
             "there is a schedule {0} already; choose another --name, or replace it with --name {0}",
             job.name)});
   }
-  if (auto sent = upload_files(**client, job, job.name); !sent) return fail(sent.error());
-  return submit_schedule(
-      **client, {.job = std::move(job), .service = {}, .schedule = options.schedule}, false);
+  return submit_schedule(**client, job);
 }
 
 int cmd_run(const RunOptions& options) {
   auto job = job_of(options);
   if (!job) return fail(job.error());
-  if (!options.schedule.times.empty()) return schedule_command(options, *std::move(job));
+  if (!options.schedule.times.empty()) return schedule_command(options, *job);
   SignalWait signals;
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  if (auto found = find_jobs_before(**client, job->settings); !found) return fail(found.error());
-  if (auto sent = upload_files(**client, *job, job->id.value()); !sent) return fail(sent.error());
-  auto submitted = ask_any_when_able(**client, wire::SubmitJobRequest{.job = *job});
+  const auto submitted = (*client)->submit(*job).get();
   if (!submitted) return fail(submitted.error());
 
-  std::unique_ptr<RunSession> session;
-  std::unique_ptr<JobInput> input;
-  RunSession::Hooks hooks{.on_done = [&] { signals.wake(); }};
-  if (options.is_connected()) {
-    input = std::make_unique<JobInput>(**client, job->id, options.has_terminal, [&] {
-      runtime::run_on_node((*client)->host(), [&] { session->stop(); });
-    });
-    hooks.on_launch = [&](const TaskKey& task) { input->on_launch(task); };
-  }
-  runtime::run_on_node((*client)->host(), [&] {
-    session = std::make_unique<RunSession>(**client, *job, std::move(hooks));
-  });
-  const int first_signal = follow_job(*session, **client, input.get(), signals);
-  JobRecord record;
-  std::string problem;
-  int output_error = input ? input->output_error() : 0;
-  runtime::run_on_node((*client)->host(), [&] {
-    record = session->job();
-    problem = session->problem();
-    if (output_error == 0) output_error = session->output_error();
-    session.reset();
-  });
-  if (!problem.empty()) {
-    complain(problem);
-    return 1;
-  }
+  RunSession session(**client, signals, *submitted, job->stages.front());
+  const auto end = session.follow();
+  const int output_error = session.output_error();
   if (output_error == EPIPE) return 128 + SIGPIPE;
   if (output_error != 0) {
     complain(std::string("cannot write the output: ") + std::strerror(output_error) +
              "; the job is stopped");
     return 1;
   }
-  if (first_signal != 0) return 128 + first_signal;
-  const JobResult result = result_of(**client, record);
-  if (result.code != 0) explain(options, record, result);
-  return result.code;
+  if (!end || session.signal() != 0) return 128 + session.signal();
+  if (!*end) return fail(end->error());
+  const int code = (*end)->exit_code.value_or(1);
+  if (code != 0) explain(options, **end);
+  return code;
 }
 
 }  // namespace

@@ -1,76 +1,43 @@
-// Follows one job to its end and prints the output of its tasks. Used only on the node thread.
-//
-// It goes on after the loss of any connection: output is read from the offset at which it stopped.
+// Follows the job of `cluster run` to its end: prints its output, connects its input, and stops it
+// on a signal or when nobody reads its output.
 #pragma once
 
-#include <functional>
-#include <map>
 #include <memory>
-#include <set>
-#include <string>
-#include <utility>
+#include <optional>
 
 #include "client.hpp"
-#include "model/records.hpp"
-#include "output_streamer.hpp"
+#include "job_input.hpp"
+#include "signals.hpp"
+#include "tasks/log_printer.hpp"
 
 namespace cluster::app {
 
 class RunSession {
  public:
-  struct Hooks {
-    std::function<void()> on_done;  // There is nothing more to follow.
-    // A task of the job was launched.
-    std::function<void(const TaskKey&)> on_launch{};
-  };
+  // Prints the output of `stage`. The client and the signals must outlive this.
+  RunSession(const Client&, SignalWait&, JobHandle, const StageSpec& stage);
 
-  // Prints the output of the job's first stage. Only a command for failures may follow it.
-  RunSession(CliClient& client, const JobSpec& job, Hooks hooks);
+  // Returns the job after its end, or nothing if this program leaves it earlier.
+  std::optional<Result<JobInfo>> follow();
 
-  const JobRecord& job() const { return record_; }
-  const std::string& problem() const { return problem_; }
+  int signal() const { return signal_; }              // The first one; 0: none.
   int output_error() const { return output_error_; }  // An errno. 0: all output was written.
 
-  void stop();
-
  private:
-  struct Followed {
-    std::uint32_t attempt = 0;  // The last one.
-    std::uint32_t lost_runs = 0;
-  };
+  bool on_event(const Result<std::optional<LogEvent>>&);  // Returns true if more may follow.
+  void on_signal(int signal);
+  bool must_leave();
 
-  void ask_job();
-  void job_answered(Result<wire::JobAnswer> answer);
-  void follow_task(std::uint32_t index, const JobTask& task);
-  void stream_ended(const TaskKey& task, bool standard_error, const std::string& problem);
-  void finish_when_idle();
-  void finish(const std::string& problem);
-  void print(const TaskKey& task, bool standard_error, ByteView data);
-  void check_output(std::FILE* file);
-  void flush(const TaskKey& task, bool standard_error);
-  void look();
-  void ask_why();
-  void tell_loss(const std::string& why);
-
-  CliClient& client_;
-  const JobId job_;
-  const bool many_;
-  const Hooks hooks_;
-  JobRecord record_;
-  std::map<std::uint32_t, Followed> followed_;  // By the task's index.
-  std::map<TaskId, std::uint32_t> indices_;
-  std::map<std::pair<TaskId, bool>, std::string> lines_;
-  bool job_over_ = false;
-  bool is_lost_ = false;  // No master has answered the last question, and the user knows it.
-  Time asked_at_{};
-  std::string problem_;
+  const Client& client_;
+  SignalWait& signals_;
+  const JobHandle job_;
+  Stream<LogEvent> events_;
+  LogPrinter printer_;
+  std::optional<Op<JobHandle>> stopping_;
+  int signal_ = 0;
   int output_error_ = 0;
-  std::set<std::string> said_;  // Reasons to wait that were printed.
-  bool asking_why_ = false;
-  OutputStreamer streamer_;
-  std::unique_ptr<runtime::Alarm> alarm_;
-  std::unique_ptr<runtime::Alarm> again_;
-  runtime::Lifeline lifeline_;
+  bool has_reported_problem_ = false;
+  std::unique_ptr<JobInput> input_;
 };
 
 }  // namespace cluster::app

@@ -7,14 +7,14 @@
 #include "cli.hpp"
 #include "exec_run.hpp"
 #include "signals.hpp"
-#include "task_finder.hpp"
+#include "task_options.hpp"
 #include "terminal.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
 namespace {
 
-struct ExecOptions {
+struct ExecArguments {
   ConnectOptions client;
   std::string task;
   std::string container;
@@ -39,7 +39,7 @@ int follow(ExecRun& run, SignalWait& signals, ExecUpkeep upkeep) {
   return 0;
 }
 
-int cmd_exec(const ExecOptions& options) {
+int cmd_exec(const ExecArguments& options) {
   if (options.has_terminal && ::isatty(STDIN_FILENO) == 0) {
     complain("-t needs a terminal as standard input; leave it out in scripts and pipes");
     return 2;
@@ -47,29 +47,23 @@ int cmd_exec(const ExecOptions& options) {
   SignalWait signals;
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto row = find_task(**client, options.task);
-  if (!row) return fail(row.error());
-  wire::StartExec exec{
-      .kind = options.has_terminal ? wire::ExecKind::terminal : wire::ExecKind::command,
-      .arguments = options.command.empty() ? std::vector<std::string>{"/bin/sh"} : options.command,
-      .container = options.container};
+  StartExecOptions how{.terminal = options.has_terminal, .container = options.container};
   if (options.has_terminal) {
-    exec.size = size_of_terminal();
-    exec.variables.push_back("TERM=" + kind_of_terminal());
+    how.size = size_of_terminal();
+    how.environment["TERM"] = kind_of_terminal();
   }
-  const ExecUpkeep upkeep(options.has_terminal, exec.size);
-  auto run =
-      ExecRun::start(**client, *row, std::move(exec),
-                     {.input = options.has_input || options.has_terminal ? STDIN_FILENO : -1},
-                     [&signals] { signals.wake(); });
-  if (!run) return fail(run.error());
+  const auto command =
+      options.command.empty() ? std::vector<std::string>{"/bin/sh"} : options.command;
+  const auto session = (*client)->start_exec(options.task, command, how).get();
+  if (!session) return fail(session.error());
   std::optional<ExecEnd> end;
   int signal = 0;
   {
     RawTerminal raw(options.has_terminal);
-    signal = follow(**run, signals, upkeep);
-    end = (*run)->end();
-    run->reset();
+    ExecRun run(**client, *session, options.has_input || options.has_terminal,
+                [&signals] { signals.wake(); });
+    signal = follow(run, signals, ExecUpkeep(options.has_terminal, how.size));
+    end = run.end();
   }
   return end ? exit_code_of(*end) : 128 + signal;
 }
@@ -77,10 +71,10 @@ int cmd_exec(const ExecOptions& options) {
 }  // namespace
 
 void add_exec(CliCommand program) {
-  const auto options = std::make_shared<ExecOptions>();
+  const auto options = std::make_shared<ExecArguments>();
   const CliCommand command = program.add("exec", "Run a command inside a running task",
                                          [options] { return cmd_exec(*options); });
-  add_task_name(command, options->task);
+  add_task_name(command, options->task, " that has one running task");
   command.option("command", options->command,
                  "The program and its arguments, after --; default: /bin/sh");
   command.flag("-i,--interactive", options->has_input,

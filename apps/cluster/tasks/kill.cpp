@@ -3,20 +3,16 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <limits>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "cli.hpp"
 #include "client.hpp"
-#include "job_finder.hpp"
-#include "shell_word.hpp"
-#include "task_finder.hpp"
+#include "cluster/client/json.hpp"
+#include "jobs/removal.hpp"
+#include "task_options.hpp"
 #include "text.hpp"
-#include "wire/schedule_messages.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::app {
 namespace {
@@ -24,125 +20,85 @@ namespace {
 struct KillOptions {
   ConnectOptions client;
   std::vector<std::string> targets;
-  bool wait = false;
+  WaitOption wait;
+  ChangeOptions change;
+  bool json = false;
+  bool only_tasks = false;
 };
 
-Result<void> wait_for_job(CliClient& client, const JobId& job) {
-  std::uint64_t revision = 0;
-  while (true) {
-    auto answer = client.ask<wire::JobAnswer>(
-        wire::GetJob{.job = job, .after = revision, .wait = std::chrono::seconds(5)});
-    if (!answer) return std::move(answer).error();
-    if (is_terminal(answer->job.state)) return {};
-    revision = answer->job.revision;
+Error unknown_kill_target(const Client& client, const std::string& name) {
+  if (client.schedule(name).get()) {
+    return {
+        Errc::not_found,
+        fmt::format(
+            "{0} is a schedule without a run at present; `cluster schedules remove {0}` removes it",
+            name)};
   }
+  std::vector<std::string> known;
+  if (const auto jobs = client.jobs().get()) {
+    for (const JobInfo& job : *jobs) known.push_back(job.id);
+  }
+  const std::string meant = nearest(name, known);
+  return {Errc::not_found, "no service, job or living task is called '" + name + "'" +
+                               (meant.empty() ? "; `cluster services`, `jobs` and `tasks` list them"
+                                              : "; did you mean '" + meant + "'?")};
 }
 
-// Removes the service with this name. Returns no value if there is none.
-std::optional<int> remove_service(CliClient& client, const std::string& name, bool waits) {
-  const auto is_there = [&](const wire::GetServices& get) -> Result<bool> {
-    auto answer = client.ask<wire::ServiceRows>(get);
-    if (!answer) return std::move(answer).error();
-    return !answer->rows.empty();
-  };
-  const auto found = is_there({.name = name});
-  // Masters of earlier versions know no services.
-  if (!found || !*found) return std::nullopt;
-  auto removed = client.ask<wire::Done>(
-      wire::ChangeServiceRequest{.name = name, .action = wire::ServiceAction::remove});
-  if (!removed) return fail(removed.error());
-  while (waits) {
-    const auto left = is_there({.name = name,
-                                .after = std::numeric_limits<std::uint64_t>::max(),
-                                .wait = std::chrono::seconds(5)});
-    if (!left) return fail(left.error());
-    if (!*left) break;
+int kill_task(const Client& client, const std::string& name, const KillOptions& options) {
+  auto task = client.kill_task(name, options.change).get();
+  if (!task && task.error().code == Errc::not_found && !options.only_tasks)
+    return fail(unknown_kill_target(client, name));
+  if (task && options.wait) task = client.wait(*task).get();
+  if (!task) return fail(task.error());
+  if (options.json) {
+    std::puts(record_to_json(*task, 2).c_str());
+  } else {
+    std::printf("%s task %s\n", options.wait ? "killed" : "killing", name.c_str());
   }
-  std::printf("%s service %s\n", waits ? "removed" : "removing", name.c_str());
-  complain("`cluster job " + shell_word(name) + " --file` still prints its job file");
   return 0;
 }
 
-int stop_job(CliClient& client, const JobRecord& job, bool waits) {
-  const std::string& id = job.spec.id.value();
-  if (is_terminal(job.state)) {
-    std::printf("job %s has ended already: %s\n", id.c_str(),
-                std::string(to_string(job.state)).c_str());
-    return 0;
-  }
-  auto stopped = client.ask<wire::Done>(wire::StopJobRequest{.job = job.spec.id});
-  if (!stopped) return fail(stopped.error());
-  if (waits) {
-    auto ended = wait_for_job(client, job.spec.id);
-    if (!ended) return fail(ended.error());
-  }
-  std::printf("%s job %s\n", waits ? "stopped" : "stopping", id.c_str());
-  return 0;
-}
-
-// Stops the job with this id, or the only living one with this name. Returns no value if there is
-// none.
-std::optional<int> stop_job_called(CliClient& client, const std::string& name, bool waits) {
-  auto jobs = find_jobs(client, name);
-  if (!jobs && jobs.error().code == Errc::not_found) return std::nullopt;
-  if (!jobs) return fail(jobs.error());
-  if (jobs->size() > 1) {
-    std::erase_if(*jobs, [](const JobRecord& job) { return is_terminal(job.state); });
-  }
-  if (jobs->empty()) return std::nullopt;
-  if (jobs->size() == 1) return stop_job(client, jobs->front(), waits);
-  std::string ids;
-  for (const JobRecord& job : *jobs) ids += (ids.empty() ? "" : ", ") + job.spec.id.value();
-  return fail(
-      Error{Errc::invalid_argument,
-            fmt::format("several jobs are called '{}'; name one by its id: {}", name, ids)});
-}
-
-int kill_task(CliClient& client, const std::string& name) {
-  const TaskKey task = task_key_of(name);
-  auto killed =
-      client.ask<wire::Done>(wire::KillTaskRequest{.framework = task.framework, .task = task.task});
-  if (!killed && killed.error().code == Errc::not_found) {
-    const auto schedules = client.ask<wire::ScheduleRows>(wire::GetSchedules{.name = name});
-    if (schedules && !schedules->rows.empty()) {
-      return fail(Error{Errc::not_found,
-                        fmt::format("{} is a schedule without a run at present; `cluster schedules "
-                                    "remove {}` removes it",
-                                    name, name)});
-    }
-    std::vector<std::string> known;
-    if (const auto jobs = client.ask<wire::JobRows>(wire::GetJobs{})) {
-      for (const JobRecord& job : jobs->jobs) known.push_back(job.spec.id.value());
-    }
-    const std::string meant = nearest(name, known);
-    return fail(Error{Errc::not_found,
-                      "no service, job or living task is called '" + name + "'" +
-                          (meant.empty() ? "; `cluster services`, `jobs` and `tasks` list them"
-                                         : "; did you mean '" + meant + "'?")});
-  }
-  if (!killed) return fail(killed.error());
-  std::printf("killing task %s\n", name.c_str());
-  return 0;
-}
-
-int kill(CliClient& client, const std::string& name, bool waits) {
-  if (const auto code = remove_service(client, name, waits)) return *code;
+int kill(const Client& client, const std::string& name, const KillOptions& options) {
+  if (options.only_tasks) return kill_task(client, name, options);
+  const bool waits = options.wait.is_given;
+  const auto service = client.service(name).get();
+  if (service) return remove_service(client, name, waits, options.json);
   // Ids of jobs and tasks look alike. If a job has this id, it is the job that is meant.
-  if (const auto code = stop_job_called(client, name, waits)) return *code;
-  return kill_task(client, name);
+  const auto jobs = client.find_jobs(name).get();
+  if (!jobs && jobs.error().code != Errc::not_found) return fail(jobs.error());
+  const auto is_active = [](const JobInfo& job) { return !is_terminal(job.state); };
+  const bool is_job = jobs && (jobs->size() == 1 || std::ranges::any_of(*jobs, is_active));
+  return is_job ? stop_job(client, name, waits, options.json) : kill_task(client, name, options);
 }
 
 int cmd_kill(const KillOptions& options) {
+  if (options.targets.size() > 1 && !options.change.idempotency_key.empty()) {
+    return fail(
+        Error{Errc::invalid_argument, "--idempotency-key covers one change; name one task"});
+  }
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   int code = 0;
   for (const std::string& target : options.targets) {
-    code = std::max(code, kill(**client, target, options.wait));
+    code = std::max(code, kill((*client)->with({.timeout = options.wait.limit}), target, options));
   }
   return code;
 }
 
 }  // namespace
+
+void add_task_removal(CliCommand tasks) {
+  const auto options = std::make_shared<KillOptions>();
+  options->only_tasks = true;
+  const CliCommand command = tasks.add("remove", "End tasks; a service starts others",
+                                       [options] { return cmd_kill(*options); });
+  command.option("task", options->targets, "Their ids").not_empty().required();
+  command.wait(options->wait, "Return once they have ended");
+  command.json(options->json);
+  add_change_options(command, options->change, false);
+  add_client(command, options->client);
+  command.footer("Example:\n  cluster tasks remove --wait web-1f0c9a3b.main.0.1");
+}
 
 void add_kill(CliCommand program) {
   const auto options = std::make_shared<KillOptions>();
@@ -151,8 +107,10 @@ void add_kill(CliCommand program) {
                   [options] { return cmd_kill(*options); });
   command.option("target", options->targets, "Ids of tasks or jobs, or names of jobs or services")
       .not_empty()
-      .required();
-  command.flag("--wait", options->wait, "Return once the jobs have stopped");
+      .required()
+      .completes({Names::services, Names::jobs, Names::tasks});
+  command.wait(options->wait, "Return once their tasks have ended");
+  command.json(options->json);
   add_client(command, options->client);
   command.footer(
       "Examples:\n"

@@ -1,20 +1,16 @@
-// `cluster logs`: prints the output of a task, which it reads from the agent that ran it.
+// `cluster logs`: prints the output of a task, or of all tasks of a job or service.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <csignal>
-#include <cstdio>
 #include <cstring>
 #include <memory>
 
+#include "awaited.hpp"
 #include "cli.hpp"
 #include "client.hpp"
-#include "output_streamer.hpp"
-#include "shell_word.hpp"
-#include "signals.hpp"
-#include "task_finder.hpp"
+#include "log_printer.hpp"
+#include "task_options.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -24,7 +20,8 @@ struct ReadLogsOptions {
   ConnectOptions client;
   std::string task;
   std::string container;  // Names one of the task's containers; empty: its own command.
-  EndedTask ended = EndedTask::refused;
+  bool needs_running = false;
+  bool all_tasks = false;
   bool follow = false;
   bool standard_error = false;
   bool both = false;  // Both streams; `standard_error` has no effect then.
@@ -33,125 +30,89 @@ struct ReadLogsOptions {
   Duration since{};                      // 0: all.
 };
 
-// Prints one stream, with the time in front of each line if it is asked to.
-class LogPrinter {
- public:
-  LogPrinter(FILE* to, bool timestamps) : to_(to), timestamps_(timestamps) {}
-
-  // Returns 0 or an errno.
-  int print(const wire::LogChunk& chunk) {
-    const ByteView data = chunk.data.view();
-    has_printed_ = has_printed_ || !data.empty();
-    if (timestamps_) {
-      for (std::size_t at = 0; at < data.size();) {
-        const std::size_t end = std::min(data.find('\n', at), data.size() - 1) + 1;
-        if (is_at_line_start_) {
-          const std::string time = iso_text(time_at(chunk, chunk.offset + at));
-          std::fprintf(to_, "%s ", time.empty() ? "-" : time.c_str());
-        }
-        std::fwrite(data.data() + at, 1, end - at, to_);
-        is_at_line_start_ = data[end - 1] == '\n';
-        at = end;
-      }
-    } else {
-      std::fwrite(data.data(), 1, data.size(), to_);
-    }
-    return std::fflush(to_) == 0 && std::ferror(to_) == 0 ? 0 : errno;
-  }
-  bool has_printed() const { return has_printed_; }
-
- private:
-  static WallTime time_at(const wire::LogChunk& chunk, std::uint64_t offset) {
-    const auto after = std::upper_bound(
-        chunk.times.begin(), chunk.times.end(), offset,
-        [](std::uint64_t place, const wire::LogTime& time) { return place < time.offset; });
-    return after == chunk.times.begin() ? WallTime() : std::prev(after)->at;
-  }
-
-  FILE* to_;
-  bool timestamps_;
-  bool is_at_line_start_ = true;
-  bool has_printed_ = false;
-};
-
-wire::ReadTaskLog beginning_of(const ReadLogsOptions& options) {
-  wire::ReadTaskLog wanted{.lines = options.lines.value_or(0),
-                           .with_times = options.timestamps,
-                           .only_new = options.lines == 0,
-                           .container = options.container};
+LogsOptions logs_options_of(const ReadLogsOptions& options) {
+  LogsOptions wanted{.follow = options.follow,
+                     .standard_output = options.both || !options.standard_error,
+                     .standard_error = options.both || options.standard_error,
+                     .tail = options.lines,
+                     .timestamps = options.timestamps,
+                     .container = options.container};
   if (options.since > Duration{}) {
-    wanted.since = std::chrono::time_point_cast<std::chrono::milliseconds>(
-        std::chrono::system_clock::now() - options.since);
+    wanted.since =
+        std::chrono::time_point_cast<std::chrono::milliseconds>(wall_now() - options.since);
   }
   return wanted;
+}
+
+// Returns "FRAMEWORK/TASK" if the name stands for one task, and else an empty text.
+Result<std::string> single_task_of(const Client& client, const ReadLogsOptions& options) {
+  if (options.all_tasks) return std::string();
+  const auto task = client.task(options.task).get();
+  if (!task && task.error().code == Errc::not_found) return std::string();
+  if (!task && task.error().code == Errc::invalid_argument) return options.task;
+  if (!task) return task.error();
+  const TaskInfo& info = task->info;
+  const std::string key = info.framework + "/" + info.id;
+  if (!is_terminal(info.state) || options.task == info.id || options.task == key) return key;
+  if (options.needs_running) {
+    return Error{Errc::not_found, fmt::format("no task of '{}' is running; the latest is '{}'",
+                                              options.task, info.id)};
+  }
+  complain(
+      fmt::format("no task of '{}' is running; this is the output of '{}'", options.task, info.id));
+  return key;
+}
+
+int fail_logs(const ReadLogsOptions& options, const LogPrinter& printer,
+              const std::string& problem) {
+  complain((printer.has_printed() ? "the output of " + options.task + " is not complete: "
+                                  : "cannot show the output of " + options.task + ": ") +
+           problem);
+  return 1;
 }
 
 int cmd_logs(const ReadLogsOptions& options) {
   SignalWait signals;
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto row = find_task(**client, options.task, options.ended);
-  if (!row) return fail(row.error());
-  const TaskId& task = row->key.task;
-  if (is_terminal(row->status.state) && task != task_key_of(options.task).task) {
-    complain(fmt::format("no task of '{}' is running; this is the output of '{}'", options.task,
-                         task.value()));
+  const auto task = single_task_of(**client, options);
+  if (!task) return fail(task.error());
+  const LogsOptions wanted = logs_options_of(options);
+  LogPrinter printer(task->empty() ? LogPrinter::Prefix::task : LogPrinter::Prefix::none,
+                     options.timestamps, options.both ? stderr : stdout);
+  Stream<LogEvent> events = (*client)->logs(task->empty() ? options.task : *task, wanted);
+  for (bool is_first = true;; is_first = false) {
+    auto pending = with_wakeup(events.next(), signals);
+    if (const int signal = signals.wait()) return 128 + signal;
+    const auto next = pending.get();
+    if (!next)
+      return is_first ? fail(next.error()) : fail_logs(options, printer, next.error().context);
+    if (!*next) break;
+    const LogEvent& event = **next;
+    const int error = printer.print(event);
+    if (error == EPIPE) return 128 + SIGPIPE;  // The reader has closed the pipe, as in `| head`.
+    if (error != 0)
+      return fail_logs(options, printer, std::string("cannot write it: ") + std::strerror(error));
+    if (task->empty() && event.standard_error != wanted.standard_output)
+      complain_if_incomplete(event);
   }
-
-  std::unique_ptr<OutputStreamer> streamer;
-  std::string problem;
-  int output_error = 0;
-  LogPrinter printers[] = {{stdout, options.timestamps},
-                           {options.both ? stderr : stdout, options.timestamps}};
-  auto& host = (*client)->host();
-  runtime::run_on_node(host, [&] {
-    streamer = std::make_unique<OutputStreamer>(
-        (*client)->admin(), host,
-        wire::GetTasks{.job = row->job ? row->job->job : JobId(), .limit = 100'000}, options.follow,
-        OutputStreamer::Hooks{
-            .on_end =
-                [&](const TaskKey&, bool, const std::string& why) {
-                  if (problem.empty()) problem = why;
-                  if (streamer->is_idle()) signals.wake();
-                },
-            .on_chunk =
-                [&](const TaskKey&, bool standard_error, const wire::LogChunk& chunk) {
-                  const int error = printers[standard_error ? 1 : 0].print(chunk);
-                  if (error == 0 || output_error != 0) return;
-                  output_error = error;
-                  signals.wake();
-                }});
-    streamer->begin_at(beginning_of(options));
-    if (options.both || !options.standard_error) streamer->add(row->key, false);
-    if (options.both || options.standard_error) streamer->add(row->key, true);
-  });
-  int signal = signals.wait();
-  runtime::run_on_node(host, [&] { streamer.reset(); });
-  if (signal != 0) return 128 + signal;
-  // The reader has closed the pipe, as in `| head`.
-  if (output_error == EPIPE) return 128 + SIGPIPE;
-  if (output_error != 0) problem = std::string("cannot write it: ") + std::strerror(output_error);
-  const bool has_other_stream = !options.both && !options.standard_error;
-  if (problem.empty() && has_other_stream && !printers[0].has_printed()) {
+  if (!wanted.standard_error && !printer.has_printed()) {
     complain("it has written nothing to standard output; `cluster logs --all " +
              shell_word(options.task) + "` shows standard error, too");
   }
-  if (problem.empty()) return 0;
-  const bool has_some = printers[0].has_printed() || printers[1].has_printed();
-  complain((has_some ? "the output of " + options.task + " is not complete: "
-                     : "cannot show the output of " + options.task + ": ") +
-           problem);
-  return 1;
+  return 0;
 }
 
 }  // namespace
 
 void add_logs(CliCommand program) {
   const auto options = std::make_shared<ReadLogsOptions>();
-  options->ended = EndedTask::allowed;
   const CliCommand command = program.add("logs", "Print what a task has written",
                                          [options] { return cmd_logs(*options); });
-  add_task_name(command, options->task, options->ended);
+  add_task_name(command, options->task, "; if none of its tasks runs, the latest one");
+  command.flag(
+      "--all-tasks", options->all_tasks,
+      "Print all tasks of the job or service, with -f also later ones; the default if several run");
   command.flag("-f,--follow", options->follow, "Keep printing until the task ends");
   const CliOption error = command.flag("--stderr", options->standard_error,
                                        "Print its standard error instead of its standard output");
@@ -171,6 +132,7 @@ void add_logs(CliCommand program) {
   command.footer(
       "Examples:\n"
       "  cluster logs web\n"
+      "  cluster logs -f --all-tasks web\n"
       "  cluster logs web-1f0c9a3b.main.0.1\n"
       "  cluster logs -f --stderr web-1f0c9a3b.main.0.1\n"
       "  cluster logs --all --timestamps --since 10m web-1f0c9a3b.main.0.1");
@@ -181,9 +143,10 @@ void add_attach(CliCommand program) {
   options->follow = true;
   options->both = true;
   options->lines = 0;
+  options->needs_running = true;
   const CliCommand command = program.add("attach", "Print what a task writes from now on",
                                          [options] { return cmd_logs(*options); });
-  add_task_name(command, options->task);
+  add_task_name(command, options->task, "");
   add_client(command, options->client);
   command.footer(
       "Example:\n  cluster attach web-1f0c9a3b.main.0.1\n\n"

@@ -5,15 +5,12 @@
 #include <cstdio>
 #include <memory>
 
-#include "base/task/task_settings_json.hpp"
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/client/listings.hpp"
+#include "json.hpp"
 #include "listing.hpp"
-#include "operator/queries/task_query.hpp"
-#include "shell_word.hpp"
-#include "task_finder.hpp"
 #include "text.hpp"
-#include "wire/spec_codec.hpp"
 
 namespace cluster::app {
 namespace {
@@ -42,38 +39,38 @@ std::string command_text(const Command& command) {
   return text;
 }
 
-std::string exit_text(const TaskStatus& status) {
-  if (!status.exit) return "";
-  if (status.exit->signal != 0) return "signal " + std::to_string(status.exit->signal);
-  return "code " + std::to_string(status.exit->code);
+std::string exit_text(const TaskInfo& task) {
+  if (!task.exit) return "";
+  if (task.exit->signal != 0) return "signal " + std::to_string(task.exit->signal);
+  return "code " + std::to_string(task.exit->code);
 }
 
-void print_spec(const Bytes& bytes) {
-  const auto spec = wire::decode_task_spec(bytes.view());
-  if (bytes.empty() || !spec) return;
-  print_field("command", command_text(spec->command));
-  if (!is_default(spec->settings)) print_field("settings", to_shown_json(spec->settings));
+void print_spec(const TaskDescription& task) {
+  if (!task.spec) return;
+  print_field("command", command_text(task.spec->command));
+  if (task.spec->settings == TaskSettings()) return;
+  print_field("settings", dump_json(parse_json(to_json(task))["spec"]["settings"]));
 }
 
 // Draws each stage as a bar at its place in time, so that the slow one is the longest.
-void print_spans(const wire::TaskAnswer& answer) {
-  const std::vector<wire::TaskSpan>& spans = answer.spans;
+void print_spans(const TaskDescription& answer) {
+  const std::vector<LaunchPhase>& spans = answer.launch;
   if (spans.empty()) return;
   constexpr std::int64_t width = 40;
   WallTime begin = spans.front().begins;
   WallTime end = begin;
-  for (const wire::TaskSpan& span : spans) {
+  for (const LaunchPhase& span : spans) {
     begin = std::min(begin, span.begins);
     end = std::max(end, span.ends);
   }
   // The stages of an agent that reports none take the rest of the time.
   const auto running =
-      std::ranges::find(answer.steps, TaskState::running, &TaskDetails::Step::state);
-  if (running != answer.steps.end()) end = std::max(end, running->at);
+      std::ranges::find(answer.history, TaskState::running, &TaskTransition::state);
+  if (running != answer.history.end()) end = std::max(end, running->at);
   const std::int64_t total = std::max<std::int64_t>((end - begin).count(), 1);
   std::printf("\nthe launch took %s\n", took_text(end - begin).c_str());
   Listing list({{"", "STAGE"}, {"", "TOOK"}, {"", "WHEN"}});
-  for (const wire::TaskSpan& span : spans) {
+  for (const LaunchPhase& span : spans) {
     const Milliseconds took = std::max(span.ends - span.begins, Milliseconds(0));
     const std::int64_t from = (span.begins - begin).count() * (width - 1) / total;
     const std::int64_t size = std::max<std::int64_t>(took.count() * width / total, 1);
@@ -81,48 +78,45 @@ void print_spans(const wire::TaskAnswer& answer) {
                       std::string(static_cast<std::size_t>(std::min(size, width - from)), '#');
     list.add({span.name, took_text(took), std::move(bar)});
   }
-  list.print(false);
+  print(list, false);
 }
 
 int cmd_task(const TaskOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto answer = (*client)->ask<wire::TaskAnswer>(wire::GetTask{task_key_of(options.task)});
-  if (!answer && answer.error().code == Errc::not_found) {
-    return fail(Error{Errc::not_found, answer.error().context + "; `cluster tasks` lists them"});
-  }
+  const auto answer = (*client)->task(options.task).get();
   if (!answer) return fail(answer.error());
   if (options.json) {
-    std::printf("%s\n", operators::to_json(*answer).c_str());
+    std::printf("%s\n", to_json(*answer).c_str());
     return 0;
   }
-  const wire::TaskRow& row = answer->row;
-  const bool is_waiting = row.agent.empty() && !is_terminal(row.status.state);
-  std::printf("%s/%s is %s\n", row.key.framework.value().c_str(), row.key.task.value().c_str(),
-              is_waiting ? "waiting" : std::string(to_string(row.status.state)).c_str());
+  const TaskInfo& row = answer->info;
+  const bool is_waiting = row.agent.empty() && !is_terminal(row.state);
+  std::printf("%s/%s is %s\n", row.framework.c_str(), row.id.c_str(),
+              is_waiting ? "waiting" : std::string(to_string(row.state)).c_str());
   print_field("why", row.why);
-  print_field("reason", row.status.reason);
-  print_field("message", row.status.message);
-  print_field("exit", exit_text(row.status));
+  print_field("reason", row.reason);
+  print_field("message", row.message);
+  print_field("exit", exit_text(row));
   print_field("name", row.name);
-  print_field("job", row.job ? row.job->job.value() : "");
-  print_field("role", answer->role);
-  print_field("class", row.standing.task_class);
-  if (row.standing.priority != 0) print_field("priority", std::to_string(row.standing.priority));
+  print_field("job", row.job);
+  print_field("role", row.role);
+  print_field("class", row.task_class);
+  if (row.priority != 0) print_field("priority", std::to_string(row.priority));
   if (!row.agent.empty()) {
-    print_field("agent", fmt::format("{} on {}, {}", row.agent.value(), row.hostname,
-                                     to_string(row.agent_endpoint)));
+    print_field("agent", fmt::format("{} on {}, {}", row.agent, row.hostname,
+                                     to_string(row.agent_endpoint.value_or(Endpoint()))));
   }
   print_field("resources", row.resources.to_string());
-  print_spec(answer->spec);
+  print_spec(*answer);
 
-  if (!answer->steps.empty()) {
+  if (!answer->history.empty()) {
     std::printf("\n");
     Listing steps({{"", "STATE"}, {"", "SINCE"}});
-    for (const TaskDetails::Step& step : answer->steps) {
-      steps.add({std::string(to_string(step.state)), iso_text(step.at)});
+    for (const TaskTransition& step : answer->history) {
+      steps.add({std::string(to_string(step.state)), utc_text(step.at)});
     }
-    steps.print(false);
+    print(steps, false);
   }
   print_spans(*answer);
   return 0;
@@ -138,7 +132,7 @@ void add_task(CliCommand program) {
   command.option("task", options->task, "Its id, or FRAMEWORK/ID if several have the same")
       .not_empty()
       .required();
-  command.flag("--json", options->json, "An object instead of text");
+  command.json(options->json);
   add_client(command, options->client);
   command.footer(
       "Examples:\n  cluster task web-1f0c9a3b.web.0.1\n"

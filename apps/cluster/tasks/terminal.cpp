@@ -6,11 +6,6 @@
 #include <cstdlib>
 
 namespace cluster::app {
-namespace {
-
-constexpr Duration alive_pause = std::chrono::seconds(10);
-
-}  // namespace
 
 RawTerminal::RawTerminal(bool is_wanted)
     : is_changed_(is_wanted && ::tcgetattr(STDIN_FILENO, &before_) == 0) {
@@ -24,7 +19,7 @@ RawTerminal::~RawTerminal() {
   if (is_changed_) ::tcsetattr(STDIN_FILENO, TCSADRAIN, &before_);
 }
 
-wire::WindowSize size_of_terminal() {
+TerminalSize size_of_terminal() {
   winsize size{};
   if (::ioctl(STDIN_FILENO, TIOCGWINSZ, &size) != 0) return {};
   return {.rows = size.ws_row, .columns = size.ws_col};
@@ -40,10 +35,6 @@ void ExecUpkeep::look(ExecRun& run) {
     size_ = now;
     run.resize(size_);
   }
-  quiet_ += pause;
-  if (quiet_ < alive_pause) return;
-  quiet_ = {};
-  run.keep_alive();
 }
 
 }  // namespace cluster::app

@@ -21,22 +21,21 @@ class RawTerminal {
   bool is_changed_;
 };
 
-wire::WindowSize size_of_terminal();  // 0: standard input is no terminal.
-std::string kind_of_terminal();       // The value of TERM.
+TerminalSize size_of_terminal();  // 0: standard input is no terminal.
+std::string kind_of_terminal();   // The value of TERM.
 
-// Tells a command when the terminal's size changes, and its agent that this program is there.
+// Tells a command when the terminal's size changes.
 class ExecUpkeep {
  public:
   static constexpr Duration pause = std::chrono::milliseconds(200);
 
   // `size` is what the command knows.
-  ExecUpkeep(bool has_terminal, wire::WindowSize size) : has_terminal_(has_terminal), size_(size) {}
+  ExecUpkeep(bool has_terminal, TerminalSize size) : has_terminal_(has_terminal), size_(size) {}
   void look(ExecRun& run);  // Call it after each `pause`.
 
  private:
   bool has_terminal_;
-  wire::WindowSize size_;
-  Duration quiet_{};
+  TerminalSize size_;
 };
 
 }  // namespace cluster::app

@@ -7,11 +7,12 @@
 #include <cstdio>
 #include <thread>
 
-#include "agent_questions.hpp"
 #include "cli.hpp"
+#include "client.hpp"
 #include "signals.hpp"
+#include "task_options.hpp"
+#include "text.hpp"
 #include "usage_table.hpp"
-#include "wire/monitor_messages.hpp"
 
 namespace cluster::app {
 namespace {
@@ -25,21 +26,11 @@ struct TopOptions {
   bool json = false;
 };
 
-constexpr Duration patience_max = std::chrono::seconds(3);
-
-Result<std::vector<MeasuredAgent>> measure(CliClient& client, const TopOptions& options) {
-  auto answers = ask_agents<wire::UsageRows>(client, wire::GetUsage{},
-                                             std::min(options.client.timeout, patience_max));
-  if (!answers) return std::move(answers).error();
-  std::vector<MeasuredAgent> agents;
-  for (auto& [agent, usage] : *answers) {
-    if (!options.job.empty()) {
-      std::erase_if(usage.rows,
-                    [&](const TaskUsage& one) { return one.job.value() != options.job; });
-    }
-    agents.push_back({.hostname = agent.hostname, .tasks = std::move(usage.rows)});
-  }
-  return agents;
+Result<std::vector<AgentUsage>> measure(const Client& client, const TopOptions& options) {
+  auto usage = client.usage({.job = options.job}).get();
+  if (!usage) return usage.error();
+  complain_of_agents(usage->skipped);
+  return std::move(usage->agents);
 }
 
 // Returns the lines that fit into the terminal, so that the first ones stay visible.
@@ -76,7 +67,7 @@ int cmd_top(const TopOptions& options) {
     if (!now) return fail(now.error());
     const Listing table = usage_table(*before, *now, *order);
     if (!is_live) {
-      table.print(options.json);
+      print(table, options.json);
       return 0;
     }
     const std::string text = "\x1b[H\x1b[J" + cut_to_terminal(table.table());
@@ -92,7 +83,7 @@ void add_top(CliCommand program) {
   const auto options = std::make_shared<TopOptions>();
   const CliCommand command =
       program.add("top", "Show what running tasks use", [options] { return cmd_top(*options); });
-  command.option("--job", options->job, "Only the tasks of this job");
+  command.option("--job", options->job, "Only the tasks of this job or service");
   command.option("--sort", options->order, "What comes first: cpu, memory, disk, network or name")
       .shows_default();
   command.duration("--interval", options->interval, "Time between two updates",

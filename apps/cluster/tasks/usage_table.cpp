@@ -7,13 +7,14 @@
 #include <map>
 #include <tuple>
 
+#include "cluster/client/listings.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
 namespace {
 
 struct MeasuredTask {
-  const MeasuredAgent* agent = nullptr;
+  const AgentUsage* agent = nullptr;
   const TaskUsage* usage = nullptr;
   // Amounts for each second; none without an earlier measurement.
   std::optional<double> cpus{};
@@ -26,7 +27,7 @@ struct MeasuredTask {
 
 double in_bytes(std::uint64_t bytes) { return static_cast<double>(bytes); }
 
-MeasuredTask row_of(const MeasuredAgent& agent, const TaskUsage& usage, const TaskUsage* before) {
+MeasuredTask row_of(const AgentUsage& agent, const TaskUsage& usage, const TaskUsage* before) {
   MeasuredTask row{.agent = &agent, .usage = &usage};
   if (before == nullptr) return row;
   const double seconds = std::chrono::duration<double>(usage.at - before->at).count();
@@ -138,25 +139,14 @@ std::optional<UsageOrder> parse_usage_order(std::string_view word) {
   return std::nullopt;
 }
 
-std::string bytes_text(double bytes) {
-  constexpr const char* units = " KMGTP";
-  int unit = 0;
-  while (bytes >= 1000 && unit < 5) {
-    bytes /= 1024;
-    ++unit;
-  }
-  const std::string number = fixed(bytes, unit > 0 && bytes < 9.95 ? 1 : 0);
-  return unit == 0 ? number : number + units[unit];
-}
-
-Listing usage_table(const std::vector<MeasuredAgent>& before, const std::vector<MeasuredAgent>& now,
+Listing usage_table(const std::vector<AgentUsage>& before, const std::vector<AgentUsage>& now,
                     UsageOrder order) {
   std::map<std::pair<FrameworkId, TaskId>, const TaskUsage*> known;
-  for (const MeasuredAgent& agent : before) {
+  for (const AgentUsage& agent : before) {
     for (const TaskUsage& usage : agent.tasks) known[{usage.framework, usage.task}] = &usage;
   }
   std::vector<MeasuredTask> rows;
-  for (const MeasuredAgent& agent : now) {
+  for (const AgentUsage& agent : now) {
     for (const TaskUsage& usage : agent.tasks) {
       const auto earlier = known.find({usage.framework, usage.task});
       rows.push_back(row_of(agent, usage, earlier == known.end() ? nullptr : earlier->second));

@@ -1,0 +1,70 @@
+// The records with which a `Client` (cluster/client.hpp) runs commands inside running tasks. A
+// command runs as the task's user, in its container, directory, environment and limits.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "cluster/fields.hpp"
+#include "cluster/task.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster {
+
+struct ExecOptions {
+  Bytes input{};
+  std::map<std::string, std::string> environment{};  // Is added to that of the task.
+  std::string container{};  // One of the task's containers. Default: its own command.
+  std::uint64_t output_size_max = 64 << 20;  // More output ends the command, and the call fails.
+  CLUSTER_FIELDS(input, environment, container, output_size_max)
+};
+
+struct ExecResult {
+  Bytes output{};
+  Bytes error{};  // The standard error.
+  TaskExit exit{};
+  CLUSTER_FIELDS(output, error, exit)
+};
+
+// The size of a terminal in characters. 0: it is not known.
+struct TerminalSize {
+  std::uint16_t rows = 0;
+  std::uint16_t columns = 0;
+  CLUSTER_FIELDS(rows, columns)
+  friend bool operator==(const TerminalSize&, const TerminalSize&) = default;
+};
+
+struct StartExecOptions {
+  bool terminal = false;  // Gives the command a terminal, which merges its two output streams.
+  TerminalSize size{};
+  std::map<std::string, std::string> environment{};  // Is added to that of the task.
+  std::string container{};  // One of the task's containers. Default: its own command.
+  CLUSTER_FIELDS(terminal, size, environment, container)
+};
+
+struct AttachOptions {
+  TerminalSize size{};  // For a task that has a terminal.
+  CLUSTER_FIELDS(size)
+};
+
+// Names a running command. Only the client that has started it, and its copies, can use it.
+struct ExecSession {
+  std::string id{};
+  std::string task{};
+  CLUSTER_FIELDS(id, task)
+};
+
+struct ExecEvent {
+  Bytes output{};
+  Bytes error{};                   // The standard error.
+  bool has_ended = false;          // This is the last event.
+  std::optional<TaskExit> exit{};  // How the command has ended, if that is known.
+  // In the last event: why the command could not run, or did not end by itself. In others: a
+  // warning.
+  std::string message{};
+  CLUSTER_FIELDS(output, error, has_ended, exit, message)
+};
+
+}  // namespace cluster

@@ -1,0 +1,103 @@
+// The records in which a `Client` (cluster/client.hpp) describes tasks and their resource usage.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/fields.hpp"
+#include "cluster/task.hpp"
+#include "cluster/types.hpp"
+#include "cluster/usage.hpp"
+
+namespace cluster {
+
+// A task, or an instance of a job that waits for its launch.
+struct TaskInfo {
+  std::string id{};
+  std::string framework{};  // Ids are unique within a framework.
+  std::string name{};
+  TaskState state = TaskState::staging;
+  std::string why{};  // What it waits for, if it has no agent yet.
+  std::optional<TaskExit> exit{};
+  std::string reason{};  // One word: "agent_lost", "launch_failed", "memory_limit" ...
+  std::string message{};
+  std::optional<bool> healthy{};  // None: it has no such check, or no result yet.
+  std::optional<bool> ready{};
+  std::string job{};  // Empty: it belongs to no job, and the next three are 0.
+  std::uint32_t stage = 0;
+  std::uint32_t index = 0;
+  std::uint32_t attempt = 0;
+  std::string role{};
+  std::string task_class{};
+  std::uint32_t priority = 0;
+  Resources resources{};
+  std::string agent{};  // Empty: it has not been launched.
+  std::string hostname{};
+  std::optional<Endpoint> agent_endpoint{};
+  WallTime launched_at{};
+  WallTime updated_at{};
+  Bytes data{};  // Its result, or the data of its executor. Lists may omit it.
+  CLUSTER_FIELDS(id, framework, name, state, why, exit, reason, message, healthy, ready, job, stage,
+                 index, attempt, role, task_class, priority, resources, agent, hostname,
+                 agent_endpoint, launched_at, updated_at, data)
+};
+
+struct TaskTransition {
+  TaskState state = TaskState::staging;
+  WallTime at{};
+  CLUSTER_FIELDS(state, at)
+};
+
+// One phase of a task's launch: "wait", "image", "sandbox", "start".
+struct LaunchPhase {
+  std::string name{};
+  WallTime begins{};
+  WallTime ends{};
+  CLUSTER_FIELDS(name, begins, ends)
+};
+
+struct TaskDescription {
+  TaskInfo info{};
+  // None before the launch and after the end. Its environment needs the permission `exec`.
+  std::optional<TaskSpec> spec{};
+  std::vector<TaskTransition> history{};
+  std::vector<LaunchPhase> launch{};
+  CLUSTER_FIELDS(info, spec, history, launch)
+};
+
+struct TaskListOptions {
+  std::string job{};               // The id or name of a job, or a service. Default: all tasks.
+  bool open_only = false;          // Omits tasks that have ended.
+  std::uint32_t ended_max = 1000;  // Lists only this many ended tasks, the latest ones.
+  CLUSTER_FIELDS(job, open_only, ended_max)
+};
+
+// An agent that is missing from a result, because the request to it has failed.
+struct SkippedAgent {
+  std::string agent{};
+  std::string hostname{};
+  std::string problem{};
+  CLUSTER_FIELDS(agent, hostname, problem)
+};
+
+struct UsageOptions {
+  std::string job{};  // The id or name of a job, or a service. Default: all tasks.
+  CLUSTER_FIELDS(job)
+};
+
+struct AgentUsage {
+  std::string agent{};
+  std::string hostname{};
+  std::vector<TaskUsage> tasks{};
+  CLUSTER_FIELDS(agent, hostname, tasks)
+};
+
+struct UsageReport {
+  std::vector<AgentUsage> agents{};
+  std::vector<SkippedAgent> skipped{};
+  CLUSTER_FIELDS(agents, skipped)
+};
+
+}  // namespace cluster

@@ -1,0 +1,219 @@
+// The calls of `Client` that run commands inside tasks.
+#include <map>
+
+#include "client/start.hpp"
+#include "client/tasks/exec_channel.hpp"
+#include "client/tasks/task_finder.hpp"
+#include "wire/spec_codec.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr Duration attach_retry_pause = std::chrono::milliseconds(100);
+constexpr Duration attach_silence_max = std::chrono::seconds(60);
+constexpr std::uint32_t exec_signal_max = 64;
+
+// The heartbeats of a channel own it until it is closed.
+using ExecChannels = std::map<std::string, std::weak_ptr<ExecChannel>>;
+
+ExecChannels& channels_of(const Call& call) {
+  std::shared_ptr<void>& slot = call.exec_sessions();
+  if (!slot) slot = std::make_shared<ExecChannels>();
+  return *static_cast<ExecChannels*>(slot.get());
+}
+
+ExecSession add_channel(const Call& call, const std::shared_ptr<ExecChannel>& channel) {
+  ExecChannels& channels = channels_of(call);
+  std::erase_if(channels, [](const auto& entry) { return entry.second.expired(); });
+  channels[channel->session().id] = channel;
+  return channel->session();
+}
+
+// Returns null if the session has ended.
+std::shared_ptr<ExecChannel> find_channel(const Call& call, const ExecSession& session) {
+  const ExecChannels& channels = channels_of(call);
+  const auto found = channels.find(session.id);
+  const auto channel = found == channels.end() ? nullptr : found->second.lock();
+  return channel && !channel->is_closed() ? channel : nullptr;
+}
+
+Result<wire::StartExec> exec_request_of(std::vector<std::string> command,
+                                        const StartExecOptions& options) {
+  if (command.empty()) return Error{Errc::invalid_argument, "the command is empty; name a program"};
+  wire::StartExec request{
+      .kind = options.terminal ? wire::ExecKind::terminal : wire::ExecKind::command,
+      .arguments = std::move(command),
+      .size = options.size,
+      .container = options.container};
+  for (const auto& [name, value] : options.environment) {
+    if (name.empty() || name.find('=') != std::string::npos) {
+      return Error{Errc::invalid_argument,
+                   "the name of a variable must not be empty or contain '=': '" + name + "'"};
+    }
+    request.variables.push_back((name + "=").append(value));
+  }
+  return request;
+}
+
+Op<ExecSession> start_exec_call(Call call, std::string name, std::vector<std::string> command,
+                                StartExecOptions options) {
+  auto request = exec_request_of(std::move(command), options);
+  if (!request) co_return request.error();
+  const auto task = co_await find_task(call, name);
+  if (!task) co_return task.error();
+  const auto channel = std::make_shared<ExecChannel>(*std::move(request));
+  const auto opened = co_await channel->open(call, *task);
+  if (!opened) co_return opened.error();
+  co_return add_channel(call, channel);
+}
+
+Op<ExecResult> exec_call(Call call, std::string name, std::vector<std::string> command,
+                         ExecOptions options) {
+  const StartExecOptions start{.environment = options.environment, .container = options.container};
+  const auto session = co_await start_exec_call(call, name, command, start);
+  if (!session) co_return session.error();
+  const auto channel = find_channel(call, *session);
+  if (!channel) co_return exec_closed_error();
+  Op<void> writing = channel->write(call, options.input, true);
+  auto result = co_await channel->read_all(call, options.output_size_max);
+  static_cast<void>(co_await writing);  // A command need not read all its input.
+  co_return result;
+}
+
+Result<void> check_attachable(const wire::TaskAnswer& task) {
+  const std::string& id = task.row.key.task.value();
+  if (is_terminal(task.row.status.state))
+    return Error{Errc::not_found, "task " + id + " has ended"};
+  const auto spec = wire::decode_task_spec(task.spec.view());
+  if (task.spec.empty() || !spec || spec->settings.standard_input != StandardInput()) return {};
+  return Error{Errc::invalid_argument,
+               "task " + id + " takes no input; give it the setting standard_input"};
+}
+
+Op<ExecSession> attach_call(Call call, std::string name, AttachOptions options) {
+  wire::GetTask get;
+  // The only task of a job that was just submitted may still wait.
+  const wire::GetTasks list{.job = JobId(name), .ended = false};
+  const auto of_job = co_await call.ask<wire::TaskRows>(list);
+  if (of_job && of_job->rows.size() == 1 && !name.empty()) {
+    get.task = of_job->rows.front().key;
+  } else {
+    const auto found = co_await look_up_task(call, name, EndedTask::refused);
+    if (!found) co_return found.error();
+    get.task = found->key;
+  }
+  const auto channel = std::make_shared<ExecChannel>(
+      wire::StartExec{.kind = wire::ExecKind::input, .size = options.size});
+  for (Time heard = call.host().now();;) {
+    const auto task = co_await call.ask<wire::TaskAnswer>(get);
+    Result<void> done = task ? check_attachable(*task) : Result<void>(task.error());
+    if (!done && done.error().code != Errc::no_leader) co_return done.error();
+    if (done && !task->row.agent.empty()) {
+      done = co_await channel->open(call, task->row);
+      if (done) co_return add_channel(call, channel);
+    }
+    // With `not_found`, the agent has not prepared the task yet.
+    const Errc code = done ? Errc::not_found : done.error().code;
+    const bool is_silent = code == Errc::unreachable || code == Errc::timed_out;
+    if (code == Errc::not_found || code == Errc::overloaded || code == Errc::no_leader) {
+      heard = call.host().now();
+    } else if (!is_silent || call.host().now() - heard > attach_silence_max) {
+      co_return done.error();
+    }
+    done = co_await call.sleep(attach_retry_pause);
+    if (!done) co_return done.error();
+  }
+}
+
+class ExecSource final : public Source<ExecEvent> {
+ public:
+  explicit ExecSource(ExecSession session) : session_(std::move(session)) {}
+
+  Op<std::optional<ExecEvent>> next(Call call) override {
+    if (has_ended_) co_return std::optional<ExecEvent>();
+    const auto channel = find_channel(call, session_);
+    if (!channel) co_return exec_closed_error();
+    auto event = co_await channel->read(call);
+    if (!event) co_return event.error();
+    has_ended_ = event->has_ended;
+    co_return std::optional(*std::move(event));
+  }
+
+ private:
+  const ExecSession session_;
+  bool has_ended_ = false;
+};
+
+Op<void> write_exec_call(Call call, ExecSession session, Bytes data, bool is_last) {
+  const auto channel = find_channel(call, session);
+  Result<void> done = exec_closed_error();
+  if (channel) done = co_await channel->write(call, data, is_last);
+  if (is_last && (!channel || channel->is_closed())) co_return Result<void>();
+  co_return done;
+}
+
+Op<void> control_exec_call(Call call, ExecSession session, wire::ControlExec request) {
+  const auto channel = find_channel(call, session);
+  if (!channel && request.close) co_return Result<void>();
+  if (!channel) co_return exec_closed_error();
+  if (request.close) co_return co_await channel->close(call);
+  co_return co_await channel->control(call, request);
+}
+
+Op<void> signal_exec_call(Call call, ExecSession session, std::uint32_t signal) {
+  if (signal == 0 || signal > exec_signal_max) {
+    return Op<void>::ready(Error{
+        Errc::invalid_argument, "signals have the numbers 1 to 64, not " + std::to_string(signal)});
+  }
+  return control_exec_call(std::move(call), std::move(session),
+                           {.signal = static_cast<std::uint8_t>(signal)});
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<ExecResult> Client::exec(std::string task, std::vector<std::string> command,
+                            ExecOptions options) const {
+  return calls::start(*this, calls::exec_call, std::move(task), std::move(command),
+                      std::move(options));
+}
+
+Op<ExecSession> Client::start_exec(std::string task, std::vector<std::string> command,
+                                   StartExecOptions options) const {
+  return calls::start(*this, calls::start_exec_call, std::move(task), std::move(command),
+                      std::move(options));
+}
+
+Op<ExecSession> Client::attach(std::string task, AttachOptions options) const {
+  return calls::start(*this, calls::attach_call, std::move(task), options);
+}
+
+Stream<ExecEvent> Client::exec_output(ExecSession session) const {
+  return calls::stream<ExecEvent>(*this, std::make_shared<calls::ExecSource>(std::move(session)));
+}
+
+Op<void> Client::write_exec(ExecSession session, Bytes data) const {
+  return calls::start(*this, calls::write_exec_call, std::move(session), std::move(data), false);
+}
+
+Op<void> Client::close_exec_input(ExecSession session) const {
+  return calls::start(*this, calls::write_exec_call, std::move(session), Bytes(), true);
+}
+
+Op<void> Client::signal_exec(ExecSession session, std::uint32_t signal) const {
+  return calls::start(*this, calls::signal_exec_call, std::move(session), signal);
+}
+
+Op<void> Client::resize_exec(ExecSession session, TerminalSize size) const {
+  return calls::start(*this, calls::control_exec_call, std::move(session),
+                      wire::ControlExec{.size = size});
+}
+
+Op<void> Client::close_exec(ExecSession session) const {
+  return calls::start(*this, calls::control_exec_call, std::move(session),
+                      wire::ControlExec{.close = true});
+}
+
+}  // namespace cluster

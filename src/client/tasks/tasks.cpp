@@ -1,0 +1,135 @@
+// The calls of `Client` that list, describe, kill and measure tasks.
+#include <algorithm>
+#include <set>
+
+#include "client/jobs/job_finder.hpp"
+#include "client/start.hpp"
+#include "client/tasks/agent_poll.hpp"
+#include "client/tasks/task_finder.hpp"
+#include "operator/lists/task_lists.hpp"
+#include "wire/monitor_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr Duration task_poll_interval_max = std::chrono::seconds(1);
+// This leaves time to fall back from a direct connection to the relay.
+constexpr Duration usage_timeout_max = std::chrono::seconds(6);
+
+Op<std::vector<TaskInfo>> tasks_call(Call call, TaskListOptions options) {
+  wire::GetTasks request{
+      .job = JobId(options.job), .ended = !options.open_only, .limit = options.ended_max};
+  std::vector<TaskInfo> tasks;
+  const auto add = [&tasks](const wire::TaskRows& found) {
+    tasks.reserve(tasks.size() + found.rows.size());
+    for (const wire::TaskRow& row : found.rows) tasks.push_back(operators::info_of(row));
+  };
+  const auto by_id = co_await call.ask<wire::TaskRows>(request);
+  if (!by_id) co_return by_id.error();
+  add(*by_id);
+  if (!tasks.empty() || options.job.empty()) co_return tasks;
+  // The versions of a service are jobs with the same name.
+  const auto jobs = co_await find_jobs(call, options.job);
+  if (!jobs) co_return jobs.error();
+  for (const JobRecord& job : *jobs) {
+    request.job = job.spec.id;
+    const auto found = co_await call.ask<wire::TaskRows>(request);
+    if (!found) co_return found.error();
+    add(*found);
+  }
+  co_return tasks;
+}
+
+Op<TaskDescription> task_call(Call call, std::string name) {
+  wire::GetTask request{task_key_of(name)};
+  auto task = co_await call.ask<wire::TaskAnswer>(request);
+  if (!task && task.error().code == Errc::not_found) {
+    const auto row = co_await look_up_task(call, name, EndedTask::allowed);
+    if (!row && is_unknown_task(row.error())) {
+      co_return Error{Errc::not_found, task.error().context + "; `cluster tasks` lists them"};
+    }
+    if (!row) co_return row.error();
+    request.task = row->key;
+    task = co_await call.ask<wire::TaskAnswer>(request);
+  }
+  if (!task) co_return task.error();
+  co_return operators::description_of(*task);
+}
+
+Op<TaskInfo> kill_task_call(Call call, std::string id, ChangeOptions options) {
+  const wire::GetTask get{task_key_of(id)};
+  const wire::KillTaskRequest request{.framework = get.task.framework, .task = get.task.task};
+  const auto killed = co_await call.change<void>(request, options);
+  if (!killed) co_return killed.error();
+  const auto task = co_await call.ask<wire::TaskAnswer>(get);
+  if (task) co_return operators::description_of(*task).info;
+  // The kill has succeeded, although the caller cannot see the task.
+  co_return TaskInfo{.id = request.task.value(),
+                     .framework = request.framework.value(),
+                     .state = TaskState::killing};
+}
+
+Op<TaskInfo> wait_task_call(Call call, TaskInfo wanted) {
+  const wire::GetTask request{{FrameworkId(wanted.framework), TaskId(wanted.id)}};
+  for (Duration pause = std::chrono::milliseconds(20);;
+       pause = std::min(pause * 2, task_poll_interval_max)) {
+    const auto task = co_await call.ask<wire::TaskAnswer>(request);
+    if (task && is_terminal(task->row.status.state))
+      co_return operators::description_of(*task).info;
+    if (!task && task.error().code != Errc::no_leader) co_return task.error();
+    const auto slept = co_await call.sleep(pause);
+    if (!slept) co_return slept.error();
+  }
+}
+
+Op<UsageReport> usage_call(Call call, UsageOptions options) {
+  std::set<JobId> jobs;
+  if (!options.job.empty()) {
+    const auto found = co_await find_jobs(call, options.job);
+    if (!found && found.error().code != Errc::not_found) co_return found.error();
+    jobs.insert(JobId(options.job));
+    if (found) {
+      for (const JobRecord& job : *found) jobs.insert(job.spec.id);
+    }
+  }
+  const wire::GetUsage request;
+  auto poll = co_await poll_agents(call, request, std::min(call.timeout(), usage_timeout_max), "");
+  if (!poll) co_return poll.error();
+  if (poll->failure) co_return *poll->failure;
+  UsageReport report{.skipped = std::move(poll->skipped)};
+  for (AgentPoll::Entry& entry : poll->entries) {
+    auto usage = admin::expect<wire::UsageRows>(std::move(entry.response));
+    if (!usage) co_return usage.error();
+    std::erase_if(usage->rows,
+                  [&](const TaskUsage& task) { return !jobs.empty() && !jobs.contains(task.job); });
+    report.agents.push_back({entry.agent.id.value(), entry.agent.hostname, std::move(usage->rows)});
+  }
+  co_return report;
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<std::vector<TaskInfo>> Client::tasks(TaskListOptions options) const {
+  return calls::start(*this, calls::tasks_call, std::move(options));
+}
+
+Op<TaskDescription> Client::task(std::string task) const {
+  return calls::start(*this, calls::task_call, std::move(task));
+}
+
+Op<TaskInfo> Client::kill_task(std::string id, ChangeOptions options) const {
+  return calls::start(*this, calls::kill_task_call, std::move(id), std::move(options));
+}
+
+Op<TaskInfo> Client::wait(TaskInfo task) const {
+  return calls::start(*this, calls::wait_task_call, std::move(task));
+}
+
+Op<UsageReport> Client::usage(UsageOptions options) const {
+  return calls::start(*this, calls::usage_call, std::move(options));
+}
+
+}  // namespace cluster
