@@ -24,7 +24,7 @@ class StagedOperation final : public Operation {
         heartbeat_(agents.keep_alive(part_.agent, wire::StepVolumeOperation{.operation = id})) {}
   ~StagedOperation() override {
     const wire::StepVolumeOperation close{.operation = id_, .step = wire::VolumeStep::close};
-    static_cast<void>(agents_.client().ask_at(part_.agent, close, close_time_max).get());
+    static_cast<void>(agents_.clean_up(part_.agent, close, close_time_max));
   }
 
   bool is_staged() const override { return true; }
@@ -33,7 +33,7 @@ class StagedOperation final : public Operation {
   }
   Result<void> await() override {
     for (;; send(step_)) {
-      auto status = admin::expect<wire::VolumeOperationStatus>(response_->get());
+      auto status = admin::expect<wire::VolumeOperationStatus>(response_());
       if (!status)
         return Error{status.error().code, "on " + part_.hostname + ": " + status.error().context};
       status_ = *std::move(status);
@@ -56,7 +56,7 @@ class StagedOperation final : public Operation {
   void send(wire::StepVolumeOperation step) {
     step_ = std::move(step);
     step_.operation = id_;
-    response_.emplace(agents_.client().ask_at(part_.agent, step_, step_time_max));
+    response_ = agents_.send(part_.agent, step_, step_time_max);
   }
 
   Agents& agents_;
@@ -64,7 +64,7 @@ class StagedOperation final : public Operation {
   const std::uint64_t id_;
   const std::shared_ptr<const void> heartbeat_;
   wire::StepVolumeOperation step_;
-  std::optional<Op<wire::AdminBody>> response_;
+  PendingResponse response_;
   wire::VolumeOperationStatus status_;
 };
 
@@ -75,7 +75,7 @@ std::vector<Group> group_parts(const std::vector<Part>& parts, GroupBy by) {
   for (std::size_t i = 0; i < parts.size(); ++i) {
     const auto found = std::ranges::find_if(groups, [&](const Group& group) {
       const Part& other = parts[group.parts.front()];
-      return by != GroupBy::part && other.agent == parts[i].agent &&
+      return by != GroupBy::part && other.agent.id == parts[i].agent.id &&
              (by == GroupBy::agent || other.instance == parts[i].instance);
     });
     (found == groups.end() ? groups.emplace_back() : *found).parts.push_back(i);
@@ -102,8 +102,8 @@ Result<void> advance(Operation& operation, std::initializer_list<wire::VolumePha
   return {};
 }
 
-Agents::Agents(admin::Client& client, Observer observer)
-    : client_(client),
+Agents::Agents(AgentLink link, Observer observer)
+    : link_(std::move(link)),
       observer_(std::move(observer)),
       thread_(
           agentlib::start_worker([this](const std::stop_token& stop) { send_heartbeats(stop); })) {}
@@ -115,8 +115,7 @@ Result<std::unique_ptr<Operation>> Agents::start(const Part& part,
   request.task = part.task;
   const bool restores_dump = request.kind == wire::VolumeOperationKind::restore_dump;
   if (!request.command.empty() && !restores_dump) return make_exec_operation(*this, part, request);
-  const auto probed =
-      client_.ask_at(part.agent, wire::ControlExec{.probe = true}, step_time_max).get();
+  const auto probed = send(part.agent, wire::ControlExec{.probe = true}, step_time_max)();
   if (!probed) {
     const Errc code = probed.error().code;
     if (code != Errc::not_found && code != Errc::permission) return probed.error();
@@ -126,10 +125,11 @@ Result<std::unique_ptr<Operation>> Agents::start(const Part& part,
         "restores, check free space, or clean up after an interruption; upgrade it");
     return make_exec_operation(*this, part, request);
   }
-  const auto accepted = client_.ask_at(part.agent, request, step_time_max).get();
-  if (!accepted) return accepted.error();
+  // It exists before the request, so that it also closes an operation whose start is cancelled.
   std::unique_ptr<Operation> operation =
       std::make_unique<StagedOperation>(*this, part, request.operation);
+  const auto accepted = send(part.agent, request, step_time_max)();
+  if (!accepted) return accepted.error();
   const Result<void> started = advance(*operation, {wire::VolumePhase::started});
   if (started) return operation;
   // A database on an external volume may be larger than its agent's disk.
@@ -140,7 +140,24 @@ Result<std::unique_ptr<Operation>> Agents::start(const Part& part,
   return make_exec_operation(*this, part, request);
 }
 
-std::shared_ptr<const void> Agents::keep_alive(const Endpoint& agent, wire::AdminBody request) {
+PendingResponse Agents::send(const admin::AgentTarget& agent, wire::AdminBody request,
+                             Duration timeout) const {
+  return (is_committed_ ? link_.send_anyway : link_.send)(agent, std::move(request), timeout);
+}
+
+Result<wire::AdminBody> Agents::clean_up(const admin::AgentTarget& agent, wire::AdminBody request,
+                                         Duration timeout) const {
+  return link_.send_anyway(agent, std::move(request), timeout)();
+}
+
+Result<void> Agents::commit() {
+  if (link_.stop.stop_requested()) return Error{Errc::cancelled, "the call was cancelled"};
+  is_committed_ = true;
+  return {};
+}
+
+std::shared_ptr<const void> Agents::keep_alive(const admin::AgentTarget& agent,
+                                               wire::AdminBody request) {
   auto heartbeat = std::make_shared<const Heartbeat>(agent, std::move(request));
   const std::lock_guard lock(mutex_);
   heartbeats_.push_back(heartbeat);
@@ -154,8 +171,7 @@ void Agents::send_heartbeats(const std::stop_token& stop) {
     std::erase_if(heartbeats_, [&](const std::weak_ptr<const Heartbeat>& weak) {
       const auto heartbeat = weak.lock();
       if (!heartbeat) return true;
-      client_.ask_at(heartbeat->first, heartbeat->second, step_time_max)
-          .then([](const Result<wire::AdminBody>&) {});
+      send(heartbeat->first, heartbeat->second, step_time_max);
       return false;
     });
   }

@@ -1,6 +1,7 @@
 // The client's side of operations on agents (wire/volume_messages.hpp). All calls block.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <functional>
 #include <initializer_list>
@@ -10,6 +11,7 @@
 #include <thread>
 #include <vector>
 
+#include "admin/agent_target.hpp"
 #include "admin/client.hpp"
 #include "backups/store.hpp"
 #include "wire/volume_messages.hpp"
@@ -26,7 +28,7 @@ struct Observer {
 // A volume, or an instance in which a command runs.
 struct Part {
   std::string name;  // "db.0.data", or "db.0" for a command.
-  Endpoint agent{};
+  admin::AgentTarget agent{};
   std::string hostname{};
   std::string instance{};  // The instance that has the volume; empty: none.
   std::string role{};
@@ -61,25 +63,46 @@ std::vector<Group> group_parts(const std::vector<Part>&, GroupBy);
 Result<void> advance(const std::vector<Group>&, std::initializer_list<wire::VolumePhase>);
 Result<void> advance(Operation&, std::initializer_list<wire::VolumePhase>);
 
+// Waits for the response to a request that has been sent. It may be called once.
+using PendingResponse = std::function<Result<wire::AdminBody>()>;
+using SendRequest =
+    std::function<PendingResponse(const admin::AgentTarget&, wire::AdminBody, Duration timeout)>;
+
+// How requests reach agents. Any thread may call these.
+struct AgentLink {
+  SendRequest send{};         // Fails once the work is cancelled.
+  SendRequest send_anyway{};  // Ignores cancellation.
+  std::stop_token stop{};     // Is requested when the work is cancelled.
+};
+
 // It must outlive its operations.
 class Agents {
  public:
-  Agents(admin::Client&, Observer);
+  Agents(AgentLink, Observer);
 
   // Starts an operation on the agent of this part, and waits until it has `started`. A `backup`
   // with a command reads that command's output.
   Result<std::unique_ptr<Operation>> start(const Part&, wire::StartVolumeOperation);
 
-  admin::Client& client() { return client_; }
+  PendingResponse send(const admin::AgentTarget&, wire::AdminBody, Duration timeout) const;
+  // Sends a request that undoes something, also after a cancellation, and waits for the response.
+  Result<wire::AdminBody> clean_up(const admin::AgentTarget&, wire::AdminBody,
+                                   Duration timeout) const;
+  // Begins the last steps, which must not be done by halves: a later cancellation is ignored. Fails
+  // if the work is cancelled already.
+  Result<void> commit();
+
+  Store store() const { return is_committed_ ? Store() : Store(link_.stop); }
   const Observer& observer() const { return observer_; }
   // Sends this request regularly while the result exists.
-  std::shared_ptr<const void> keep_alive(const Endpoint&, wire::AdminBody);
+  std::shared_ptr<const void> keep_alive(const admin::AgentTarget&, wire::AdminBody);
 
  private:
-  using Heartbeat = std::pair<Endpoint, wire::AdminBody>;
+  using Heartbeat = std::pair<admin::AgentTarget, wire::AdminBody>;
   void send_heartbeats(const std::stop_token&);
 
-  admin::Client& client_;
+  const AgentLink link_;
+  std::atomic<bool> is_committed_{false};
   const Observer observer_;
   std::mutex mutex_;  // Guards `heartbeats_`.
   std::condition_variable_any stopping_;

@@ -33,6 +33,7 @@ class Backup {
     Result<void> done = create(0);
     if (done)
       done = request_.snapshot && request_.command.empty() ? save_snapshots() : save_in_turn();
+    if (done) done = agents_.commit();
     if (done) done = publish(on_written);
     return done && holds_backups(request_.place) ? remove_old_files() : done;
   }
@@ -91,8 +92,8 @@ class Backup {
     if (file.sink) return {};
     file.place =
         holds_backups(request_.place) ? place_at(request_.parts[i], time_) : request_.place;
-    if (file.place == request_.place) remove_unfinished(file.place);
-    auto sink = create_backup(file.place);
+    if (file.place == request_.place) Store::remove_unfinished(file.place);
+    auto sink = agents_.store().create_backup(file.place);
     if (!sink) return sink.error();
     file.sink = *std::move(sink);
     return {};
@@ -137,7 +138,7 @@ class Backup {
     for (File& file : files_) {
       file.manifest.parts = names_of(request_.parts);
       file.manifest.one_moment = is_one_moment_;
-      if (auto done = write_manifest(file.place, file.manifest); !done) return done;
+      if (auto done = agents_.store().write_manifest(file.place, file.manifest); !done) return done;
     }
     for (std::size_t i = 0; i < files_.size(); ++i) {
       if (auto done = files_[i].sink->publish(); !done) return done;
@@ -152,12 +153,12 @@ class Backup {
   }
 
   Result<void> remove_old_files() const {
-    const auto catalog = open_catalog(request_);
+    const auto catalog = open_catalog(agents_.store(), request_);
     if (!catalog) return catalog.error();
     const Observer& observer = agents_.observer();
     // Credentials for backups may lack the permission to delete.
     for (const std::string& name : catalog->leftovers(time_)) {
-      const auto removed = remove_backup(place_within(request_.place, name));
+      const auto removed = agents_.store().remove_backup(place_within(request_.place, name));
       if (!removed) observer.on_warning(name + " is left: " + removed.error().context);
     }
     if (request_.keep == 0) return {};
@@ -175,7 +176,7 @@ class Backup {
     }
     for (const std::string& name : expired) {
       const std::string place = place_within(request_.place, name);
-      if (auto removed = remove_backup(place); !removed) return removed;
+      if (auto removed = agents_.store().remove_backup(place); !removed) return removed;
       if (!name.ends_with(manifest_suffix)) observer.on_notice("removed " + place);
     }
     return {};
@@ -190,8 +191,8 @@ class Backup {
       const Part& part = request_.parts[i];
       for (const std::string& time : catalog_.times()) {
         if (std::ranges::count(names, catalog_.file_of(part.name, time)) == 0) continue;
-        const auto manifest = read_manifest(place_at(part, time));
-        const auto size = size_of_backup(place_at(part, time));
+        const auto manifest = agents_.store().read_manifest(place_at(part, time));
+        const auto size = agents_.store().size_of_backup(place_at(part, time));
         if (!manifest || !size) return part.name;
         if (*manifest ? !(*manifest)->empty_volume : *size > empty_archive_size_max)
           return part.name;
@@ -202,8 +203,8 @@ class Backup {
 
   bool is_usable(const std::string& time) const {
     return std::ranges::all_of(request_.parts, [&](const Part& part) {
-      const auto size = size_of_backup(place_at(part, time));
-      const auto manifest = read_manifest(place_at(part, time));
+      const auto size = agents_.store().size_of_backup(place_at(part, time));
+      const auto manifest = agents_.store().read_manifest(place_at(part, time));
       return size && manifest && *size > 0U && (!*manifest || *size == (*manifest)->size);
     });
   }
@@ -222,11 +223,11 @@ class Backup {
 
 }  // namespace
 
-Result<Catalog> open_catalog(const Request& request) {
+Result<Catalog> open_catalog(const Store& store, const Request& request) {
   if (request.parts.empty()) return Error{Errc::invalid_argument, "name a volume or an instance"};
   Result<FileSizes> files = FileSizes();
   if (holds_backups(request.place)) {
-    files = list_backups(request.place);
+    files = store.list_backups(request.place);
   } else if (request.parts.size() > 1 || request.keep > 0 || !request.at.empty()) {
     return Error{
         Errc::invalid_argument,
@@ -238,7 +239,7 @@ Result<Catalog> open_catalog(const Request& request) {
 }
 
 Result<void> back_up(Agents& agents, const Request& request, const OnWritten& on_written) {
-  auto catalog = open_catalog(request);
+  auto catalog = open_catalog(agents.store(), request);
   if (!catalog) return catalog.error();
   return Backup(agents, request, *std::move(catalog)).run(on_written);
 }

@@ -23,7 +23,7 @@ struct Request {
 };
 
 // Checks that the place suits the request, and lists it if it is a directory.
-Result<Catalog> open_catalog(const Request&);
+Result<Catalog> open_catalog(const Store&, const Request&);
 
 // No file gets its name before all are complete.
 using OnWritten = std::function<void(const Part&, const std::string& place, std::uint64_t size)>;

@@ -17,14 +17,16 @@ Result<void> take_snapshots(Agents& agents, const std::vector<Part>& parts,
     if (!operation) return operation.error();
     group.operation = *std::move(operation);
   }
-  return advance(groups, {Phase::prepared, Phase::frozen, Phase::captured, Phase::finished});
+  Result<void> done = advance(groups, {Phase::prepared, Phase::frozen, Phase::captured});
+  if (done) done = agents.commit();
+  return done ? advance(groups, {Phase::finished}) : done;
 }
 
 Result<void> copy_volume(Agents& agents, const CopyRequest& request) {
   using Kind = wire::VolumeOperationKind;
   using Phase = wire::VolumePhase;
   const Part& from = request.from;
-  const bool is_local = from.agent == request.to.agent;
+  const bool is_local = from.agent.id == request.to.agent.id;
   const wire::VolumePart part =
       is_local ? wire::VolumePart{.volume = from.name, .target = request.to.name}
                : wire::VolumePart{
@@ -50,7 +52,9 @@ Result<void> copy_volume(Agents& agents, const CopyRequest& request) {
     if (done) done = advance(**source, {Phase::finished});
     if (!done) return done;
   }
-  return advance(**target, {Phase::prepared, Phase::captured, Phase::finished});
+  Result<void> done = advance(**target, {Phase::prepared, Phase::captured});
+  if (done) done = agents.commit();
+  return done ? advance(**target, {Phase::finished}) : done;
 }
 
 }  // namespace cluster::backups

@@ -15,16 +15,20 @@ namespace {
 
 constexpr Duration exec_read_wait = std::chrono::seconds(3);
 constexpr Duration exec_response_max = std::chrono::seconds(30);
+constexpr Duration exec_close_max = std::chrono::seconds(5);
+constexpr Duration exec_removal_max = std::chrono::minutes(2);
 constexpr Duration exec_retry_pause = std::chrono::milliseconds(50);
 
 // Repeats a request while the previous command still holds its volume.
-Result<void> ask_when_released(Agents& agents, const Endpoint& agent,
+Result<void> ask_when_released(Agents& agents, const admin::AgentTarget& agent,
                                const wire::AdminBody& request) {
   constexpr int attempts_max = 100;
   for (int attempt = 1;; ++attempt) {
     // The tasks that use the volume may have to stop first.
-    const auto done =
-        agents.client().ask_at(agent, request, rules::kill_grace_max + exec_response_max).get();
+    const Duration timeout = rules::kill_grace_max + exec_response_max;
+    const auto done = request.is<wire::RemoveVolume>()
+                          ? agents.clean_up(agent, request, exec_removal_max)
+                          : agents.send(agent, request, timeout)();
     if (done) return {};
     if (done.error().code != Errc::already_exists || attempt == attempts_max) return done.error();
     std::this_thread::sleep_for(exec_retry_pause);
@@ -40,7 +44,8 @@ class RemoteCommand {
         heartbeat_(agents.keep_alive(part.agent, wire::ControlExec{.session = session})) {}
   RemoteCommand(const RemoteCommand&) = delete;
   ~RemoteCommand() {
-    static_cast<void>(ask(wire::ControlExec{.session = position_.session, .close = true}));
+    const wire::ControlExec close{.session = position_.session, .close = true};
+    static_cast<void>(agents_.clean_up(part_.agent, close, exec_close_max));
   }
 
   // Returns no bytes after the command has succeeded.
@@ -77,7 +82,7 @@ class RemoteCommand {
 
  private:
   Result<wire::AdminBody> ask(wire::AdminBody request) {
-    return agents_.client().ask_at(part_.agent, std::move(request), exec_response_max).get();
+    return agents_.send(part_.agent, std::move(request), exec_response_max)();
   }
 
   Result<void> print(Duration wait) {
@@ -183,7 +188,9 @@ class ExecOperation final : public Operation {
                                   .kind = kind,
                                   .arguments = std::move(arguments)};
     Result<void> done = ask_when_released(agents_, part_.agent, request);
-    if (done) commands_.emplace_back(agents_, part_, request.session);
+    // A cancelled request may have started the command, which must then be closed.
+    if (done || done.error().code == Errc::cancelled)
+      commands_.emplace_back(agents_, part_, request.session);
     return done;
   }
 

@@ -9,7 +9,7 @@
 #include "backups/backups.hpp"
 #include "base/bytes/compression.hpp"
 #include "base/bytes/sha256.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::backups {
 namespace {
@@ -43,6 +43,8 @@ class Restore {
     }
     // All instances stop before the first is restored, or it would learn the newer data from them.
     if (done) done = advance(groups_, {Phase::prepared, Phase::frozen, Phase::captured});
+    // A command may take long, so it can still be cancelled.
+    if (done && !is_dump()) done = agents_.commit();
     if (!done) return Error{done.error().code, done.error().context + "; the data is unchanged"};
     return apply();
   }
@@ -57,7 +59,7 @@ class Restore {
   bool is_dump() const { return !request_.command.empty(); }
 
   Result<void> find_files() {
-    const auto catalog = open_catalog(request_);
+    const auto catalog = open_catalog(agents_.store(), request_);
     if (!catalog) return catalog.error();
     Result<void> done;
     if (holds_backups(request_.place)) {
@@ -78,9 +80,9 @@ class Restore {
   }
 
   Result<void> add_file(const std::string& place) {
-    const auto size = size_of_backup(place);
+    const auto size = agents_.store().size_of_backup(place);
     if (!size) return size.error();
-    const auto manifest = read_manifest(place);
+    const auto manifest = agents_.store().read_manifest(place);
     if (!manifest) return manifest.error();
     if (*size == 0U) return Error{Errc::corrupt, place + " is empty"};
     if (*manifest && *size && **size != (*manifest)->size) {
@@ -134,7 +136,7 @@ class Restore {
 
   // Passes the file's contents to `take`, and then no bytes.
   Result<void> read(const File& file, const std::function<Result<void>(const Bytes&)>& take) const {
-    const auto source = open_backup(file.place);
+    const auto source = agents_.store().open_backup(file.place);
     if (!source) return source.error();
     for (bool is_first = true;; is_first = false) {
       const auto data = (*source)->read();
@@ -197,7 +199,8 @@ class Restore {
     }
     if (done) return done;
     return Error{done.error().code,
-                 done.error().context + "; the restore may be incomplete, so repeat it"};
+                 done.error().context + "; the restore may be incomplete, so repeat it",
+                 Outcome::maybe};
   }
 
   Result<void> report(const Group& group, Result<void> result) const {

@@ -1,10 +1,12 @@
 #include "backups/store.hpp"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <climits>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -26,9 +28,9 @@ bool is_in_s3(const std::string& place) { return place.starts_with(s3_scheme); }
 std::string remote_of(const std::string& place) { return ":s3:" + place.substr(s3_scheme.size()); }
 
 // Returns rclone's environment. Variables of its own replace what follows from those of AWS.
-Result<std::map<std::string, std::string>> settings_of_s3() {
-  std::map<std::string, std::string> given;
-  for (char** entry = ::environ; *entry != nullptr; ++entry) {
+Result<Variables> settings_of_s3(const Variables& variables) {
+  Variables given = variables;
+  for (char** entry = ::environ; variables.empty() && *entry != nullptr; ++entry) {
     const std::string text = *entry;
     const bool is_passed =
         text.starts_with("AWS_") || text.starts_with("RCLONE_") || text.starts_with("HOME=");
@@ -64,22 +66,44 @@ Result<std::map<std::string, std::string>> settings_of_s3() {
   return given;
 }
 
-Result<std::unique_ptr<Subprocess>> start_rclone(std::vector<std::string> arguments,
+Result<std::unique_ptr<Subprocess>> start_rclone(const Variables& variables,
+                                                 std::vector<std::string> arguments,
                                                  int input = -1) {
   if (!agentlib::has_program("rclone")) {
     return Error{Errc::unsupported, "S3 needs the program rclone on this machine (package rclone)"};
   }
-  auto settings = settings_of_s3();
+  auto settings = settings_of_s3(variables);
   if (!settings) return std::move(settings).error();
   arguments.insert(arguments.begin(), {"rclone", "--quiet", "--log-format="});
   return Subprocess::start(
       {.arguments = std::move(arguments), .environment = *std::move(settings), .input = input});
 }
 
+struct KillProgram {
+  Subprocess* program;  // May be null.
+  void operator()() const {
+    if (program != nullptr) program->kill();
+  }
+};
+using KillOnStop = std::stop_callback<KillProgram>;
+
+Result<void> wait_until_ready(int file, short event, const std::stop_token& stop) {
+  constexpr int pause_milliseconds = 100;
+  pollfd ready{.fd = file, .events = event, .revents = 0};
+  while (!stop.stop_requested()) {
+    const int count = ::poll(&ready, 1, pause_milliseconds);
+    if (count > 0) return {};
+    if (count < 0 && errno != EINTR) return agentlib::system_error("wait for a file", errno);
+  }
+  return Error{Errc::cancelled, "the call was cancelled"};
+}
+
 // Returns its output.
-Result<std::string> run_rclone(std::vector<std::string> arguments) {
-  const auto program = start_rclone(std::move(arguments));
+Result<std::string> run_rclone(const Variables& variables, std::vector<std::string> arguments,
+                               const std::stop_token& stop = {}) {
+  const auto program = start_rclone(variables, std::move(arguments));
   if (!program) return program.error();
+  const KillOnStop killer(stop, KillProgram{program->get()});
   std::string output;
   char part[4096];
   for (ssize_t size = 0; (size = ::read((*program)->output(), part, sizeof part)) > 0;) {
@@ -93,10 +117,16 @@ Result<std::string> run_rclone(std::vector<std::string> arguments) {
 // later.
 class S3Upload final : public Sink {
  public:
-  S3Upload(std::string place, OwnedFile pipe, std::unique_ptr<Subprocess> program)
-      : place_(std::move(place)), pipe_(std::move(pipe)), program_(std::move(program)) {}
+  S3Upload(Variables variables, std::string place, OwnedFile pipe,
+           std::unique_ptr<Subprocess> program, const std::stop_token& stop)
+      : variables_(std::move(variables)),
+        place_(std::move(place)),
+        pipe_(std::move(pipe)),
+        program_(std::move(program)),
+        killer_(std::in_place, stop, KillProgram{program_.get()}) {}
   ~S3Upload() override {
-    if (is_unnamed_) static_cast<void>(remove_backup(place_ + unfinished_suffix));
+    if (is_unnamed_)
+      static_cast<void>(Store({}, variables_).remove_backup(place_ + unfinished_suffix));
   }
 
   Result<void> write(ByteView data) override {
@@ -108,19 +138,25 @@ class S3Upload final : public Sink {
   Result<void> finish() override {
     pipe_.close();
     is_unnamed_ = true;
-    return std::exchange(program_, nullptr)->finish();
+    Result<void> done = program_->finish();
+    killer_.reset();
+    program_.reset();
+    return done;
   }
   Result<void> publish() override {
     const auto named = run_rclone(
+        variables_,
         {"moveto", "--ignore-times", remote_of(place_) + unfinished_suffix, remote_of(place_)});
     is_unnamed_ = !named;
     return named ? Result<void>() : named.error();
   }
 
  private:
+  const Variables variables_;
   const std::string place_;
   OwnedFile pipe_;
   std::unique_ptr<Subprocess> program_;
+  std::optional<KillOnStop> killer_;
   bool is_unnamed_ = false;  // The upload is complete, but not published.
 };
 
@@ -178,24 +214,43 @@ class FileSink final : public Sink {
 
 class StandardOutput final : public Sink {
  public:
-  Result<void> write(ByteView data) override { return agentlib::write_whole(STDOUT_FILENO, data); }
+  explicit StandardOutput(std::stop_token stop) : stop_(std::move(stop)) {}
+
+  Result<void> write(ByteView data) override {
+    // A pipe that is ready takes only this much without blocking.
+    const std::size_t step = ::lseek(STDOUT_FILENO, 0, SEEK_CUR) < 0 ? PIPE_BUF : data.size();
+    Result<void> done;
+    for (std::size_t at = 0; done && at < data.size(); at += step) {
+      done = wait_until_ready(STDOUT_FILENO, POLLOUT, stop_);
+      if (done) done = agentlib::write_whole(STDOUT_FILENO, data.substr(at, step));
+    }
+    return done;
+  }
   Result<void> finish() override { return {}; }
   Result<void> publish() override { return {}; }
+
+ private:
+  const std::stop_token stop_;
 };
 
 // Reads a file, or else the output of a program.
 class StoredSource final : public Source {
  public:
-  StoredSource(std::string place, OwnedFile file, std::unique_ptr<Subprocess> program)
-      : place_(std::move(place)), file_(std::move(file)), program_(std::move(program)) {}
+  StoredSource(std::string place, OwnedFile file, std::unique_ptr<Subprocess> program,
+               std::stop_token stop)
+      : place_(std::move(place)),
+        file_(std::move(file)),
+        program_(std::move(program)),
+        stop_(std::move(stop)) {}
 
   Result<Bytes> read() override {
     std::string data(512 << 10, '\0');
     std::size_t size = 0;
     while (!has_ended_ && size < data.size()) {
-      const ssize_t count =
-          ::read(program_ ? program_->output() : file_.get(), &data[size], data.size() - size);
-      if (count < 0 && errno == EINTR) continue;
+      const int file = program_ ? program_->output() : file_.get();
+      if (auto ready = wait_until_ready(file, POLLIN, stop_); !ready) return ready.error();
+      const ssize_t count = ::read(file, &data[size], data.size() - size);
+      if (count < 0 && (errno == EINTR || errno == EAGAIN)) continue;
       if (count < 0) return agentlib::system_error("read " + place_, errno);
       size += static_cast<std::size_t>(count);
       has_ended_ = count == 0;
@@ -210,10 +265,12 @@ class StoredSource final : public Source {
   const std::string place_;
   OwnedFile file_;
   std::unique_ptr<Subprocess> program_;
+  const std::stop_token stop_;
   bool has_ended_ = false;
 };
 
-Result<std::unique_ptr<Sink>> open_sink(const std::string& place) {
+Result<std::unique_ptr<Sink>> open_sink(const Variables& variables, const std::string& place,
+                                        const std::stop_token& stop) {
   const std::string unfinished = place + unfinished_suffix;
   if (!is_in_s3(place)) {
     OwnedFile file(::open(parent_of(place).c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
@@ -227,10 +284,10 @@ Result<std::unique_ptr<Sink>> open_sink(const std::string& place) {
   if (::pipe2(ends, O_CLOEXEC) != 0) return agentlib::system_error("create a pipe", errno);
   const OwnedFile input(ends[0]);
   OwnedFile pipe(ends[1]);
-  auto program = start_rclone({"rcat", remote_of(unfinished)}, input.get());
+  auto program = start_rclone(variables, {"rcat", remote_of(unfinished)}, input.get());
   if (!program) return std::move(program).error();
   return std::unique_ptr<Sink>(
-      std::make_unique<S3Upload>(place, std::move(pipe), *std::move(program)));
+      std::make_unique<S3Upload>(variables, place, std::move(pipe), *std::move(program), stop));
 }
 
 }  // namespace
@@ -246,10 +303,10 @@ std::string place_within(const std::string& directory, const std::string& name) 
   return directory + (directory.ends_with('/') ? "" : "/") + name;
 }
 
-Result<std::unique_ptr<Sink>> create_backup(const std::string& place) {
+Result<std::unique_ptr<Sink>> Store::create_backup(const std::string& place) const {
   if (place == "-") {
     if (::isatty(STDOUT_FILENO) == 0)
-      return std::unique_ptr<Sink>(std::make_unique<StandardOutput>());
+      return std::unique_ptr<Sink>(std::make_unique<StandardOutput>(stop_));
     return Error{Errc::invalid_argument, "a backup is nothing for a terminal; name a file"};
   }
   if (place.ends_with(manifest_suffix) || place.ends_with(unfinished_suffix)) {
@@ -259,23 +316,25 @@ Result<std::unique_ptr<Sink>> create_backup(const std::string& place) {
   const auto size = size_of_backup(place);
   if (size) return Error{Errc::already_exists, place + " is there already; name another file"};
   if (size.error().code != Errc::not_found) return size.error();
-  return open_sink(place);
+  return open_sink(variables_, place, stop_);
 }
 
-Result<std::unique_ptr<Source>> open_backup(const std::string& place) {
+Result<std::unique_ptr<Source>> Store::open_backup(const std::string& place) const {
   if (is_in_s3(place)) {
-    auto program = start_rclone({"cat", remote_of(place)});
+    auto program = start_rclone(variables_, {"cat", remote_of(place)});
     if (!program) return std::move(program).error();
     return std::unique_ptr<Source>(
-        std::make_unique<StoredSource>(place, OwnedFile(), *std::move(program)));
+        std::make_unique<StoredSource>(place, OwnedFile(), *std::move(program), stop_));
   }
-  OwnedFile file(place == "-" ? ::dup(STDIN_FILENO)
-                              : ::open(place.c_str(), O_RDONLY | O_NOCTTY | O_CLOEXEC));
+  OwnedFile file(place == "-"
+                     ? ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
+                     : ::open(place.c_str(), O_RDONLY | O_NOCTTY | O_NONBLOCK | O_CLOEXEC));
   if (!file) return agentlib::system_error("open " + place, errno);
-  return std::unique_ptr<Source>(std::make_unique<StoredSource>(place, std::move(file), nullptr));
+  return std::unique_ptr<Source>(
+      std::make_unique<StoredSource>(place, std::move(file), nullptr, stop_));
 }
 
-Result<std::optional<std::uint64_t>> size_of_backup(const std::string& place) {
+Result<std::optional<std::uint64_t>> Store::size_of_backup(const std::string& place) const {
   using Size = std::optional<std::uint64_t>;
   if (place == "-") return Size();
   if (is_in_s3(place)) {
@@ -293,10 +352,11 @@ Result<std::optional<std::uint64_t>> size_of_backup(const std::string& place) {
   return agentlib::system_error("open " + place, errno);
 }
 
-Result<FileSizes> list_backups(const std::string& directory) {
+Result<FileSizes> Store::list_backups(const std::string& directory) const {
   FileSizes files;
   if (is_in_s3(directory)) {
-    const auto lines = run_rclone({"lsf", "--files-only", "--format=sp", remote_of(directory)});
+    const auto lines =
+        run_rclone(variables_, {"lsf", "--files-only", "--format=sp", remote_of(directory)}, stop_);
     if (!lines) {
       return Error{lines.error().code, "cannot list " + directory + ": " + lines.error().context};
     }
@@ -317,21 +377,21 @@ Result<FileSizes> list_backups(const std::string& directory) {
   return files;
 }
 
-Result<void> remove_backup(const std::string& place) {
+Result<void> Store::remove_backup(const std::string& place) const {
   if (is_in_s3(place)) {
-    const auto removed = run_rclone({"deletefile", remote_of(place)});
+    const auto removed = run_rclone(variables_, {"deletefile", remote_of(place)}, stop_);
     return removed ? Result<void>() : removed.error();
   }
   if (::unlink(place.c_str()) != 0) return agentlib::system_error("remove " + place, errno);
   return {};
 }
 
-void remove_unfinished(const std::string& place) {
+void Store::remove_unfinished(const std::string& place) {
   // An upload replaces its predecessor.
   if (place != "-" && !is_in_s3(place)) ::unlink((place + unfinished_suffix).c_str());
 }
 
-Result<std::optional<Manifest>> read_manifest(const std::string& place) {
+Result<std::optional<Manifest>> Store::read_manifest(const std::string& place) const {
   constexpr std::uint64_t manifest_size_max = 4 << 20;
   if (place == "-") return std::optional<Manifest>();
   std::string path = place + manifest_suffix;
@@ -359,9 +419,9 @@ Result<std::optional<Manifest>> read_manifest(const std::string& place) {
                                           "; remove it to restore without verification"};
 }
 
-Result<void> write_manifest(const std::string& place, const Manifest& manifest) {
+Result<void> Store::write_manifest(const std::string& place, const Manifest& manifest) const {
   remove_unfinished(place + manifest_suffix);
-  const auto sink = open_sink(place + manifest_suffix);
+  const auto sink = open_sink(variables_, place + manifest_suffix, stop_);
   if (!sink) return sink.error();
   Result<void> done = (*sink)->write(to_json(manifest));
   if (done) done = (*sink)->finish();

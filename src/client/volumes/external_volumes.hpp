@@ -5,16 +5,17 @@
 #include <string>
 #include <vector>
 
-#include "volumes/volume_finder.hpp"
+#include "client/volumes/volume_finder.hpp"
 
-namespace cluster::app {
+namespace cluster::calls {
 
 // Leaves out the rows of agents from which an external volume has moved.
 void hide_moved_volumes(VolumesOfAgents&, const std::vector<VolumeUser>&);
 
 // Deletes the external volume with this name, unless a task of any agent uses it or an instance
-// needs it. Returns false if the name does not stand for one.
-Result<bool> remove_external_volume(CliClient&, const KnownVolumes&, const std::string& agent,
-                                    const std::string& name);
+// needs it. Returns nothing if the name does not stand for one.
+Result<std::vector<VolumeRef>> remove_external_volume(const Call&, const KnownVolumes&,
+                                                      const std::string& agent,
+                                                      const std::string& name);
 
-}  // namespace cluster::app
+}  // namespace cluster::calls

@@ -1,4 +1,5 @@
-// Finds the persistent volumes of a cluster, and those that a user means.
+// Finds the persistent volumes of a cluster, and those that a user means. Functions that take a
+// `Call` block (on_thread.hpp).
 #pragma once
 
 #include <cstdint>
@@ -7,21 +8,16 @@
 #include <string>
 #include <vector>
 
-#include "client.hpp"
+#include "client/call.hpp"
+#include "client/tasks/agent_poll.hpp"
+#include "cluster/client/volumes.hpp"
 #include "model/service_volumes.hpp"
-#include "tasks/agent_questions.hpp"
 #include "wire/monitor_messages.hpp"
 
-namespace cluster::app {
+namespace cluster::calls {
 
 // Measuring the size of many files takes a while.
 inline constexpr Duration measuring_max = std::chrono::minutes(2);
-
-// The options that `cluster volumes` shares with its subcommands.
-struct VolumeScope {
-  ConnectOptions client;
-  std::string agent;  // An id or host name; empty: all agents.
-};
 
 // An instance of a service that uses a volume, or has used it.
 struct VolumeUser {
@@ -30,26 +26,33 @@ struct VolumeUser {
   bool is_needed = false;  // The instance returns to `home`.
 };
 
+std::string instance_name(const VolumeUser&);  // "db.0"
+
 // Returns the users of the volumes that the masters know, first those that need them.
-Result<std::vector<VolumeUser>> find_users(CliClient&);
+Result<std::vector<VolumeUser>> find_users(const Call&);
 // Returns null if nobody is known. Other agents may have an earlier volume of the same instance.
 const VolumeUser* find_user(const std::vector<VolumeUser>&, const std::string& volume,
                             const AgentId&);
 // Returns the first user of a volume with this name on any agent, or null.
 const VolumeUser* find_user(const std::vector<VolumeUser>&, const std::string& volume);
 
-using VolumesOfAgents = std::vector<AnswerOfAgent<wire::VolumeRows>>;
-Result<VolumesOfAgents> ask_for_volumes(CliClient&, const std::string& agent);
+struct VolumesOfAgent {
+  AgentRecord agent;
+  wire::VolumeRows answer;
+};
+using VolumesOfAgents = std::vector<VolumesOfAgent>;
 
-// The volumes of all agents, and their users. Agents measure their volumes to answer, so a command
+// The volumes of all agents, and their users. Agents measure their volumes to answer, so a call
 // asks only once.
 struct KnownVolumes {
-  VolumesOfAgents answers;
-  std::vector<VolumeUser> users;
+  VolumesOfAgents answers{};
+  std::vector<VolumeUser> users{};
+  std::vector<SkippedAgent> skipped{};
+  std::optional<Error> failure{};  // Is set if no agent has responded.
 };
-Result<KnownVolumes> learn_volumes(CliClient&);
-// `wanted` is an id or a host name; empty: any agent.
-bool is_wanted_agent(const AgentRecord&, const std::string& wanted);
+Result<KnownVolumes> learn_volumes(const Call&);
+// Leaves out the users. `agent` is an id or a host name; empty: all agents.
+Result<KnownVolumes> ask_for_volumes(const Call&, const std::string& agent);
 
 struct VolumePlace {
   wire::VolumeRow row{};
@@ -65,9 +68,12 @@ Result<VolumePlace> find_volume(const KnownVolumes&, const std::string& agent,
 Result<std::vector<VolumePlace>> find_volumes(const KnownVolumes&, const std::string& agent,
                                               const std::string& name);
 
+VolumeRef ref_of(const VolumePlace&);
+Result<AgentRecord> find_target_agent(const Call&, const std::string& name);
+
 // Fails for an external volume, whose files no agent keeps.
 Result<void> check_local(const VolumePlace&);
 
-Result<void> remove_at(CliClient&, const AgentRecord&, const std::string& volume);
+Result<void> remove_at(const Call&, const AgentRecord&, const std::string& volume);
 
-}  // namespace cluster::app
+}  // namespace cluster::calls

@@ -1,31 +1,19 @@
-#include "volumes/volume_finder.hpp"
+#include "client/volumes/volume_finder.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <functional>
-#include <thread>
 #include <utility>
 
+#include "client/agents/agent_finder.hpp"
 #include "wire/service_messages.hpp"
 
-namespace cluster::app {
+namespace cluster::calls {
 namespace {
 
 constexpr auto release_pause = std::chrono::milliseconds(50);
 constexpr int release_attempts_max = 100;
-
-// An agent releases a volume a moment after the command that has held it. Repeats `attempt` while
-// it fails for that reason.
-template <class Attempt>
-auto when_released(Attempt attempt) {
-  for (int count = 1;; ++count) {
-    auto result = attempt();
-    const bool is_held = !result && result.error().code == Errc::already_exists;
-    if (!is_held || count == release_attempts_max) return result;
-    std::this_thread::sleep_for(release_pause);
-  }
-}
 
 // Returns the volumes with this name on the wanted agents.
 std::vector<VolumePlace> places_named(const KnownVolumes& known, const std::string& wanted,
@@ -43,8 +31,8 @@ std::vector<VolumePlace> places_named(const KnownVolumes& known, const std::stri
 
 }  // namespace
 
-Result<std::vector<VolumeUser>> find_users(CliClient& client) {
-  const auto services = client.ask<wire::ServiceRows>(wire::GetServices{.volumes = true});
+Result<std::vector<VolumeUser>> find_users(const Call& call) {
+  const auto services = call.ask<wire::ServiceRows>(wire::GetServices{.volumes = true}).get();
   if (!services) return services.error();
   std::vector<VolumeUser> users;
   for (const ServiceVolumes& volumes : services->volumes) {
@@ -79,23 +67,30 @@ const VolumeUser* find_user(const std::vector<VolumeUser>& users, const std::str
   return found == users.end() ? nullptr : &*found;
 }
 
-bool is_wanted_agent(const AgentRecord& agent, const std::string& wanted) {
-  return wanted.empty() || agent.id.value() == wanted || agent.hostname == wanted;
+std::string instance_name(const VolumeUser& user) {
+  return fmt::format("{}.{}", user.service, user.home.instance);
 }
 
-Result<VolumesOfAgents> ask_for_volumes(CliClient& client, const std::string& agent) {
-  auto answers = ask_agents<wire::VolumeRows>(client, wire::GetVolumes{}, measuring_max);
-  if (answers)
-    std::erase_if(*answers, [&](const auto& one) { return !is_wanted_agent(one.agent, agent); });
-  return answers;
+Result<KnownVolumes> ask_for_volumes(const Call& call, const std::string& agent) {
+  auto poll = poll_agents(call, wire::GetVolumes{}, measuring_max, agent).get();
+  if (!poll) return poll.error();
+  KnownVolumes known{.skipped = std::move(poll->skipped), .failure = std::move(poll->failure)};
+  for (AgentPoll::Entry& entry : poll->entries) {
+    auto volumes = admin::expect<wire::VolumeRows>(std::move(entry.response));
+    if (!volumes) return volumes.error();
+    known.answers.push_back({std::move(entry.agent), *std::move(volumes)});
+  }
+  return known;
 }
 
-Result<KnownVolumes> learn_volumes(CliClient& client) {
-  auto answers = ask_for_volumes(client, {});
-  if (!answers) return answers.error();
-  auto users = find_users(client);
+Result<KnownVolumes> learn_volumes(const Call& call) {
+  auto known = ask_for_volumes(call, {});
+  if (!known) return known;
+  if (known->failure && known->failure->code == Errc::permission) return *known->failure;
+  auto users = find_users(call);
   if (!users) return users.error();
-  return KnownVolumes{*std::move(answers), *std::move(users)};
+  known->users = *std::move(users);
+  return known;
 }
 
 Result<VolumePlace> find_volume(const KnownVolumes& known, const std::string& agent,
@@ -116,8 +111,14 @@ Result<VolumePlace> find_volume(const KnownVolumes& known, const std::string& ag
   }
   if (places.size() == 1) return places.front();
   if (places.empty()) {
-    return Error{Errc::not_found,
-                 "no connected agent has a volume '" + name + "'; `cluster volumes` lists them"};
+    std::string text =
+        "no connected agent has a volume '" + name + "'; `cluster volumes` lists them";
+    if (!known.skipped.empty()) {
+      const SkippedAgent& first = known.skipped.front();
+      text += fmt::format("; agent {} ({}) is left out: {}", first.agent, first.hostname,
+                          first.problem);
+    }
+    return Error{Errc::not_found, text};
   }
   return Error{
       Errc::invalid_argument,
@@ -128,8 +129,7 @@ Result<std::vector<VolumePlace>> find_volumes(const KnownVolumes& known, const s
                                               const std::string& name) {
   std::vector<std::string> names;
   for (const VolumeUser& user : known.users) {
-    const bool is_named = (user.service == name && user.is_needed) ||
-                          fmt::format("{}.{}", user.service, user.home.instance) == name;
+    const bool is_named = (user.service == name && user.is_needed) || instance_name(user) == name;
     if (is_named && std::ranges::count(names, user.home.volume) == 0)
       names.push_back(user.home.volume);
   }
@@ -151,11 +151,31 @@ Result<void> check_local(const VolumePlace& place) {
                            place.row.driver, place.row.name)};
 }
 
-Result<void> remove_at(CliClient& client, const AgentRecord& agent, const std::string& volume) {
-  const auto removed = when_released([&] {
-    return client.admin().ask_at(agent.endpoint, wire::RemoveVolume{volume}, measuring_max).get();
-  });
-  return removed ? Result<void>() : removed.error();
+VolumeRef ref_of(const VolumePlace& place) {
+  return {.name = place.row.name,
+          .agent = place.agent.id.value(),
+          .hostname = place.agent.hostname,
+          .instance = place.user ? instance_name(*place.user) : ""};
 }
 
-}  // namespace cluster::app
+Result<AgentRecord> find_target_agent(const Call& call, const std::string& name) {
+  const auto agents = call.ask<wire::AgentRows>(wire::GetAgents{}).get();
+  if (!agents) return agents.error();
+  const auto agent = find_agent(*agents, name);
+  if (!agent) return agent.error();
+  return agent->record;
+}
+
+// An agent releases a volume a moment after the command that has held it.
+Result<void> remove_at(const Call& call, const AgentRecord& agent, const std::string& volume) {
+  for (int attempt = 1;; ++attempt) {
+    auto removed =
+        call.ask_agent<void>({agent.id, agent.endpoint}, wire::RemoveVolume{volume}, measuring_max)
+            .get();
+    const bool is_held = !removed && removed.error().code == Errc::already_exists;
+    if (!is_held || attempt == release_attempts_max) return removed;
+    if (auto slept = call.sleep(release_pause).get(); !slept) return slept;
+  }
+}
+
+}  // namespace cluster::calls

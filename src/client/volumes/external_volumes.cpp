@@ -1,4 +1,4 @@
-#include "volumes/external_volumes.hpp"
+#include "client/volumes/external_volumes.hpp"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 
 #include "wire/service_messages.hpp"
 
-namespace cluster::app {
+namespace cluster::calls {
 namespace {
 
 bool is_same_external(const wire::VolumeRow& one, const wire::VolumeRow& other) {
@@ -51,10 +51,12 @@ void hide_moved_volumes(VolumesOfAgents& answers, const std::vector<VolumeUser>&
   }
 }
 
-Result<bool> remove_external_volume(CliClient& client, const KnownVolumes& known,
-                                    const std::string& wanted, const std::string& name) {
+Result<std::vector<VolumeRef>> remove_external_volume(const Call& call, const KnownVolumes& known,
+                                                      const std::string& wanted,
+                                                      const std::string& name) {
   const wire::VolumeRow* meant = find_meant_external(known.answers, wanted, name);
-  if (meant == nullptr) return false;
+  std::vector<VolumeRef> copies;
+  if (meant == nullptr) return copies;
   std::vector<AgentRecord> holders;
   for (const auto& answer : known.answers) {
     const wire::VolumeRow* row = find_row_at(known.answers, answer.agent.id.value(), name);
@@ -69,17 +71,20 @@ Result<bool> remove_external_volume(CliClient& client, const KnownVolumes& known
     // that is known to have another one.
     const wire::VolumeRow* at_home = find_row_at(known.answers, user->home.agent, name);
     if (at_home == nullptr || is_same_external(*at_home, *meant)) {
-      const auto forgotten = ask_when_able<wire::Done>(
-          client, wire::ChangeServiceRequest{.name = user->service,
-                                             .action = wire::ServiceAction::forget_volume,
-                                             .volume = user->home});
+      const auto forgotten =
+          call.change<void>(wire::ChangeServiceRequest{.name = user->service,
+                                                       .action = wire::ServiceAction::forget_volume,
+                                                       .volume = user->home},
+                            {})
+              .get();
       if (!forgotten) return forgotten.error();
     }
   }
   for (const AgentRecord& agent : holders) {
-    if (auto removed = remove_at(client, agent, name); !removed) return removed.error();
+    if (auto removed = remove_at(call, agent, name); !removed) return removed.error();
+    copies.push_back(ref_of({.row = *meant, .agent = agent}));
   }
-  return true;
+  return copies;
 }
 
-}  // namespace cluster::app
+}  // namespace cluster::calls

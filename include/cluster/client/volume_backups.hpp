@@ -1,0 +1,66 @@
+// The records with which a `Client` (cluster/client.hpp) takes snapshots, copies and backups of
+// volumes, and restores them. `agent` in options is the id or host name of the agent that has the
+// volume, and is needed only if several have one of that name.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "cluster/client/volumes.hpp"
+#include "cluster/fields.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster {
+
+struct SnapshotVolumeOptions {
+  std::string name{};  // Is appended to each volume's name, after a dot. Default: "snapshot-TIME".
+  std::string agent{};
+  CLUSTER_FIELDS(name, agent)
+};
+
+struct CopyVolumeOptions {
+  std::string to{};    // The agent that gets the copy. Default: the same.
+  bool force = false;  // Replaces a volume of that name, and ends the tasks that use it.
+  std::string agent{};
+  CLUSTER_FIELDS(to, force, agent)
+};
+
+struct VolumeBackupOptions {
+  // Runs in each instance, and its output is the backup. Default: the volumes' files are archived.
+  std::vector<std::string> command{};
+  bool snapshot = false;   // Saves all volumes at one moment, and only pauses their tasks.
+  bool force = false;      // Replaces `snapshot`: ends the tasks. Services start them again.
+  std::uint32_t keep = 0;  // Then removes all but this many backups from the directory. 0: none.
+  std::string agent{};
+  CLUSTER_FIELDS(command, snapshot, force, keep, agent)
+};
+
+struct VolumeRestoreOptions {
+  // Runs in each instance, and reads the backup. Default: the volumes' files are replaced.
+  std::vector<std::string> command{};
+  std::string at{};    // The time in the names of the files. Default: the latest complete backup.
+  bool force = false;  // Ends the tasks that use the volumes. Services start them again.
+  std::string agent{};
+  CLUSTER_FIELDS(command, at, force, agent)
+};
+
+struct BackupFile {
+  std::string name{};   // That of the volume, or of the instance whose command has printed it.
+  std::string place{};  // Its path, or its address in S3.
+  std::uint64_t size = 0;
+  CLUSTER_FIELDS(name, place, size)
+};
+
+// What an operation on volumes has done. In a stream, each value has only what is new.
+struct VolumeResult {
+  std::vector<VolumeRef> volumes{};  // Those that were created or restored.
+  std::vector<BackupFile> files{};   // Those that were written.
+  std::vector<std::string> notices{};
+  std::vector<std::string> warnings{};
+  Bytes output{};  // What agents and commands have printed; at most the last MiB of each stream.
+  Bytes error{};
+  CLUSTER_FIELDS(volumes, files, notices, warnings, output, error)
+};
+
+}  // namespace cluster

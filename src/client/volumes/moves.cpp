@@ -1,0 +1,165 @@
+#include "client/volumes/moves.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "client/volumes/on_thread.hpp"
+#include "client/volumes/volume_finder.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr auto move_look_pause = std::chrono::milliseconds(200);
+
+Result<VolumeUser> find_moved_instance(const Call& call, const std::string& name) {
+  const auto users = find_users(call);
+  if (!users) return users.error();
+  for (const VolumeUser& user : *users) {
+    if (user.home.volume == name || instance_name(user) == name) return user;
+  }
+  return Error{Errc::not_found,
+               fmt::format("no instance of a service has a volume '{}'; `cluster volumes` lists "
+                           "them, and `cluster volumes copy --to AGENT` copies others",
+                           name)};
+}
+
+wire::ChangeServiceRequest move_request_of(const VolumeUser& user, wire::ServiceAction action) {
+  return {.name = user.service,
+          .action = action,
+          .volume = {.instance = user.home.instance, .volume = user.home.volume}};
+}
+
+Result<VolumeMoveInfo> move_volume_call(const Call& call, const std::string& volume,
+                                        const MoveVolumeOptions& options,
+                                        const ChangeOptions& change) {
+  const auto user = find_moved_instance(call, volume);
+  if (!user) return user.error();
+  wire::ChangeServiceRequest request = move_request_of(*user, wire::ServiceAction::move_volumes);
+  if (!options.to.empty()) {
+    const auto agent = find_target_agent(call, options.to);
+    if (!agent) return agent.error();
+    request.volume.agent = agent->id.value();
+  }
+  if (const auto done = call.change<void>(request, change).get(); !done) return done.error();
+  return VolumeMoveInfo{
+      .service = user->service,
+      .instance = user->home.instance,
+      .volume = user->home.volume,
+      .from = user->home.agent,
+      .to = request.volume.agent,
+      .state = options.to.empty() ? VolumeMoveState::placing : VolumeMoveState::copying};
+}
+
+Result<void> cancel_volume_move_call(const Call& call, const std::string& volume,
+                                     const ChangeOptions& change) {
+  const auto user = find_moved_instance(call, volume);
+  if (!user) return user.error();
+  return call.change<void>(move_request_of(*user, wire::ServiceAction::cancel_move), change).get();
+}
+
+VolumeMoveState move_state_of(const VolumeMove& move) {
+  if (move.to.empty()) return VolumeMoveState::placing;
+  if (move.step == MoveStep::copying) return VolumeMoveState::copying;
+  return move.step == MoveStep::stopping ? VolumeMoveState::stopping : VolumeMoveState::finishing;
+}
+
+Result<VolumeMoveInfo> progress_of_move(const wire::ServiceRows& services, VolumeMoveInfo info) {
+  const auto volumes = std::ranges::find(services.volumes, info.service, &ServiceVolumes::service);
+  const VolumeHome* home =
+      volumes == services.volumes.end() ? nullptr : find_home(*volumes, info.instance, info.volume);
+  if (home == nullptr) return Error{Errc::failed, "the instance has lost its volumes"};
+  const VolumeMove* move = find_move(*volumes, info.instance);
+  if (move != nullptr && move->step == MoveStep::failed) {
+    return Error{Errc::failed, "the instance stays on agent " + home->agent + ": " + move->problem};
+  }
+  if (move == nullptr && !info.to.empty() && info.to != home->agent) {
+    return Error{Errc::failed, "the move has ended, and the instance is on agent " + home->agent};
+  }
+  info.to = move == nullptr ? home->agent : move->to;
+  info.state = move == nullptr ? VolumeMoveState::done : move_state_of(*move);
+  return info;
+}
+
+class VolumeMoveSource final : public Source<VolumeMoveInfo> {
+ public:
+  explicit VolumeMoveSource(VolumeMoveInfo move) : move_(std::move(move)) {}
+
+  Op<std::optional<VolumeMoveInfo>> next(Call call) override {
+    const wire::GetServices request{.name = move_.service, .volumes = true};
+    while (state_ != VolumeMoveState::done) {
+      const auto services = co_await call.ask<wire::ServiceRows>(request);
+      if (services) {
+        const auto now = progress_of_move(*services, move_);
+        if (!now) co_return now.error();
+        if (std::exchange(state_, now->state) != now->state) co_return std::optional(*now);
+      } else if (services.error().code != Errc::no_leader) {  // A new leader continues the move.
+        co_return services.error();
+      }
+      const auto slept = co_await call.sleep(move_look_pause);
+      if (!slept) co_return slept.error();
+    }
+    co_return std::optional<VolumeMoveInfo>();
+  }
+
+ private:
+  const VolumeMoveInfo move_;
+  std::optional<VolumeMoveState> state_;  // The one that was yielded last.
+};
+
+Op<VolumeMoveInfo> wait_move_call(Call call, VolumeMoveInfo move) {
+  VolumeMoveSource source(move);
+  for (;;) {
+    const auto now = co_await source.next(call);
+    if (!now) co_return now.error();
+    if (!*now) co_return move;
+    move = **now;
+  }
+}
+
+}  // namespace
+
+std::string service_that_leaves(const wire::ServiceRows& services, const AgentId& agent) {
+  for (const ServiceVolumes& volumes : services.volumes) {
+    const auto row = std::ranges::find(services.rows, volumes.service,
+                                       [](const wire::ServiceRow& one) { return one.record.name; });
+    if (row == services.rows.end() || row->record.is_stopping) continue;
+    const ServiceRecord& service = row->record;
+    const ServiceVersion* version =
+        find_version(service, is_deploying(service) ? service.deployment->to : service.current);
+    const bool drains = version != nullptr && version->settings.volume_moves;
+    for (const VolumeHome& home : volumes.homes) {
+      const VolumeMove* move = find_move(volumes, home.instance);
+      const bool leaves =
+          (move != nullptr && is_under_way(*move)) || (drains && home.instance < service.instances);
+      if (leaves && home.agent == agent.value()) return volumes.service;
+    }
+  }
+  return {};
+}
+
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<VolumeMoveInfo> Client::move_volume(std::string volume, MoveVolumeOptions target,
+                                       ChangeOptions options) const {
+  return calls::start_on_thread(*this, calls::move_volume_call, std::move(volume),
+                                std::move(target), std::move(options));
+}
+
+Op<void> Client::cancel_volume_move(std::string volume, ChangeOptions options) const {
+  return calls::start_on_thread(*this, calls::cancel_volume_move_call, std::move(volume),
+                                std::move(options));
+}
+
+Op<VolumeMoveInfo> Client::wait(VolumeMoveInfo move) const {
+  return calls::start(*this, calls::wait_move_call, std::move(move));
+}
+
+Stream<VolumeMoveInfo> Client::watch_volume_move(VolumeMoveInfo move) const {
+  return calls::stream<VolumeMoveInfo>(*this,
+                                       std::make_shared<calls::VolumeMoveSource>(std::move(move)));
+}
+
+}  // namespace cluster

@@ -1,0 +1,203 @@
+// The calls of `Client` that back up and restore volumes. They find the volumes or instances that
+// are meant, and src/backups does the rest.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "backups/backups.hpp"
+#include "client/tasks/task_finder.hpp"
+#include "client/volumes/volume_work.hpp"
+#include "wire/service_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+using BackupParts = std::vector<backups::Part>;
+
+// Returns the running instances that `name` means. Those of a service that is not ordered are
+// alike, so one of them is enough.
+Result<BackupParts> find_instances_to_save(const Call& call, const std::string& name) {
+  const auto instances = call.ask<wire::InstanceRows>(wire::GetInstances{}).get();
+  if (!instances) return instances.error();
+  std::map<std::string, std::string> tasks;
+  for (const wire::InstanceRow& row : instances->rows) {
+    const std::string own = row.index ? fmt::format("{}.{}", row.service, *row.index) : row.service;
+    if (row.service == name || own == name) tasks.emplace(own, row.task);
+  }
+  if (tasks.empty()) {
+    return Error{
+        Errc::not_found,
+        fmt::format(
+            "no instance of '{}' runs; with a command, name a service (db) or an instance (db.0)",
+            name)};
+  }
+  const auto users = find_users(call);
+  if (!users) return users.error();
+  for (const VolumeUser& user : *users) {
+    const std::string own = instance_name(user);
+    if (user.service != name || !user.is_needed || tasks.contains(name) || tasks.contains(own))
+      continue;
+    return Error{Errc::unreachable,
+                 fmt::format("instance {} does not run; `cluster why {}` says why", own, name)};
+  }
+  BackupParts parts;
+  for (const auto& [own, id] : tasks) {
+    auto task = find_task(call, jobs_framework().value() + "/" + id).get();
+    if (!task) return std::move(task).error();
+    parts.push_back({.name = own,
+                     .agent = agent_of(*task),
+                     .hostname = "the agent of " + own,
+                     .framework = task->key.framework,
+                     .task = task->key.task});
+  }
+  return parts;
+}
+
+Result<BackupParts> find_backup_parts(const Call& call, const std::string& name,
+                                      const std::string& agent, const backups::Request& request,
+                                      const char* other_way) {
+  if (request.place.empty())
+    return Error{Errc::invalid_argument, "name a file, a directory or s3://BUCKET/PATH/"};
+  if (!request.command.empty()) return find_instances_to_save(call, name);
+  const auto known = learn_volumes(call);
+  if (!known) return known.error();
+  const auto places = find_volumes(*known, agent, name);
+  if (!places) return places.error();
+  BackupParts parts;
+  for (const VolumePlace& place : *places) {
+    if (auto local = check_local(place); !local) return std::move(local).error();
+    const std::uint32_t tasks = place.row.tasks;
+    if (tasks > 0 && !request.stops_tasks && !request.snapshot) {
+      return Error{Errc::permission,
+                   fmt::format("{} the volume {}; --force ends {} for as long as this takes{}",
+                               tasks == 1 ? "a running task uses"
+                                          : fmt::format("{} running tasks use", tasks),
+                               place.row.name, tasks == 1 ? "it" : "them", other_way)};
+    }
+    parts.push_back(part_of(place));
+  }
+  return parts;
+}
+
+Result<void> back_up_work(const std::string& name, const std::string& place,
+                          const VolumeBackupOptions& options, const VolumeContext& context) {
+  if (options.snapshot && options.force)
+    return Error{Errc::invalid_argument, "snapshot and force exclude each other"};
+  backups::Request request{.place = place,
+                           .command = options.command,
+                           .stops_tasks = options.force,
+                           .snapshot = options.snapshot,
+                           .keep = options.keep};
+  auto parts =
+      find_backup_parts(context.call, name, options.agent, request, ", and --snapshot only pauses");
+  if (!parts) return parts.error();
+  request.parts = *std::move(parts);
+  const auto on_written = [&](const backups::Part& part, const std::string& file,
+                              std::uint64_t size) {
+    context.report({.files = {{part.name, file, size}}});
+  };
+  return backups::back_up(context.agents, request, on_written);
+}
+
+// Returns true if the masters reject this volume. Its agent may take some seconds to report it.
+bool is_rejected_soon(const Call& call, const VolumePlace& place) {
+  for (int attempt = 0; attempt < 25; ++attempt) {
+    const auto users = find_users(call);
+    const VolumeUser* user = users ? find_user(*users, place.row.name, place.agent.id) : nullptr;
+    if (user == nullptr || !user->home.problem.empty()) return user != nullptr;
+    if (!call.sleep(std::chrono::milliseconds(200)).get()) break;
+  }
+  return false;
+}
+
+// A new disk lacks the identities of its volumes, so the masters must be told to use what was
+// restored there. That concerns all volumes of an instance.
+Result<void> adopt_restored_volumes(const Call& call, const BackupParts& parts,
+                                    const backups::Observer& observer) {
+  const auto known = learn_volumes(call);
+  if (!known) return known.error();
+  std::set<std::string> instances;
+  for (const backups::Part& part : parts) {
+    const auto place = find_volume(*known, "", part.name);
+    if (!place || !place->user || place->agent.id != part.agent.id) continue;
+    const VolumeHome& home = place->user->home;
+    const bool is_unknown = place->row.generation == 0 && !home.id.empty();
+    if (!is_unknown || !instances.insert(part.instance).second) continue;
+    if (!is_rejected_soon(call, *place)) continue;
+    const bool is_whole = std::ranges::all_of(known->users, [&](const VolumeUser& user) {
+      return user.service != place->user->service || user.home.instance != home.instance ||
+             std::ranges::count(parts, user.home.volume, &backups::Part::name) > 0;
+    });
+    if (!is_whole) {
+      observer.on_warning(
+          fmt::format("instance {} waits until you restore all its volumes, or run `cluster "
+                      "volumes use {} --on {}`",
+                      part.instance, part.name, home.agent));
+      continue;
+    }
+    wire::ChangeServiceRequest request{
+        .name = place->user->service,
+        .action = wire::ServiceAction::use_volume,
+        .volume = {
+            .instance = home.instance, .volume = home.volume, .generation = home.generation}};
+    request.volume.agent = home.agent;
+    if (const auto done = call.change<void>(request, {}).get(); !done) return done.error();
+  }
+  return {};
+}
+
+Result<void> restore_work(const std::string& name, const std::string& place,
+                          const VolumeRestoreOptions& options, const VolumeContext& context) {
+  backups::Request request{
+      .place = place, .command = options.command, .stops_tasks = options.force, .at = options.at};
+  auto parts = find_backup_parts(context.call, name, options.agent, request, "");
+  if (!parts) return parts.error();
+  request.parts = *std::move(parts);
+  if (auto done = backups::restore(context.agents, request); !done) return done;
+  const backups::Observer& observer = context.agents.observer();
+  if (options.command.empty()) {
+    for (const backups::Part& part : request.parts) context.report({.volumes = {ref_of(part)}});
+    const auto adopted = adopt_restored_volumes(context.call.detached(), request.parts, observer);
+    if (!adopted)
+      observer.on_warning("check with `cluster why` that the instances start: " +
+                          adopted.error().context);
+  } else if (context.has_error_output) {
+    observer.on_warning(
+        "the command has succeeded, but wrote to its standard error; check the data, because tools "
+        "such as psql continue after errors");
+  }
+  return {};
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<VolumeResult> Client::back_up_volumes(std::string name, std::string place,
+                                         VolumeBackupOptions options) const {
+  return calls::run_volume_work(*this, std::bind_front(calls::back_up_work, std::move(name),
+                                                       std::move(place), std::move(options)));
+}
+
+Op<VolumeResult> Client::restore_volumes(std::string name, std::string place,
+                                         VolumeRestoreOptions options) const {
+  return calls::run_volume_work(*this, std::bind_front(calls::restore_work, std::move(name),
+                                                       std::move(place), std::move(options)));
+}
+
+Stream<VolumeResult> Client::back_up_volumes_with_progress(std::string name, std::string place,
+                                                           VolumeBackupOptions options) const {
+  return calls::stream_volume_work(*this, std::bind_front(calls::back_up_work, std::move(name),
+                                                          std::move(place), std::move(options)));
+}
+
+Stream<VolumeResult> Client::restore_volumes_with_progress(std::string name, std::string place,
+                                                           VolumeRestoreOptions options) const {
+  return calls::stream_volume_work(*this, std::bind_front(calls::restore_work, std::move(name),
+                                                          std::move(place), std::move(options)));
+}
+
+}  // namespace cluster

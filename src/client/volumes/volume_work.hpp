@@ -1,0 +1,27 @@
+// Runs the blocking functions of src/backups for a `Client`: connects them to agents, cancels them
+// with their call, and turns what they report into a result or a stream.
+#pragma once
+
+#include <functional>
+
+#include "backups/agents.hpp"
+#include "client/volumes/volume_finder.hpp"
+#include "cluster/client.hpp"
+
+namespace cluster::calls {
+
+struct VolumeContext {
+  const Call& call;
+  backups::Agents& agents;
+  const std::function<void(VolumeResult)>& report;  // Adds to the result.
+  const bool& has_error_output;                     // A command has written to its standard error.
+};
+using VolumeWork = std::function<Result<void>(const VolumeContext&)>;
+
+Op<VolumeResult> run_volume_work(const Client&, VolumeWork);
+Stream<VolumeResult> stream_volume_work(const Client&, VolumeWork);
+
+backups::Part part_of(const VolumePlace&);
+VolumeRef ref_of(const backups::Part&);
+
+}  // namespace cluster::calls

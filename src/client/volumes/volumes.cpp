@@ -1,0 +1,126 @@
+// The calls of `Client` that list and remove persistent volumes.
+#include <algorithm>
+
+#include "client/volumes/external_volumes.hpp"
+#include "client/volumes/on_thread.hpp"
+#include "client/volumes/volume_finder.hpp"
+#include "wire/service_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+// Returns the volume if it belongs to a reservation; null if it does not.
+const Volume* find_reserved(const AgentRecord& agent, const std::string& name) {
+  const auto found = std::ranges::find(agent.volumes, VolumeId(name), &Volume::id);
+  return found == agent.volumes.end() ? nullptr : &*found;
+}
+
+VolumeState volume_state_of(const wire::VolumeRow& row, const VolumeUser* user,
+                            const AgentRecord& agent) {
+  if (row.tasks > 0) return VolumeState::in_use;
+  if (find_reserved(agent, row.name) != nullptr) return VolumeState::reserved;
+  if (user == nullptr) return VolumeState::unused;
+  const bool may_be_newest = user->home.agent != agent.id.value() && !row.is_stale &&
+                             user->home.generation != 0 && row.generation >= user->home.generation;
+  if (may_be_newest || is_disputed(user->home)) return VolumeState::conflict;
+  return user->is_needed && user->home.agent == agent.id.value() ? VolumeState::needed
+                                                                 : VolumeState::left_over;
+}
+
+VolumeInfo volume_info_of(const wire::VolumeRow& row, const VolumeUser* user,
+                          const AgentRecord& agent) {
+  return {.name = row.name,
+          .agent = agent.id.value(),
+          .hostname = agent.hostname,
+          .service = user == nullptr ? "" : user->service,
+          .instance = user == nullptr ? std::nullopt : std::optional(user->home.instance),
+          .state = volume_state_of(row, user, agent),
+          .bytes = row.bytes,
+          .bytes_max = row.bytes_max,
+          .used_at = row.used_at,
+          .tasks = row.tasks,
+          .driver = row.driver,
+          .id = row.id,
+          .problem = row.problem,
+          .role = row.role,
+          .generation = row.generation,
+          .is_stale = row.is_stale};
+}
+
+Result<VolumeList> volumes_call(const Call& call, const VolumeLookupOptions& options) {
+  auto known = ask_for_volumes(call, options.agent);
+  if (!known) return known.error();
+  VolumeList list{.skipped = known->skipped};
+  if (auto users = find_users(call)) {
+    known->users = *std::move(users);
+  } else if (call.ended()) {
+    return users.error();
+  } else {
+    list.warnings.push_back("the services of volumes are not known: " + users.error().message());
+  }
+  hide_moved_volumes(known->answers, known->users);
+  for (const auto& [agent, volumes] : known->answers) {
+    for (const wire::VolumeRow& row : volumes.rows) {
+      list.volumes.push_back(
+          volume_info_of(row, find_user(known->users, row.name, agent.id), agent));
+    }
+  }
+  for (const VolumeUser& user : known->users) {
+    const std::string& agent = user.home.agent;
+    const auto is_its = [&](const auto& answer) { return answer.agent.id.value() == agent; };
+    if (agent.empty() || std::ranges::any_of(known->answers, is_its)) continue;
+    if (!options.agent.empty() && options.agent != agent) continue;
+    list.volumes.push_back({.name = user.home.volume,
+                            .agent = agent,
+                            .service = user.service,
+                            .instance = user.home.instance,
+                            .state = VolumeState::no_answer});
+  }
+  if (list.volumes.empty() && known->failure) return *known->failure;
+  return list;
+}
+
+Result<std::vector<VolumeRef>> remove_volume_call(const Call& call, const std::string& name,
+                                                  const VolumeLookupOptions& options) {
+  const auto known = learn_volumes(call);
+  if (!known) return known.error();
+  auto external = remove_external_volume(call, *known, options.agent, name);
+  if (!external || !external->empty()) return external;
+  const auto place = find_volume(*known, options.agent, name, false);
+  if (!place) return place.error();
+  if (const Volume* volume = find_reserved(place->agent, name)) {
+    return Error{Errc::permission, "the volume belongs to a reservation for role " +
+                                       volume->holders.back().role + "; its framework destroys it"};
+  }
+  // The masters refuse to forget a volume that an instance needs, and the agent refuses to remove
+  // one that a task uses.
+  if (place->user && place->row.tasks == 0) {
+    const auto forgotten =
+        call.change<void>(wire::ChangeServiceRequest{.name = place->user->service,
+                                                     .action = wire::ServiceAction::forget_volume,
+                                                     .volume = place->user->home},
+                          {})
+            .get();
+    if (!forgotten) return forgotten.error();
+  }
+  const auto removed = remove_at(call, place->agent, name);
+  if (!removed) return removed.error();
+  return std::vector{ref_of(*place)};
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<VolumeList> Client::volumes(VolumeLookupOptions options) const {
+  return calls::start_on_thread(*this, calls::volumes_call, std::move(options));
+}
+
+Op<std::vector<VolumeRef>> Client::remove_volume(std::string volume,
+                                                 VolumeLookupOptions options) const {
+  return calls::start_on_thread(*this, calls::remove_volume_call, std::move(volume),
+                                std::move(options));
+}
+
+}  // namespace cluster
