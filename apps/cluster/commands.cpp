@@ -37,9 +37,16 @@ void add_commands(CliCommand program) {
   ADD(kill);
   ADD(why);
   program.group("Operating a cluster");
+  ADD(create);
+  ADD(join);
+  ADD(leave);
+  ADD(log_in);
+  ADD(context);
+  ADD(ui);
   ADD(init);
   ADD(master);
   ADD(agent);
+  ADD(node);
   ADD(certs);
   ADD(members);
   ADD(agents);
@@ -47,10 +54,14 @@ void add_commands(CliCommand program) {
   ADD(secrets);
   ADD(rights);
   ADD(tokens);
+  ADD(join_tokens);
+  ADD(identities);
+  ADD(ca);
   ADD(quota);
   ADD(reserve);
   ADD(reservations);
   ADD(backup);
+  ADD(backup_schedule);
   ADD(restore);
   program.group("Jobs and tasks", true);
   ADD(job);
@@ -85,10 +96,13 @@ void add_commands(CliCommand program) {
   ADD(demand);
   ADD(audit);
   ADD(can_i);
+  ADD(openapi);
   program.group("Rescue and tests", true);
   ADD(log);
   ADD(recover);
   ADD(sim);
+  program.group("Shells", true);
+  ADD(completion);
 }
 
 #undef ADD

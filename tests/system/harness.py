@@ -23,6 +23,7 @@ import threading
 import time
 import unittest
 
+os.environ["CLUSTER_CONTEXT"] = "local"  # Tests must not reach the cluster that their user is logged in to.
 PROGRAM = os.environ.get("CLUSTER_PROGRAM", "")
 # Sanitizers and a busy machine make everything slower but must not change results.
 SLOWNESS = float(os.environ.get("CLUSTER_TEST_SLOWNESS", "1"))

@@ -5,6 +5,7 @@
 
 #include "cli.hpp"
 #include "cluster/certificates.hpp"
+#include "cluster/client/certificate_expiry.hpp"
 #include "json.hpp"
 #include "text.hpp"
 
@@ -57,6 +58,7 @@ int show(const std::string& path, bool as_json) {
   if (!std::filesystem::exists(file)) file = path + "/ca.pem";
   const auto facts = read_certificate(file);
   if (!facts) return fail(facts.error());
+  const Duration left = facts->valid_until - wall_now();
   if (as_json) {
     print_json({{"file", file},
                 {"name", facts->common_name},
@@ -64,7 +66,9 @@ int show(const std::string& path, bool as_json) {
                 {"names", facts->names},
                 {"issuer", facts->issuer},
                 {"valid_from", utc_text(facts->valid_from)},
-                {"valid_until", utc_text(facts->valid_until)}});
+                {"valid_until", utc_text(facts->valid_until)},
+                {"expired", left <= Duration{}},
+                {"expiring", left <= certificate_warning_time}});
     return 0;
   }
   std::string names;
@@ -76,6 +80,11 @@ int show(const std::string& path, bool as_json) {
   std::printf("issuer   %s\n", facts->issuer.c_str());
   std::printf("valid    %s to %s\n", utc_text(facts->valid_from).c_str(),
               utc_text(facts->valid_until).c_str());
+  if (left <= Duration{}) {
+    std::printf("warning  expired %s ago\n", age_text(-left).c_str());
+  } else if (left <= certificate_warning_time) {
+    std::printf("warning  expires in %s\n", age_text(left).c_str());
+  }
   return 0;
 }
 

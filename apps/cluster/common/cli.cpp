@@ -239,6 +239,28 @@ void CliCommand::note_given(std::vector<std::string>& names) const {
   });
 }
 
+void CliCommand::note_words(std::vector<std::string>& words) const {
+  node_->final_callback([options = node_->get_options(), &words] {
+    for (const CLI::Option* option : options) {
+      for (const std::string& value : option->results())
+        words.push_back(option->get_name() + "=" + value);
+    }
+  });
+}
+
+Result<void> parse_options(std::vector<std::string> words,
+                           const std::function<void(CliCommand)>& describe) {
+  CliNode node("", "");
+  describe(CliCommand(&node));
+  std::ranges::reverse(words);
+  try {
+    node.parse(std::move(words));
+  } catch (const CLI::ParseError& error) {
+    return Error{Errc::invalid_argument, error.what()};
+  }
+  return {};
+}
+
 // The types of values that options can have.
 template CliOption CliCommand::option(const std::string&, std::string&, const std::string&) const;
 template CliOption CliCommand::option(const std::string&, std::optional<std::string>&,

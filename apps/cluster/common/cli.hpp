@@ -131,12 +131,20 @@ class CliCommand {
   // Sets `names` to the options that the user has given, before the command runs: "--keep".
   void note_given(std::vector<std::string>& names) const;
 
+  // Sets `words` to the given values of the options that the command has so far, before it runs:
+  // "--port=7001". It replaces `note_given`.
+  void note_words(std::vector<std::string>& words) const;
+
   // Begins a group of commands in the help of the program. `names_only` leaves out what they do.
   void group(const std::string& heading, bool names_only = false) const;
 
  private:
   CliNode* node_;
 };
+
+// Parses options that come from elsewhere than the command line. `describe` adds them.
+Result<void> parse_options(std::vector<std::string> words,
+                           const std::function<void(CliCommand)>& describe);
 
 // False in a build without the APIs of other systems.
 bool has_adapters();

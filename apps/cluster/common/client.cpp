@@ -8,23 +8,20 @@
 #include <filesystem>
 
 #include "cluster/node_setup.hpp"
+#include "contexts.hpp"
 #include "input_file.hpp"
 #include "local_cluster.hpp"
 #include "security.hpp"
+#include "system.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
 namespace {
 
-std::string variable(const char* name) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
 Result<Security> security_for(const SecurityOptions& options) {
   auto named = named_security(options);
   if (!named || !std::holds_alternative<std::monostate>(*named)) return named;
-  SecurityOptions by_variable{.directory = variable("CLUSTER_CERTS")};
+  SecurityOptions by_variable{.directory = environment_variable("CLUSTER_CERTS")};
   auto found = named_security(by_variable);
   if (!found || !std::holds_alternative<std::monostate>(*found)) return found;
   return Error{Errc::invalid_argument,
@@ -37,7 +34,7 @@ Result<Security> security_for(const SecurityOptions& options) {
 Result<std::string> token_of(const ConnectOptions& options) {
   std::string named = options.token;
   if (named.empty()) {
-    named = variable("CLUSTER_TOKEN");
+    named = environment_variable("CLUSTER_TOKEN");
     // In a task that is a piece of work, this variable has the piece's fencing token, a number.
     if (named.find_first_not_of("0123456789") == std::string::npos) return std::string();
   }
@@ -62,6 +59,28 @@ Result<FoundCluster> named_cluster(const char* where, const std::string& text,
   auto security = security_for(options);
   if (!security) return std::move(security).error();
   return FoundCluster{.masters = *std::move(endpoints), .security = *std::move(security)};
+}
+
+Result<FoundCluster> cluster_of_context(const std::string& name, const ConnectOptions& options) {
+  const auto credentials = open_context(name);
+  if (!credentials) return credentials.error();
+  auto security = named_security(options.security);
+  if (!security) return std::move(security).error();
+  if (std::holds_alternative<std::monostate>(*security)) {
+    // After other errors the certificate may still work, and the command reports an outage itself.
+    const auto fresh =
+        credentials->refresh(std::min<Duration>(options.timeout, std::chrono::seconds(3)));
+    if (!fresh && fresh.error().code == Errc::permission) {
+      return Error{Errc::permission, fmt::format("context '{}': {}", name, fresh.error().context)};
+    }
+    *security = credentials->tls();
+  }
+  FoundCluster cluster{.masters = credentials->masters(), .security = *std::move(security)};
+  if (options.masters.empty()) return cluster;
+  auto named = parse_endpoints(options.masters);
+  if (!named) return Error{Errc::invalid_argument, "--master: " + named.error().context};
+  cluster.masters = *std::move(named);
+  return cluster;
 }
 
 // Says how to continue a cluster that `up` started if none of its processes runs here.
@@ -96,17 +115,28 @@ void add_client(CliCommand command, ConnectOptions& options) {
                   "HOST:PORT of one or more masters, separated by commas, or unix:PATH; default: "
                   "--dir, else CLUSTER_MASTERS")
           .under("Which cluster");
-  command
-      .option("--socket", options.socket,
+  const CliOption socket =
+      command
+          .option(
+              "--socket", options.socket,
               "Directory of a node on this machine that runs as the same user, or the socket in "
               "it; needs no certificates")
-      .under("Which cluster")
-      .excludes(masters);
+          .under("Which cluster")
+          .excludes(masters);
+  const CliOption directory =
+      command
+          .option("--dir", options.directory,
+                  "Directory of a cluster that `up` started; default: CLUSTER_DIR, else "
+                  "~/.local/state/cluster")
+          .under("Which cluster");
   command
-      .option("--dir", options.directory,
-              "Directory of a cluster that `up` started; default: CLUSTER_DIR, else "
-              "~/.local/state/cluster")
-      .under("Which cluster");
+      .option("--context", options.context,
+              "A cluster of `cluster context list`; default: CLUSTER_CONTEXT, else the current one")
+      .under("Which cluster")
+      .not_empty()
+      .excludes(socket)
+      .excludes(directory)
+      .completes({Names::contexts});
   command.duration("--timeout", options.timeout, "How long to look for a leader that answers")
       .under("Which cluster");
   command
@@ -169,19 +199,29 @@ Result<void> check_privacy(const FoundCluster& cluster, const std::string& what)
 
 Result<FoundCluster> find_cluster(const ConnectOptions& options) {
   if (!options.socket.empty()) return cluster_at(options.socket);
+  if (!options.context.empty() && options.context != local_context)
+    return cluster_of_context(options.context, options);
   if (!options.masters.empty()) {
     return named_cluster("--master", options.masters, options.security);
   }
-  std::string named = variable("CLUSTER_MASTERS");
-  if (options.directory.empty() && !named.empty()) {
+  std::string named = environment_variable("CLUSTER_MASTERS");
+  const bool is_chosen = !options.directory.empty() || !options.context.empty();
+  if (!is_chosen && !named.empty()) {
     return named_cluster("CLUSTER_MASTERS", named, options.security);
   }
+  if (const std::string context = default_context(); !is_chosen && context != local_context)
+    return cluster_of_context(context, options);
   std::string directory = chosen_directory(options.directory);
   auto cluster = load_local_cluster(directory);
   if (!cluster) return std::move(cluster).error();
   if (!*cluster) {
+    const bool is_default =
+        options.directory.empty() && environment_variable("CLUSTER_DIR").empty();
+    const std::string node = is_default ? default_node_directory() : directory;
+    if (Credentials::exist_in(node)) return cluster_at(node);
     return Error{Errc::not_found, "no cluster found in " + directory +
-                                      "; start one with `cluster up`, or name its masters with "
+                                      "; start one with `cluster up`, log in to one with `cluster "
+                                      "login`, or name its masters with "
                                       "--master HOST:PORT or CLUSTER_MASTERS, or a node's "
                                       "directory with --socket DIR"};
   }

@@ -24,6 +24,7 @@ struct ConnectOptions {
   std::string directory;
   Duration timeout = std::chrono::seconds(15);
   std::string token;  // A token or a file with one. Default: CLUSTER_TOKEN.
+  std::string context;
 };
 
 // Adds the options by which a command finds its cluster.
@@ -58,10 +59,10 @@ Result<void> check_privacy(const FoundCluster&, const std::string& what);
 // Returns the cluster of a node. `where` is the node's socket or the directory that contains it.
 FoundCluster cluster_at(const std::string& where);
 
-// Finds the cluster by the first of these that is given: --socket, --master, --dir,
-// CLUSTER_MASTERS, or the cluster that `up` started in CLUSTER_DIR or the default directory. The
-// certificates are those that the options name, else those of CLUSTER_CERTS, else those of the
-// cluster that `up` started. The error `not_found` explains how to name a cluster.
+// Finds the cluster by the first of these that exists: --socket, --master, --context, --dir,
+// CLUSTER_MASTERS, the default context, the cluster of `up`, this machine's node. Named masters
+// need the certificates of the options, a named context or CLUSTER_CERTS. The error `not_found`
+// explains how to name a cluster.
 Result<FoundCluster> find_cluster(const ConnectOptions&);
 
 // Returns the line that says which masters a command waits for.

@@ -12,6 +12,7 @@ namespace cluster::app {
 enum class Names : std::uint8_t {
   files,
   directories,
+  contexts,
   services,
   jobs,
   schedules,

@@ -8,6 +8,9 @@ namespace cluster::app {
 // Returns the machine's name, or "localhost" if nobody could resolve that.
 std::string own_host_name();
 
+// Returns an address of the interface with the default route, else of any other, else 127.0.0.1.
+std::string own_address();
+
 // False if the name is surely unknown. An empty one stands for the machine's. Takes a second at
 // most, because a name server may not answer; then the name counts as known.
 bool resolves(const std::string& name);

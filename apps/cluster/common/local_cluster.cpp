@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -21,6 +20,7 @@
 #include "json.hpp"
 #include "rescue/stopped_daemons.hpp"
 #include "security.hpp"
+#include "system.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -34,29 +34,6 @@ constexpr Duration lock_pause = std::chrono::milliseconds(20);
 constexpr int lock_attempts_max = 50;
 
 std::string file_of(const std::string& directory) { return directory + "/cluster.json"; }
-
-Error failure_of_system(const std::string& what) {
-  return Error{errno == EACCES || errno == EPERM ? Errc::permission : Errc::failed,
-               what + ": " + std::strerror(errno)};
-}
-
-Result<void> replace_description(const std::string& directory, const std::string& text) {
-  const auto sync = [](const std::string& path) {
-    const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    const bool is_synced = file >= 0 && ::fsync(file) == 0;
-    if (file >= 0) ::close(file);
-    return is_synced;
-  };
-  const std::string path = file_of(directory);
-  const std::string draft = path + ".new";
-  ::unlink(draft.c_str());  // In a copy, it may be a hard link to the original's file.
-  std::ofstream file(draft);
-  ::chmod(draft.c_str(), 0644);
-  if (file << text << std::flush && sync(draft) && ::rename(draft.c_str(), path.c_str()) == 0 &&
-      sync(directory))
-    return {};
-  return failure_of_system("cannot write " + path);
-}
 
 // The settings of a daemon that `up` passes on. All other arguments follow from the directory.
 constexpr std::array settings_with_value{"--agent-timeout", "--host-path", "--http", "--log-level",
@@ -203,13 +180,11 @@ Security LocalCluster::owner_security() const {
 }
 
 std::string default_directory() {
-  auto variable = [](const char* name) {
-    const char* value = std::getenv(name);
-    return std::string(value == nullptr ? "" : value);
-  };
-  if (auto directory = variable("CLUSTER_DIR"); !directory.empty()) return directory;
-  if (auto state = variable("XDG_STATE_HOME"); !state.empty()) return state + "/cluster";
-  if (auto home = variable("HOME"); !home.empty()) return home + "/.local/state/cluster";
+  if (auto directory = environment_variable("CLUSTER_DIR"); !directory.empty()) return directory;
+  if (auto state = environment_variable("XDG_STATE_HOME"); !state.empty())
+    return state + "/cluster";
+  if (auto home = environment_variable("HOME"); !home.empty())
+    return home + "/.local/state/cluster";
   return "/tmp/cluster-" + std::to_string(::getuid());
 }
 
@@ -263,7 +238,7 @@ Result<void> save_local_cluster(const LocalCluster& cluster) {
             {"masters", std::move(masters)},
             {"agents", std::move(agents)}};
   if (cluster.is_over) root["is_over"] = true;
-  return replace_description(cluster.directory, dump_json(root, 2) + "\n");
+  return replace_file(file_of(cluster.directory), dump_json(root, 2) + "\n");
 }
 
 void find_processes(LocalCluster& cluster) {

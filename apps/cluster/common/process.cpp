@@ -231,4 +231,11 @@ std::vector<Process> wait_for_end(std::vector<Process> processes, Clock::time_po
   return left;
 }
 
+std::size_t end_all(const std::vector<Process>& processes, Duration timeout) {
+  auto left = wait_for_end(processes, std::chrono::steady_clock::now() + timeout);
+  for (const Process& process : left) send_signal(process, SIGKILL);
+  wait_for_end(left, std::chrono::steady_clock::now() + timeout);
+  return left.size();
+}
+
 }  // namespace cluster::app

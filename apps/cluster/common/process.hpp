@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "cluster/result.hpp"
+#include "cluster/types.hpp"
 
 namespace cluster::app {
 
@@ -79,5 +80,8 @@ void send_signal(const Process&, int signal);
 // that have not ended at `until`. A killed process may keep its ports for a moment as a zombie.
 std::vector<Process> wait_for_end(std::vector<Process>,
                                   std::chrono::steady_clock::time_point until);
+
+// Waits for the processes and kills those that do not end in time. Returns how many were killed.
+std::size_t end_all(const std::vector<Process>&, Duration timeout);
 
 }  // namespace cluster::app

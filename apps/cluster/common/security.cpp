@@ -68,6 +68,7 @@ Result<Security> named_security(const SecurityOptions& options) {
 }
 
 Result<Security> daemon_security(const SecurityOptions& options) {
+  if (options.managed) return Security(*options.managed);
   auto named = named_security(options);
   if (!named || !std::holds_alternative<std::monostate>(*named)) return named;
   return Error{Errc::invalid_argument,

@@ -1,6 +1,7 @@
 // Determines from a command's options how it secures its connections.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "cli.hpp"
@@ -18,6 +19,8 @@ struct SecurityOptions {
   bool insecure = false;
   // Stands before the names of these options where they would mean something else: "cluster-".
   std::string prefix;
+  std::optional<Tls>
+      managed;  // A daemon's certificate that the cluster renews. It replaces the others.
 };
 
 // Adds --certs and its alternatives, which are the same for every command that listens or connects.

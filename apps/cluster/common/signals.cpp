@@ -92,6 +92,12 @@ void SignalWait::wake() {
   [[maybe_unused]] auto written = ::write(wakes_, &one, sizeof one);
 }
 
+bool is_stop_pending() {
+  sigset_t pending;
+  sigpending(&pending);
+  return sigismember(&pending, SIGINT) == 1 || sigismember(&pending, SIGTERM) == 1;
+}
+
 void StderrSink::write(const LogLine& line) {
   auto now =
       std::chrono::time_point_cast<std::chrono::milliseconds>(std::chrono::system_clock::now());

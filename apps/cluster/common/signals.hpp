@@ -30,6 +30,9 @@ class SignalWait {
   int wakes_;
 };
 
+// True if SIGINT or SIGTERM has arrived, and no `SignalWait` has returned it yet.
+bool is_stop_pending();
+
 // Writes one line per event to standard error: "2026-01-31T12:00:00.123Z info master became leader
 // term=3".
 class StderrSink final : public LogSink {

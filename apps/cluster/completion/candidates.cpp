@@ -106,7 +106,7 @@ std::vector<Names> names_for(const OptionInfo& option, const LinePosition& curso
   if (name == "--masters") return {};
   const bool has_cluster = cursor.command->option("--socket") != nullptr;
   if (has_cluster && name != "--token" && (option.is_text || !name.starts_with('-'))) {
-    const bool is_generic = name == "name" || name == "id";
+    const bool is_generic = name == "name" || name == "id" || name == "ids";
     auto names = names_of_noun(is_generic ? cursor.kind : name.substr(name.find_first_not_of('-')));
     if (!names.empty()) return names;
   }

@@ -12,6 +12,7 @@
 #include "candidates.hpp"
 #include "cli.hpp"
 #include "client.hpp"
+#include "contexts.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -42,7 +43,8 @@ ConnectOptions connection_of(const Candidates& found) {
           .masters = value("--masters"),
           .socket = value("--socket"),
           .directory = value("--dir"),
-          .token = value("--token")};
+          .token = value("--token"),
+          .context = value("--context")};
 }
 
 std::set<std::string> names_in_cluster(const Client& client, Names kind) {
@@ -54,6 +56,7 @@ std::set<std::string> names_in_cluster(const Client& client, Names kind) {
   };
   const auto id_of = [](const auto& record) { return record.id.value(); };
   switch (kind) {
+    case Names::contexts:
     case Names::files:
     case Names::directories: break;
     case Names::services: add(client.services(), &ServiceInfo::name); break;
@@ -113,6 +116,13 @@ int print_completions(std::string_view line) {
     print_candidate(help.empty() ? word : word + "\t" + help);
   if (std::erase(found.names, Names::files) > 0) print_candidate(":files");
   if (std::erase(found.names, Names::directories) > 0) print_candidate(":directories");
+  if (std::erase(found.names, Names::contexts) > 0) {
+    std::vector<std::string> names = saved_contexts();
+    names.emplace_back(local_context);
+    for (const std::string& name : names) {
+      if (name.starts_with(found.prefix)) print_candidate(name);
+    }
+  }
   if (found.names.empty()) return 0;
 
   // The timeout of a call would not cover a name server or a file system that hangs.

@@ -8,6 +8,7 @@
 
 #include "client.hpp"
 #include "cluster/certificates.hpp"
+#include "cluster/credentials.hpp"
 #include "cluster/runtime.hpp"
 #include "signals.hpp"
 #include "text.hpp"
@@ -44,6 +45,33 @@ LogLevel level_of(const std::string& name) {
 
 }  // namespace
 
+void add_daemon_security(CliCommand command, DaemonOptions& options) {
+  add_security(command, options.security);
+  command
+      .flag("--adopt", options.adopts,
+            "Copy the certificate of --certs to --dir, where the cluster renews it; see `cluster "
+            "ca import`")
+      .under("Security");
+}
+
+Result<void> use_identity(const std::string& directory, Enrollment adoption,
+                          DaemonOptions& options) {
+  const bool is_enrolled = Credentials::exist_in(directory);
+  if (!is_enrolled && !options.adopts) return {};
+  if (options.security.insecure) {
+    return Error{Errc::invalid_argument,
+                 "--insecure: the cluster manages a certificate for " + directory};
+  }
+  adoption.adopt = options.security.directory;
+  if (!is_enrolled && adoption.adopt.empty())
+    return Error{Errc::invalid_argument, "--adopt needs --certs DIR"};
+  const auto credentials =
+      is_enrolled ? Credentials::open(directory) : Credentials::enroll(directory, adoption);
+  if (!credentials) return credentials.error();
+  options.security.managed = credentials->tls();
+  return {};
+}
+
 void add_log_level(CliCommand command, std::string& level) {
   command.option("--log-level", level, "Least severe level to log: debug, info, warning, error")
       .one_of({"debug", "info", "warning", "error"})
@@ -67,7 +95,7 @@ Result<DnsServer> start_dns(const Client& client, const std::string& listen,
 int run_daemon(NodeOptions options, const DaemonOptions& daemon) {
   auto security = daemon_security(daemon.security);
   if (!security) return fail(security.error());
-  warn_of_role(*security, !options.directory.empty());
+  warn_of_role(*security, options.is_member);
   // Must come first, so that the signals are blocked in the runtime's threads too.
   SignalWait signals;
   StderrSink sink;
@@ -104,6 +132,9 @@ int run_daemon(NodeOptions options, const DaemonOptions& daemon) {
     auto started = start_dns(*dns_client, daemon.dns);
     if (!started) return fail(started.error());
     dns.emplace(*std::move(started));
+  }
+  if (daemon.on_open) {
+    if (auto ready = daemon.on_open(); !ready) return fail(ready.error());
   }
   int signal = signals.wait();
   if (failed) return 1;

@@ -8,6 +8,7 @@
 
 #include "cli.hpp"
 #include "cluster/certificates.hpp"
+#include "cluster/credentials.hpp"
 #include "cluster/formation.hpp"
 #include "cluster/members.hpp"
 #include "cluster/node_setup.hpp"
@@ -45,7 +46,7 @@ struct MasterCommand {
   Duration ping_interval{};
   Duration offer_timeout{};
   std::uint32_t job_history = 0;
-  Duration election_timeout = std::chrono::milliseconds(600);
+  Duration election_timeout = master_election_timeout;
   std::uint64_t snapshot_entries = SnapshotPolicy{}.after_entries;
   Duration digest_interval = std::chrono::seconds(60);
 };
@@ -185,7 +186,7 @@ Result<NodeOptions> master_of(const MasterCommand& command) {
   if (!formation) return std::move(formation).error();
   const bool is_told = is_founder || !command.join.empty() || *formation;
   const auto known = NodeDirectory::inspect(command.directory);  // The node reports its errors.
-  if (!is_told && known && known->is_new) {
+  if (!is_told && known && known->is_new && !Credentials::exist_in(command.directory)) {
     return Error{Errc::invalid_argument,
                  command.directory +
                      " is no master's directory yet: give --expect, --discover, --secret-file and "
@@ -203,17 +204,19 @@ Result<NodeOptions> master_of(const MasterCommand& command) {
   master.secrets_key_file = secrets_key_of(command);
   master.is_secrets_key_optional = command.secrets_key.empty();
   master.log.snapshots.after_entries = command.snapshot_entries;
-  // At this rate, a new master gets the state of a million tasks within seconds.
-  master.log.catch_up_bytes_per_second = 128u << 20;
+  master.log.catch_up_bytes_per_second = master_catch_up_rate;
   master.log.election_timeout = command.election_timeout;
   master.log.heartbeat_interval =
       std::min(master.log.heartbeat_interval, command.election_timeout / 5);
   return master;
 }
 
-int cmd_master(const MasterCommand& command) {
+int cmd_master(MasterCommand command) {
   auto master = master_of(command);
   if (!master) return fail(master.error());
+  const auto used =
+      use_identity(command.directory, {.secrets_key_file = command.secrets_key}, command.daemon);
+  if (!used) return fail(used.error());
   auto gateway = gateway_of(command.http, command.daemon.security, 5050);
   if (!gateway) return fail(gateway.error());
   if (*gateway) {
@@ -253,7 +256,7 @@ void add_master(CliCommand program) {
       .required();
   command.option("--listen", options->listen,
                  "HOST:PORT to listen at, if not at this member's address");
-  add_security(command, options->daemon.security);
+  add_daemon_security(command, options->daemon);
   add_http(command, options->http, "127.0.0.1:5050");
   command.flag("--http-login", options->http.takes_logins,
                "With --http-tls: also admit browsers without a certificate; people log in");

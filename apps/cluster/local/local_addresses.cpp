@@ -1,7 +1,6 @@
 #include "local_addresses.hpp"
 
 #include <fmt/format.h>
-#include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -13,6 +12,7 @@
 
 #include "cluster_starter.hpp"
 #include "rescue/stopped_daemons.hpp"
+#include "system.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -34,18 +34,6 @@ void end_minority(LocalCluster& cluster) {
   find_processes(cluster);
 }
 
-bool can_listen(std::uint16_t port) {
-  const int probe = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const int on = 1;
-  ::setsockopt(probe, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  sockaddr_in address{
-      .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
-  const bool is_free = ::bind(probe, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 &&
-                       ::listen(probe, 1) == 0;
-  ::close(probe);
-  return is_free;
-}
-
 // Returns true if a port on 127.0.0.1 is free, and then keeps every other `up` from choosing it
 // until this process ends. By then its daemon listens. The claim is a socket with an abstract name,
 // which belongs to the network namespace as the port does, and leaves no file.
@@ -57,7 +45,7 @@ bool claim_port(std::uint16_t port) {
   fmt::format_to(name.sun_path + 1, "cluster up {}", port);
   const bool is_of_other =
       ::bind(claim, reinterpret_cast<sockaddr*>(&name), sizeof name) != 0 && errno == EADDRINUSE;
-  if (is_of_other || !can_listen(port)) {
+  if (is_of_other || !check_can_listen({"127.0.0.1", port})) {
     ::close(claim);
     return false;
   }

@@ -12,14 +12,6 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// Waits for the processes and kills those that do not end in time. Returns how many were killed.
-std::size_t end_all(const std::vector<Process>& processes, Duration timeout) {
-  auto left = wait_for_end(processes, Clock::now() + timeout);
-  for (const Process& process : left) send_signal(process, SIGKILL);
-  wait_for_end(left, Clock::now() + timeout);
-  return left.size();
-}
-
 // Tells the agents to end their tasks and then themselves.
 void stop_agents(const LocalCluster& cluster, Duration timeout, Stopped& stopped) {
   std::vector<Process> agents;
@@ -27,7 +19,7 @@ void stop_agents(const LocalCluster& cluster, Duration timeout, Stopped& stopped
   for (const LocalDaemon& agent : cluster.agents) {
     Process process = agent.process;
     if (!is_alive(process)) {
-      if (supervisors_of(cluster, agent).empty()) continue;
+      if (supervisors_of(cluster.directory_of(agent), is_copy(cluster)).empty()) continue;
       auto again = spawn_detached(cluster.arguments_of(agent), cluster.directory,
                                   cluster.log_file_of(agent));
       if (!again) continue;
@@ -88,7 +80,7 @@ Stopped stop_cluster(const LocalCluster& cluster, Duration timeout) {
   stop_agents(cluster, timeout, stopped);
   stop_masters(cluster, timeout, stopped);
   for (const LocalDaemon& agent : cluster.agents) {
-    auto left = supervisors_of(cluster, agent);
+    auto left = supervisors_of(cluster.directory_of(agent), is_copy(cluster));
     for (const Process& process : left) destroy_task(process);
     end_all(left, timeout);
     stopped.swept += left.size();

@@ -11,6 +11,7 @@
 #include "cli.hpp"
 #include "cluster/agent.hpp"
 #include "cluster_starter.hpp"
+#include "contexts.hpp"
 #include "daemons/daemon.hpp"
 #include "local_addresses.hpp"
 #include "local_cluster.hpp"
@@ -245,7 +246,10 @@ std::size_t say_what_starts(const LocalCluster& cluster, bool is_new) {
 }
 
 void say_how_to_use(const LocalCluster& cluster) {
-  const bool is_default = cluster.directory == chosen_directory("");
+  const std::string context = default_context();
+  const bool is_default = context == local_context && cluster.directory == chosen_directory("");
+  if (context != local_context)
+    say("note: commands without --dir still use the context '" + context + "'");
   say("to name them: --master " + to_string(cluster.masters.front().endpoint) +
       (cluster.insecure ? " --insecure" : " --certs " + shell_word(cluster.client_certificate())));
   std::string all;

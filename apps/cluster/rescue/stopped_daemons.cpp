@@ -47,10 +47,9 @@ Result<void> store_endpoints(const std::string& master_directory, const std::vec
 
 // The marks in a copied directory name supervisors of the original cluster, so a supervisor must
 // also work in the directory that contains its mark.
-std::vector<Process> supervisors_of(const LocalCluster& cluster, const LocalDaemon& agent) {
+std::vector<Process> supervisors_of(const std::string& agent_directory, bool is_copied) {
   std::vector<Process> found;
-  const bool is_copied = is_copy(cluster);
-  for (const std::string& run : task_runs_in(cluster.directory_of(agent))) {
+  for (const std::string& run : task_runs_in(agent_directory)) {
     auto text = agentlib::read_file(run + "/" + agentlib::supervisor_file);
     auto mark = text ? agentlib::decode_mark(*text) : std::nullopt;
     if (!mark || !agentlib::is_alive(*mark)) continue;

@@ -18,7 +18,7 @@ Endpoint stored_endpoint_of(const LocalCluster&, const LocalDaemon& master);
 Result<void> store_endpoints(const std::string& master_directory, const std::vector<Peer>& moved);
 
 // Returns the running supervisors of this agent's tasks.
-std::vector<Process> supervisors_of(const LocalCluster&, const LocalDaemon& agent);
+std::vector<Process> supervisors_of(const std::string& agent_directory, bool is_copied);
 // Tells a supervisor to kill its task and exit.
 void destroy_task(const Process& supervisor);
 // Removes the proxy and the packet filter's rules of an agent whose tasks have ended.

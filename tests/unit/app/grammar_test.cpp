@@ -47,7 +47,7 @@ TEST_CASE("every kind of object can be listed and removed", "[app][grammar]") {
   for (const auto& [path, command] : all_commands()) {
     const bool is_plural =
         path.ends_with('s') && (path.find(' ') == path.npos || path.starts_with("kv "));
-    if (path != "quota" && (!is_plural || others.contains(path))) continue;
+    if (path != "quota" && path != "context" && (!is_plural || others.contains(path))) continue;
     INFO(path);
     ++kinds;
     const CommandInfo* list = command->command("list");
@@ -70,7 +70,7 @@ TEST_CASE("every query and change has --json and the options that find a cluster
     const OptionInfo* json = command->option("--json");
     CHECK((raw.contains(path) || (json != nullptr && !json->takes_value)));
     const auto names = option_names(*command);
-    for (const char* name : {"--masters", "--dir", "--timeout", "--token"})
+    for (const char* name : {"--masters", "--dir", "--timeout", "--token", "--context"})
       CHECK(names.contains(name));
     if (names.contains("--expect-revision")) CHECK(names.contains("--idempotency-key"));
   }

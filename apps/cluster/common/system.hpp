@@ -1,0 +1,26 @@
+// Small services of the operating system that several commands need.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cluster/result.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster::app {
+
+std::string environment_variable(const char* name);  // Empty if it is not set.
+
+Error failure_of_system(const std::string& what);  // Appends the text of `errno`.
+
+bool path_exists(const std::string& path);
+// Writes a file atomically and durably. Only one process may write it at a time.
+Result<void> replace_file(const std::string& path, const std::string& text);
+
+// Fails and says why if this process could not listen there now.
+Result<void> check_can_listen(const Endpoint&);
+
+// Runs a program from PATH to its end, with its output on standard error. True if it succeeds.
+bool run_tool(std::vector<std::string> arguments);
+
+}  // namespace cluster::app

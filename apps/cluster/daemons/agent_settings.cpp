@@ -1,0 +1,135 @@
+#include "agent_settings.hpp"
+
+#include <fmt/format.h>
+#include <utility>
+
+#include "cluster/node_setup.hpp"
+#include "host_name.hpp"
+
+namespace cluster::app {
+namespace {
+
+void add_agent_files(CliCommand command, AgentSettings& options) {
+  command.option("--attribute", options.attributes,
+                 "NAME=VALUE that describes this machine, as in rack=a7; may be repeated");
+  command
+      .number("--output-files", options.output_files,
+              "How many files keep the output of --output-max", 1, 100)
+      .shows_default();
+  command.flag("--offer-unused", options.offer_unused,
+               "Offer what running tasks do not use as revocable_cpus and revocable_mem");
+  constexpr const char* group = "Images, downloads and volumes of tasks";
+  command
+      .option("--registry", options.registry,
+              "The registry of images whose names have none: HOST, HOST:PORT or HOST/TEAM")
+      .shows_default()
+      .under(group);
+  command
+      .option("--registry-auth", options.registry_auth_file,
+              "A file with credentials for registries, as `docker login` writes it")
+      .under(group);
+  command
+      .flag("--cached-images-on-auth-error", options.cached_images_on_auth_error,
+            "Use the cached image if its registry rejects the credentials")
+      .under(group);
+  command
+      .option("--insecure-registry", options.insecure_registries,
+              "HOST:PORT of a registry without TLS; may be repeated")
+      .under(group);
+  command
+      .option("--host-path", options.host_paths,
+              "A directory or file of this machine that tasks may use; may be repeated")
+      .under(group);
+  command
+      .option("--csi-plugin", options.csi_plugins,
+              "The Unix socket of a CSI plug-in, which provides volumes; may be repeated")
+      .under(group);
+  command
+      .size("--image-cache", options.image_bytes_max,
+            "How much disk space images may use while no task needs them")
+      .shows_default("20GiB")
+      .under(group);
+  command
+      .size("--download-cache", options.download_bytes_max,
+            "How much disk space cached downloads may use")
+      .shows_default("4GiB")
+      .under(group);
+}
+
+}  // namespace
+
+void add_agent_settings(CliCommand command, AgentSettings& options) {
+  command.option(
+      "--resources", options.resources,
+      "What it offers: \"cpus:4;mem:2GiB\"; default: what the machine has. \"cpus(eng):4\" is "
+      "reserved for the role eng. Mesos' JSON works, too. Without ports it "
+      "adds ports:[31000-32000]; ports:[] offers none. Several agents on one machine need ranges "
+      "of their own");
+  command.option("--hostname", options.hostname,
+                 "Its name in lists; default: the machine's. Frameworks of Mesos get it, too, if "
+                 "it can be resolved");
+  command.option("--supervisor", options.supervisor,
+                 "Path of the program `cluster-supervisor`; default: beside this program");
+  command
+      .size("--output-max", options.output_bytes_max,
+            "How much of a task's stdout, and of its stderr, to keep: the newest "
+            "part (64MiB, 1GiB); 0: all")
+      .shows_default("64MiB");
+  add_agent_files(command, options);
+  command.flag("--no-cgroups", options.no_cgroups,
+               "Do not enforce the limits of tasks with cgroups");
+  command.flag("--no-cpu-quota", options.no_cpu_quota,
+               "Let tasks use more cpus than they asked for while others are idle");
+  command.option("--service-addresses", options.service_addresses,
+                 "The block from which each service gets an address on this machine, as in "
+                 "10.64.0.0/16; default: a free one; none: services have no addresses here");
+}
+
+Result<AgentOptions> agent_options_of(const AgentSettings& settings) {
+  AgentOptions agent{.hostname = settings.hostname,
+                     .supervisor = settings.supervisor,
+                     .cgroups = !settings.no_cgroups,
+                     .cpu_quota = !settings.no_cpu_quota,
+                     .output_bytes_max = settings.output_bytes_max,
+                     .output_files = settings.output_files,
+                     .registry = settings.registry,
+                     .registry_auth_file = settings.registry_auth_file,
+                     .insecure_registries = settings.insecure_registries,
+                     .host_paths = settings.host_paths,
+                     .image_bytes_max = settings.image_bytes_max,
+                     .download_bytes_max = settings.download_bytes_max,
+                     .offer_unused = settings.offer_unused,
+                     .csi_plugins = settings.csi_plugins};
+  agent.cached_images_on_auth_error = settings.cached_images_on_auth_error;
+  for (const std::string& attribute : settings.attributes) {
+    const std::size_t equals = attribute.find('=');
+    if (equals == 0 || equals == std::string::npos) {
+      return Error{Errc::invalid_argument,
+                   "--attribute: write NAME=VALUE, as in rack=a7, not \"" + attribute + "\""};
+    }
+    const std::string name = attribute.substr(0, equals);
+    if (!agent.attributes.emplace(name, attribute.substr(equals + 1)).second) {
+      return Error{Errc::invalid_argument, "--attribute: " + name + " is given twice"};
+    }
+  }
+  // Frameworks of Mesos connect to the host name that they are told.
+  const bool is_named = agent.attributes.contains("hostname") || resolves(settings.hostname);
+  if (!is_named) agent.attributes["hostname"] = own_host_name();
+  auto resources = OfferedResources::parse(settings.resources);
+  if (!resources) {
+    return Error{Errc::invalid_argument, fmt::format("--resources \"{}\": {}", settings.resources,
+                                                     resources.error().context)};
+  }
+  agent.resources = std::move(resources->unreserved);
+  agent.reserved = std::move(resources->reserved);
+  // Without ports an agent gets no service that listens, and nobody thinks of them.
+  const bool is_whole_machine = agent.resources.empty() && agent.reserved.empty();
+  const bool has_own = is_whole_machine || settings.resources.find("ports") != std::string::npos;
+  if (!has_own) {
+    const ResourceValue ports = Ranges{Interval{.first = 31000, .end = 32001}};
+    agent.resources.set("ports", ports);
+  }
+  return agent;
+}
+
+}  // namespace cluster::app

@@ -1,0 +1,357 @@
+// `cluster create` and `cluster join`: enroll this machine, start its node, and wait until it
+// serves.
+#include <fmt/format.h>
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <thread>
+
+#include "client.hpp"
+#include "cluster/credentials.hpp"
+#include "cluster/node_setup.hpp"
+#include "host_name.hpp"
+#include "join_token.hpp"
+#include "json.hpp"
+#include "leave.hpp"
+#include "local/cluster_starter.hpp"
+#include "machine_node.hpp"
+#include "node_unit.hpp"
+#include "signals.hpp"
+#include "system.hpp"
+#include "text.hpp"
+
+namespace cluster::app {
+namespace {
+
+struct SetupCommand {
+  MachineSettings parsed;  // The stored options are missing here, so only `given` is used.
+  std::vector<std::string> given;
+  std::string directory;
+  Enrollment enrollment;
+  std::string token;
+  std::string kind;
+  Duration timeout = std::chrono::seconds(30);
+  bool foreground = false;
+  bool json = false;
+};
+
+// Returns what a node lacks, or "" once it works.
+std::string lack_of_node(const Result<NodeStatus>& status) {
+  if (!status) return status.error().context;
+  if (status->state != NodeState::serving) {
+    return fmt::format("{}: {}{}{}", to_string(status->state), status->reason,
+                       status->advice.empty() ? "" : "; ", status->advice);
+  }
+  return status->agent && !status->agent->is_registered
+             ? "its agent is not registered: " + status->agent->problem
+             : "";
+}
+
+Result<Json> create_first_tokens(const Client& client) {
+  Json tokens = Json::object();
+  for (const JoinTokenOptions& wanted : std::vector<JoinTokenOptions>{
+           {.kind = IdentityKind::master, .uses = 2},
+           {.kind = IdentityKind::agent, .uses = 0},
+           {.kind = IdentityKind::user, .user = "admin", .rights = {"admin"}}}) {
+    const auto made = client.create_join_token(wanted).get();
+    if (!made) return made.error();
+    tokens[std::string(cluster::word_of(wanted.kind))] = made->token;
+  }
+  return tokens;
+}
+
+std::string next_steps(const Json& tokens) {
+  return fmt::format(
+      "\nOn two more machines, so that the cluster survives the loss of a master:\n  sudo cluster "
+      "join --as master {}\n"
+      "On every other machine:\n  sudo cluster join {}\n"
+      "On your own computer, as the administrator:\n  cluster login {}\n\n"
+      "Keep these tokens secret. They expire in 24 hours; `cluster join-tokens create` prints "
+      "more.",
+      tokens.value("master", ""), tokens.value("agent", ""), tokens.value("user", ""));
+}
+
+class MachineSetup {
+ public:
+  MachineSetup(const SetupCommand& command, bool is_master)
+      : command_(command),
+        is_master_(is_master),
+        uses_unit_(!command.foreground && can_install_unit()),
+        directory_(command.directory) {}
+
+  int run() {
+    if (auto checked = check_directory(); !checked) return fail(checked.error());
+    if (auto locked = directory_.begin_change(); !locked) return fail(locked.error());
+    const bool was_unused = directory_.is_unused();
+    if (auto enrolled = enroll(); !enrolled) {
+      // If the key is left, the masters may know it, and the next attempt needs it.
+      if (was_unused && !path_exists(directory_.path() + "/pki/key.pem"))
+        static_cast<void>(directory_.remove());
+      return fail(enrolled.error());
+    }
+    const int code = start();
+    if (has_served_ || !was_unused) return code;
+    const auto undone = leave_cluster(directory_, {.deletes_data = true, .is_forced = true});
+    complain(undone ? "the setup of this machine was undone" : sentence_of(undone.error()));
+    return code;
+  }
+
+ private:
+  // `leave` deletes the whole directory, so it must have nothing else.
+  Result<void> check_directory() const {
+    const std::string& path = directory_.path();
+    if (!directory_.is_unused() && !path_exists(directory_.options_path())) {
+      const auto found = NodeDirectory::inspect(path);
+      if (!command_.enrollment.create || !found || found->is_new)
+        return Error{Errc::already_exists,
+                     path + " is not empty; choose another directory with --dir"};
+      if (command_.enrollment.secrets_key_file.empty()) {
+        return Error{Errc::already_exists, path +
+                                               " has a master's data; to continue a restored "
+                                               "cluster, give its key with --secrets-key FILE"};
+      }
+    }
+    return uses_unit_ ? check_unit_is_free(path) : Result<void>();
+  }
+
+  Result<void> enroll() {
+    const auto stored = directory_.read_options();
+    if (!stored) return stored.error();
+    const auto words = merge_options(*stored, command_.given);
+    auto settings = parse_machine_settings(directory_, words);
+    if (!settings) return std::move(settings).error();
+    settings_ = *std::move(settings);
+
+    is_new_ = !Credentials::exist_in(directory_.path());
+    std::vector<Endpoint> former_masters;
+    if (const auto former = Credentials::open(directory_.path())) {
+      if ((former->identity().kind == IdentityKind::master) != is_master_) {
+        return Error{Errc::already_exists,
+                     fmt::format("this machine is {} already; run `cluster leave` first",
+                                 is_master_ ? "an agent" : "a master")};
+      }
+      former_masters = former->masters();
+      if (auto checked = check_address_change(*stored, *former); !checked) return checked;
+    }
+    auto ready =
+        check_machine_settings(settings_, is_master_, /*checks_ports=*/!directory_.running_node());
+    if (ready && directory_.is_unused()) ready = directory_.write_options(words);
+    if (!ready) return ready;
+
+    const auto credentials = command_.enrollment
+                                 ? Credentials::enroll(directory_.path(), enrollment())
+                                 : Credentials::open(directory_.path());
+    if (!credentials) return credentials.error();
+    identity_ = credentials->identity();
+    endpoint_ = credentials->endpoint();
+    const bool has_new_options = words != merge_options(*stored, {});
+    // A node finds other masters by itself, unless all that it knows are gone.
+    const bool knows_a_master =
+        std::ranges::find_first_of(former_masters, credentials->masters()) != former_masters.end();
+    is_changed_ = has_new_options || !knows_a_master;
+    return has_new_options || !path_exists(directory_.options_path())
+               ? directory_.write_options(words)
+               : Result<void>();
+  }
+
+  // A master that moves unannounced is cut off, which may cost the quorum.
+  Result<void> check_address_change(const std::vector<std::string>& stored,
+                                    const Credentials& credentials) const {
+    const auto former = parse_machine_settings(directory_, stored);
+    if (!is_master_ || !former ||
+        (former->port == settings_.port && former->advertise == settings_.advertise))
+      return {};
+    for (const Endpoint& master : credentials.masters()) {
+      if (master.port == settings_.port &&
+          (settings_.advertise.empty() || master.host == settings_.advertise))
+        return {};
+    }
+    return Error{Errc::failed,
+                 "this changes a master's address; first announce it with `cluster members move " +
+                     credentials.identity().name + " HOST:PORT`"};
+  }
+
+  Enrollment enrollment() const {
+    Enrollment wanted = command_.enrollment;
+    if (!is_master_) return wanted;
+    std::string host = settings_.advertise.empty() ? settings_.listen : settings_.advertise;
+    if (wanted.create && (host.empty() || host == "0.0.0.0" || host == "::")) host = own_address();
+    wanted.advertise = {host, settings_.port};
+    return wanted;
+  }
+
+  int start() {
+    const bool is_running = directory_.running_node().has_value();
+    if (is_running && !has_unit_for(directory_.path())) uses_unit_ = false;
+    if (!is_running) is_changed_ = true;
+    if (uses_unit_) {
+      const auto is_new_unit = start_unit(directory_.path(), /*restart=*/is_changed_);
+      if (!is_new_unit) return fail(is_new_unit.error());
+      is_changed_ |= *is_new_unit;
+    } else if (!is_running) {
+      return run_in_foreground();
+    } else if (is_changed_) {
+      complain("the node is running; restart it to apply the change");
+    }
+    const auto reported = report_when_serving();
+    if (!reported && uses_unit_) print_unit_log();
+    return reported ? 0 : fail(reported.error());
+  }
+
+  int run_in_foreground() {
+    if (!command_.foreground)
+      complain("the node runs in the foreground, because a service needs root and systemd");
+    settings_.daemon.on_open = [this]() -> Result<void> {
+      auto reported = report_when_serving();
+      if (!reported && is_new_) return reported;
+      // A restarted node must keep running: the other masters may be waiting for it.
+      if (!reported) complain(sentence_of(reported.error()));
+      directory_.end_change();
+      return {};
+    };
+    return run_machine(directory_, settings_);
+  }
+
+  Result<void> wait_until_serving(const Client& client) const {
+    const auto deadline = std::chrono::steady_clock::now() + command_.timeout;
+    for (;;) {
+      const auto status = client.with({.timeout = std::chrono::seconds(1)}).node_status().get();
+      const std::string lack = lack_of_node(status);
+      if (lack.empty()) return {};
+      if (is_stop_pending())
+        return Error{Errc::cancelled, "interrupted while the node was starting"};
+      if (!status && uses_unit_ && !is_unit_active())
+        return Error{Errc::failed, "the node has exited"};
+      if ((status && status->state == NodeState::failed) ||
+          std::chrono::steady_clock::now() > deadline) {
+        return Error{Errc::failed, "the node does not serve: " + lack};
+      }
+      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    }
+  }
+
+  Result<void> report_when_serving() {
+    const auto client =
+        CliClient::open(cluster_at(directory_.path()), command_.timeout, /*is_quiet=*/true);
+    if (!client) return client.error();
+    if (auto serving = wait_until_serving(**client); !serving) return serving;
+    const bool is_founder = command_.enrollment.create;
+    const auto tokens =
+        is_founder && is_new_ ? create_first_tokens(**client) : Result<Json>(Json::object());
+    if (!tokens) return tokens.error();
+    has_served_ = true;
+    const std::string kind = is_master_ ? "master" : "agent";
+    if (command_.json) {
+      say(dump_json({{"changed", is_changed_},
+                     {"kind", kind},
+                     {"name", identity_.name},
+                     {"directory", directory_.path()},
+                     {"tokens", *tokens}}));
+      return {};
+    }
+    say(fmt::format("this machine is {} {}{}{}", kind, identity_.name,
+                    is_master_ ? " at " + to_string(endpoint_) : "",
+                    is_changed_ ? "" : "; nothing has changed"));
+    if (is_founder)
+      say(is_new_ ? next_steps(*tokens)
+                  : "`cluster join-tokens create` prints tokens for other machines and users");
+    return {};
+  }
+
+  const SetupCommand& command_;
+  const bool is_master_;
+  bool uses_unit_;
+  MachineDirectory directory_;
+  MachineSettings settings_;
+  IdentityInfo identity_;
+  Endpoint endpoint_;
+  bool is_new_ = false;  // This command has enrolled the machine.
+  bool is_changed_ = false;
+  bool has_served_ = false;
+};
+
+std::optional<IdentityKind> enrolled_kind(const std::string& directory) {
+  const auto credentials = Credentials::open(MachineDirectory(directory).path());
+  if (!credentials) return std::nullopt;
+  return credentials->identity().kind;
+}
+
+int cmd_join(SetupCommand command) {
+  if (command.token.empty() && environment_variable("CLUSTER_JOIN_TOKEN").empty()) {
+    if (const auto kind = enrolled_kind(command.directory)) {
+      return MachineSetup(command, command.kind.empty() ? kind == IdentityKind::master
+                                                        : command.kind == "master")
+          .run();
+    }
+  }
+  if (command.kind.empty()) command.kind = "agent";
+  const auto token = read_join_token(command.token);
+  if (!token) return fail(token.error());
+  if (token->kind == IdentityKind::user)
+    return fail({Errc::invalid_argument, "this token is for a user: use `cluster login`"});
+  // A master gets the cluster's keys, so a mixed-up token must not make one.
+  const std::string_view kind = cluster::word_of(token->kind);
+  if (kind != command.kind) {
+    return fail(
+        {Errc::invalid_argument, fmt::format("this token is for {0}s: join with --as {0}, or get "
+                                             "another from `cluster join-tokens create {1}`",
+                                             kind, command.kind)});
+  }
+  command.enrollment.token = token->text;
+  return MachineSetup(command, token->kind == IdentityKind::master).run();
+}
+
+void add_setup_options(CliCommand command, SetupCommand& options, const std::string& examples) {
+  add_machine_settings(command, options.parsed);
+  command.note_words(options.given);
+  add_machine_directory(command, options.directory);
+  command
+      .option("--host", options.enrollment.hosts,
+              "A further name of this master for its HTTPS certificate; may be repeated")
+      .one_at_a_time();
+  command.flag("--foreground", options.foreground,
+               "Run the node in this process instead of a systemd service");
+  command.duration("--timeout", options.timeout, "How long to wait until the node serves");
+  command.json(options.json);
+  command.footer("Examples:\n" + examples +
+                 "\n"
+                 "For root it installs and starts cluster-node.service; without systemd it runs "
+                 "until SIGTERM.\n"
+                 "Repeat it, also without a token, to change options; the others stay.\n"
+                 "`cluster leave` undoes it.");
+}
+
+}  // namespace
+
+void add_create(CliCommand program) {
+  const auto options = std::make_shared<SetupCommand>();
+  options->enrollment.create = true;
+  const CliCommand command =
+      program.add("create", "Create a secure cluster with this machine as its first master",
+                  [options] { return MachineSetup(*options, /*is_master=*/true).run(); });
+  add_setup_options(
+      command, *options,
+      "  sudo cluster create\n  sudo cluster create --advertise 10.0.0.1 --no-agent\n");
+  command
+      .duration("--certificate-lifetime", options->enrollment.certificate_lifetime,
+                "How long certificates are valid; they are renewed after half of it")
+      .shows_default("90d");
+  command.option("--secrets-key", options->enrollment.secrets_key_file,
+                 "The secrets.key of the cluster that `cluster restore` has put into --dir");
+}
+
+void add_join(CliCommand program) {
+  const auto options = std::make_shared<SetupCommand>();
+  const CliCommand command = program.add("join", "Add this machine to a cluster with a token",
+                                         [options] { return cmd_join(*options); });
+  add_setup_options(
+      command, *options,
+      "  sudo cluster join TOKEN --attribute rack=a7\n  sudo cluster join --as master TOKEN\n");
+  add_join_token_argument(command, options->token);
+  command.option("--as", options->kind, "What this machine becomes; a master also runs tasks")
+      .one_of({"agent", "master"})
+      .shows_default("agent");
+}
+
+}  // namespace cluster::app

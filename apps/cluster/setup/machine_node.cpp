@@ -1,0 +1,178 @@
+#include "machine_node.hpp"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+#include <set>
+#include <tuple>
+
+#include "cluster/credentials.hpp"
+#include "cluster/gateway.hpp"
+#include "system.hpp"
+#include "text.hpp"
+
+namespace cluster::app {
+namespace {
+
+std::string option_name_in(const std::string& word) { return word.substr(0, word.find('=')); }
+
+Result<NodeOptions> machine_node_options(const MachineDirectory& directory,
+                                         const MachineSettings& settings,
+                                         const Credentials& credentials) {
+  NodeOptions node{.directory = directory.path(),
+                   .is_member = credentials.identity().kind == IdentityKind::master,
+                   .service_addresses = settings.agent.service_addresses,
+                   .agent_timeout = settings.agent_timeout};
+  const bool has_ipv6 = std::ranges::any_of(credentials.masters(), [](const Endpoint& master) {
+    return master.host.find(':') != std::string::npos;
+  });
+  std::string host = settings.listen;
+  if (host.empty()) host = has_ipv6 ? "::" : "0.0.0.0";
+  if (!settings.no_agent) {
+    auto agent = agent_options_of(settings.agent);
+    if (!agent) return std::move(agent).error();
+    agent->directory = directory.agent_path();
+    agent->listen = {host, settings.agent_port};
+    agent->advertise.host = settings.advertise;
+    node.agent = *std::move(agent);
+  }
+  if (!node.is_member) return node;
+  auto provider = provider_of(settings.login);
+  if (!provider) return std::move(provider).error();
+  node.listen = {host, settings.port};
+  node.members.voters = settings.voters;
+  node.log.catch_up_bytes_per_second = master_catch_up_rate;
+  node.log.election_timeout = master_election_timeout;
+  node.gateway = mesos_gateway({.listen = {host, settings.http_port},
+                                .tls = credentials.tls(),
+                                .needs_certificate = false,
+                                .oidc = *std::move(provider)});
+  return node;
+}
+
+int cmd_node(const std::string& path) {
+  MachineDirectory directory(path);
+  if (!path_exists(directory.options_path())) {
+    return fail({Errc::not_found, "there is no node in " + directory.path() +
+                                      "; run `cluster create` or `cluster join` first"});
+  }
+  const auto words = directory.read_options();
+  if (!words) return fail(words.error());
+  auto settings = parse_machine_settings(directory, *words);
+  if (!settings) return fail(settings.error());
+  return run_machine(directory, *std::move(settings));
+}
+
+}  // namespace
+
+void add_machine_settings(CliCommand command, MachineSettings& settings) {
+  command.option("--advertise", settings.advertise,
+                 "The address or host name by which others reach this machine; default: detected");
+  command.option("--listen", settings.listen, "The address to listen at; default: all");
+  command.number("--port", settings.port, "The master's port", 1, 65'535).shows_default();
+  command
+      .number("--agent-port", settings.agent_port, "The agent's port; 0: any free one", 0, 65'535)
+      .shows_default();
+  command
+      .number("--http-port", settings.http_port, "The master's port for HTTPS; 0: any free one", 0,
+              65'535)
+      .shows_default();
+  command.flag("--no-agent", settings.no_agent, "Run no tasks on this master");
+  command
+      .number("--voters", settings.voters,
+              "How many masters vote, while others stand by; the same on all masters", 1,
+              masters_max)
+      .shows_default();
+  command.duration("--agent-timeout", settings.agent_timeout,
+                   "How long an agent may be silent before its tasks are given to others",
+                   {.least = agent_timeout_min});
+  add_agent_settings(command, settings.agent);
+  add_login(command, settings.login);
+  add_dns_option(command, settings.daemon.dns);
+  add_log_level(command, settings.daemon.log_level);
+}
+
+Result<MachineSettings> parse_machine_settings(const MachineDirectory& directory,
+                                               std::vector<std::string> words) {
+  MachineSettings settings;
+  const auto parsed = parse_options(std::move(words), [&settings](CliCommand command) {
+    add_machine_settings(command, settings);
+  });
+  if (!parsed)
+    return Error{Errc::invalid_argument, directory.options_path() + ": " + parsed.error().context};
+  return settings;
+}
+
+std::vector<std::string> merge_options(std::vector<std::string> stored,
+                                       const std::vector<std::string>& given) {
+  // The node may run in another working directory.
+  const std::set<std::string> paths{"--csi-plugin",       "--host-path",     "--oidc-ca",
+                                    "--oidc-secret-file", "--registry-auth", "--supervisor"};
+  std::erase_if(stored, [&given](const std::string& word) {
+    return std::ranges::count(given, option_name_in(word), option_name_in) > 0;
+  });
+  for (const std::string& word : given) {
+    const std::string name = option_name_in(word);
+    std::string value = word.substr(name.size() + 1);
+    std::ranges::replace(value, '\n', ' ');  // JSON for --resources may have several lines.
+    if (without_spaces(value).empty()) continue;
+    std::error_code ignored;
+    if (paths.contains(name) && !value.starts_with("unix:"))
+      value = std::filesystem::absolute(value, ignored);
+    stored.push_back(fmt::format("{}={}", name, without_spaces(value)));
+  }
+  std::ranges::stable_sort(stored, {}, option_name_in);
+  return stored;
+}
+
+Result<void> check_machine_settings(const MachineSettings& settings, bool is_master,
+                                    bool checks_ports) {
+  if (settings.no_agent && !is_master)
+    return Error{Errc::invalid_argument, "--no-agent is only for masters"};
+  for (const std::string& host : {settings.advertise, settings.listen}) {
+    if (std::ranges::count(host, ':') != 1 && !host.starts_with('[')) continue;
+    return Error{
+        Errc::invalid_argument,
+        "'" + host +
+            "': write only the address; --port, --agent-port and --http-port set the ports"};
+  }
+  if (const auto agent = agent_options_of(settings.agent); !agent) return agent.error();
+  if (const auto provider = provider_of(settings.login); !provider) return provider.error();
+  if (!checks_ports) return {};
+  for (const auto& [option, port, is_used] :
+       {std::tuple("--port", settings.port, is_master),
+        std::tuple("--http-port", settings.http_port, is_master),
+        std::tuple("--agent-port", settings.agent_port, !settings.no_agent)}) {
+    if (!is_used) continue;
+    const auto free =
+        check_can_listen({settings.listen.empty() ? "0.0.0.0" : settings.listen, port});
+    if (!free)
+      return Error{free.error().code,
+                   fmt::format("{}; change {} or --listen", free.error().context, option)};
+  }
+  return {};
+}
+
+int run_machine(MachineDirectory& directory, MachineSettings settings) {
+  if (auto marked = directory.mark_running(); !marked) return fail(marked.error());
+  const auto credentials = Credentials::open(directory.path());
+  if (!credentials) return fail(credentials.error());
+  auto node = machine_node_options(directory, settings, *credentials);
+  if (!node) return fail(node.error());
+  settings.daemon.security.managed = credentials->tls();
+  return run_daemon(*std::move(node), settings.daemon);
+}
+
+void add_node(CliCommand program) {
+  const auto path = std::make_shared<std::string>();
+  const CliCommand command =
+      program.add("node", "Run the node that `create` or `join` has set up, until SIGTERM",
+                  [path] { return cmd_node(*path); });
+  add_machine_directory(command, *path);
+  command.footer(
+      "Examples:\n  cluster node --dir /var/lib/cluster/node\n\nThis is the command for an init "
+      "system. Its options are in DIR/node.conf.");
+}
+
+}  // namespace cluster::app
