@@ -51,7 +51,7 @@ def problems_of(program: str, command: str, stamps: dict[pathlib.Path, pathlib.P
     path, *others = stamps
     shown = "^(" + "|".join(re.escape(str(file)) for file in stamps) + ")$"
     unit = stamps[path].with_suffix(".cpp")
-    unit.write_text("".join(f'#include "{file}"\n' for file in stamps))
+    unit.write_text("".join(f'#include "{file}"  // NOLINT\n' for file in stamps))
     done = subprocess.run([program, "--quiet", f"--header-filter={shown}", str(unit), "--", "-w", *flags_of(command)],
                           capture_output=True, text=True, check=False)
     unit.unlink()
