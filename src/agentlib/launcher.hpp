@@ -65,7 +65,8 @@ class Launcher {
 
   // See `wire::ResolveImage`. Calls `done` on the node thread, perhaps inside this call.
   using OnDigest = std::function<void(Result<std::string>)>;
-  virtual void resolve_image(const std::string& /*image*/, const TaskId& /*task*/, OnDigest done) {
+  virtual void resolve_image(const std::string& /*image*/, const TaskId& /*task*/,
+                             const Bytes& /*credentials*/, OnDigest done) {
     done(Error{Errc::unsupported, "the agent's launcher knows no digests of images"});
   }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "master/core.hpp"
+#include "master/parts/secrets.hpp"
 #include "registry/state/format.hpp"
 #include "services/changes.hpp"
 #include "wire/monitor_messages.hpp"
@@ -88,7 +89,7 @@ std::vector<ImageResolver::Source> ImageResolver::running_instances(
     const AgentRecord* agent = task == nullptr ? nullptr : state_.find(task->agent);
     if (agent == nullptr || !resolves_images(task->agent, core)) continue;
     if (core.status_of(*task).state != TaskState::running) continue;
-    sources.push_back({.agent = agent->endpoint, .task = instance.task.value()});
+    sources.push_back({.agent = {task->agent, agent->endpoint}, .task = instance.task.value()});
   }
   return sources;
 }
@@ -97,9 +98,10 @@ std::vector<ImageResolver::Source> ImageResolver::running_instances(
 std::vector<ImageResolver::Source> ImageResolver::sources_for(const std::string& service,
                                                               const master::Core& core) const {
   std::vector<Source> sources;
-  const auto add = [&](const Endpoint& agent) {
+  const auto add = [&](const admin::AgentTarget& agent) {
     if (std::ranges::count(sources, agent, &Source::agent) == 0)
-      sources.push_back({.agent = agent});
+      sources.push_back({.agent = agent,
+                         .credentials = master::registry_credentials_for(core.parts(), agent.id)});
   };
   const auto known = services::find_service(state_, service);
   const ServiceVersion* version =
@@ -109,7 +111,7 @@ std::vector<ImageResolver::Source> ImageResolver::sources_for(const std::string&
   }
   for (const auto& [id, agent] : state_.agents()) {
     if (sources.size() == image_sources_max) break;
-    if (resolves_images(id, core)) add(agent.endpoint);
+    if (resolves_images(id, core)) add({id, agent.endpoint});
   }
   return sources;
 }
@@ -140,13 +142,16 @@ void ImageResolver::ask(const std::vector<std::string>& images, const std::vecto
     }
     lookup->done(found);
   };
-  if (!agents_) agents_ = std::make_unique<admin::Client>(host_, std::vector<Endpoint>());
+  if (!agents_)
+    agents_ = std::make_unique<admin::Client>(host_, std::vector{master_.own_endpoint()});
   for (const std::string& image : images) {
     lookup->answers.try_emplace(image);
     for (const Source& source : sources) {
       agents_
-          ->ask_at(source.agent, wire::ResolveImage{.image = image, .task = source.task},
-                   resolve_time_max)
+          ->ask_agent(source.agent,
+                      wire::ResolveImage{
+                          .image = image, .task = source.task, .credentials = source.credentials},
+                      resolve_time_max)
           .then([&host = host_, add = lifeline_.guard(
                                     [lookup, image, count_down](const Result<std::string>& digest) {
                                       lookup->answers[image].push_back(digest);

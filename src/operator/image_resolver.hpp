@@ -1,4 +1,4 @@
-// Finds the digests that versions of services pin. Masters have no credentials for registries, so
+// Finds the digests that versions of services pin. Only agents connect to registries, so
 // the leader asks agents.
 //
 // A deployment waits some seconds for the answers. If there are none, the version is pinned later
@@ -35,8 +35,9 @@ class ImageResolver {
 
  private:
   struct Source {
-    Endpoint agent;
+    admin::AgentTarget agent;
     std::string task{};  // See `wire::ResolveImage`.
+    Bytes credentials{};
   };
   struct Retry {
     Time due{};

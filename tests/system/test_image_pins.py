@@ -39,6 +39,12 @@ class RegistryHandler(http.server.BaseHTTPRequestHandler):
             super().handle()
 
     def do_GET(self):
+        if self.server.login and self.headers.get("Authorization") != "Basic " + self.server.login:
+            self.send_response(401)
+            self.send_header("WWW-Authenticate", 'Basic realm="test"')
+            self.send_header("Content-Length", "0")
+            self.end_headers()
+            return
         found = self.server.contents.get(self.path.rpartition("/")[2])
         kind, body = found or ("text/plain", b"")
         self.send_response(200 if found else 404)
@@ -60,6 +66,7 @@ class Registry(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), RegistryHandler)
         self.image = f"127.0.0.1:{self.server_port}/app:stable"
         self.contents = {"": ("application/json", b"{}")}
+        self.login = ""
         self.answers = threading.Event()
         self.answers.set()
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -106,6 +113,24 @@ class ImagePinsTest(ClusterTest):
 
     def digests(self, name):
         return [row["images"].partition("@")[2] for row in self.cluster.json("versions", name)]
+
+    def test_credentials_come_from_a_secret(self):
+        def set_secret(entry):
+            text = json.dumps({"auths": {self.registry.image.partition("/")[0]: entry}})
+            return self.cluster("secrets", "set", "cluster/registry-auth", input=text)
+
+        digest = self.registry.push("private")
+        self.registry.login = "YWxpY2U6c2VjcmV0"
+        self.assertIn("skopeo login", set_secret({}).stderr)
+        set_secret({"auth": "YWxpY2U6b2xk"})
+        self.addCleanup(self.cluster, "secrets", "remove", "cluster/registry-auth")
+        refused = self.cluster("run", "--image", self.registry.image, "--", "/bin/sleep", "0")
+        self.assertIn("the credentials in the secret cluster/registry-auth", refused.stderr)
+
+        set_secret({"auth": self.registry.login})
+        self.assertNotIn("cannot look up", self.deploy("private", "--wait"))
+        self.expect("private", "private")
+        self.assertEqual(self.digests("private"), [digest])
 
     def test_a_version_keeps_its_image(self):
         one = self.registry.push("one")

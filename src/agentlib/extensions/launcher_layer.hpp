@@ -37,8 +37,9 @@ class LauncherLayer : public Launcher, protected LaunchObserver {
     inner_->set_limits(key, spec, for_tasks);
   }
   void forget(const TaskKey& key) override { inner_->forget(key); }
-  void resolve_image(const std::string& image, const TaskId& task, OnDigest done) override {
-    inner_->resolve_image(image, task, std::move(done));
+  void resolve_image(const std::string& image, const TaskId& task, const Bytes& credentials,
+                     OnDigest done) override {
+    inner_->resolve_image(image, task, credentials, std::move(done));
   }
   std::string isolation() const override { return inner_->isolation(); }
 

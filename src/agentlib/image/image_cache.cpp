@@ -13,6 +13,7 @@
 #include "agentlib/files/unpack.hpp"
 #include "agentlib/image/directory_layer.hpp"
 #include "agentlib/image/registry_version.hpp"
+#include "base/task/registry_secret.hpp"
 
 namespace cluster::agentlib {
 
@@ -68,12 +69,13 @@ ImageCache::ImageCache(ImageCacheOptions options, Logger logger)
   ::chmod(options_.directory.c_str(), 0710);
 }
 
-Result<Image> ImageCache::get(const std::string& text, const PrepareCall& call) {
+Result<Image> ImageCache::get(const std::string& text, const PrepareCall& call,
+                              std::string_view secret) {
   const std::size_t at = text.rfind('@');
   const std::string digest = at == text.npos ? "" : text.substr(at + 1);
-  if (!is_local_image(text) || !is_digest(digest)) return get_named(text, call);
+  if (!is_local_image(text) || !is_digest(digest)) return get_named(text, call, secret);
   if (auto image = records_.load(digest)) return *std::move(image);
-  auto image = get_named(text.substr(0, at), call);
+  auto image = get_named(text.substr(0, at), call, secret);
   if (!image || image->digest == digest) return image;
   // Another agent may still have it.
   return Error{Errc::failed, "the image " + text.substr(0, at) + " has the digest " +
@@ -97,21 +99,24 @@ Result<ImageName> ImageCache::checked_name(const std::string& text) const {
   return name;
 }
 
-Result<std::string> ImageCache::resolve(const std::string& text, const std::stop_token& cancel) {
+Result<std::string> ImageCache::resolve(const std::string& text, const std::stop_token& cancel,
+                                        std::string_view secret) {
   const auto name = checked_name(text);
   if (!name) return name.error();
+  const auto login = registry_login_for(*name, secret, options_.auth_file);
+  if (!login) return login.error();
   if (!name->is_remote()) {
     if (const auto known = records_.find_name(*name); known && known->is_fresh)
       return known->digest;
-    const auto opened = SkopeoImage::open(skopeo_options(*name), *name, cancel);
+    const auto opened = SkopeoImage::open(skopeo_options(*name, *login), *name, cancel);
     return opened ? Result<std::string>((*opened)->digest()) : opened.error();
   }
   const RegistryWait wait{.host = name->host, .silence_max = options_.resolve_time_max};
   auto digest = watch_.run(wait, cancel, [&](const std::stop_token& stop) -> Result<std::string> {
     std::string published = ask_version(
-        *name, {.auth_file = options_.auth_file, .may_lack_tls = may_lack_tls(*name)}, stop);
+        *name, {.auth_file = login->auth_file, .may_lack_tls = may_lack_tls(*name)}, stop);
     if (!published.empty()) return published;
-    return inspect_digest(skopeo_options(*name), *name, stop);
+    return inspect_digest(skopeo_options(*name, *login), *name, stop);
   });
   if (digest) watch_.note(name->host, "");
   return digest;
@@ -130,7 +135,8 @@ Result<std::string> ImageCache::digest_in_use(const std::string& text,
   return Error{Errc::not_found, "the digest of the task's image is not known"};
 }
 
-Result<Image> ImageCache::get_named(const std::string& text, const PrepareCall& call) {
+Result<Image> ImageCache::get_named(const std::string& text, const PrepareCall& call,
+                                    std::string_view secret) {
   auto name = checked_name(text);
   if (!name) return std::move(name).error();
   if (auto known = records_.find_name(*name); known && known->is_fresh) {
@@ -141,17 +147,25 @@ Result<Image> ImageCache::get_named(const std::string& text, const PrepareCall& 
       return *std::move(image);
     }
   }
-  return pulls_.run(to_string(*name), call, [this, name = *name, text](const PrepareCall& pulling) {
-    return pull_or_cached(name, text, pulling);
-  });
+  const auto login = registry_login_for(*name, secret, options_.auth_file);
+  if (!login) return login.error();
+  return pulls_.run(to_string(*name), call,
+                    [this, name = *name, text, login](const PrepareCall& pulling) {
+                      return pull_or_cached(name, text, *login, pulling);
+                    });
 }
 
 Result<Image> ImageCache::pull_or_cached(const ImageName& name, const std::string& shown,
-                                         const PrepareCall& call) {
-  auto pulled = pull(name, shown, call);
+                                         const RegistryLogin& login, const PrepareCall& call) {
+  auto pulled = pull(name, shown, login, call);
   if (pulled) watch_.note(name.host, "");
   if (pulled || pulled.error().code == Errc::cancelled) return pulled;
   Error error = std::move(pulled).error();
+  if (const auto at = error.context.find(login.auth_file);
+      login.memory && at != std::string::npos) {
+    error.context.replace(at, login.auth_file.size(),
+                          std::string("the secret ") + rules::registry_secret);
+  }
   const bool is_rejected = name.is_remote() && error.code == Errc::permission;
   const auto known =
       is_rejected || error.code == Errc::unreachable ? records_.find_name(name) : std::nullopt;
@@ -168,7 +182,7 @@ Result<Image> ImageCache::pull_or_cached(const ImageName& name, const std::strin
 }
 
 Result<Image> ImageCache::pull(const ImageName& name, const std::string& shown,
-                               const PrepareCall& call) {
+                               const RegistryLogin& login, const PrepareCall& call) {
   call.on_progress("pulling " + shown);
   const auto known = records_.find_name(name);
   const bool is_cached = known && records_.is_complete(known->digest);
@@ -180,7 +194,7 @@ Result<Image> ImageCache::pull(const ImageName& name, const std::string& shown,
                     .on_silence = [&own = *progress](const std::string& text) { own.tell(text); }};
   const auto asked = watch_.run(progress->wait, call.cancel, [&](const std::stop_token& stop) {
     return Result<std::string>(ask_version(
-        name, {.auth_file = options_.auth_file, .may_lack_tls = may_lack_tls(name)}, stop));
+        name, {.auth_file = login.auth_file, .may_lack_tls = may_lack_tls(name)}, stop));
   });
   if (!asked) return asked.error();
   const std::string& published = *asked;
@@ -197,7 +211,7 @@ Result<Image> ImageCache::pull(const ImageName& name, const std::string& shown,
   ImageName exact = name;  // The tag may move between the two requests.
   if (!published.empty()) exact.digest = published;
   auto opened = watch_.run(progress->wait, call.cancel, [&](const std::stop_token& stop) {
-    return SkopeoImage::open(skopeo_options(name), exact, stop);
+    return SkopeoImage::open(skopeo_options(name, login), exact, stop);
   });
   if (!opened) return std::move(opened).error();
   const std::shared_ptr<SkopeoImage> source = *std::move(opened);
@@ -329,9 +343,9 @@ Result<void> ImageCache::make_room() {
   return Error{Errc::disk_full, "there is no room for it on the agent's disk"};
 }
 
-SkopeoOptions ImageCache::skopeo_options(const ImageName& name) const {
+SkopeoOptions ImageCache::skopeo_options(const ImageName& name, const RegistryLogin& login) const {
   return {.directory = options_.directory + "/skopeo",
-          .auth_file = options_.auth_file,
+          .auth_file = login.auth_file,
           .may_lack_tls = may_lack_tls(name)};
 }
 

@@ -17,6 +17,7 @@
 #include "agentlib/image/image_name.hpp"
 #include "agentlib/image/image_records.hpp"
 #include "agentlib/image/layer_store.hpp"
+#include "agentlib/image/registry_login.hpp"
 #include "agentlib/image/registry_watch.hpp"
 #include "agentlib/image/skopeo.hpp"
 #include "cluster/logger.hpp"
@@ -48,10 +49,15 @@ class ImageCache final : public ImageStore {
   ImageCache(ImageCacheOptions options, Logger logger);
 
   // Also the name of a local image may end with "@" and a digest.
-  Result<Image> get(const std::string& name, const PrepareCall& call) override;
+  Result<Image> get(const std::string& name, const PrepareCall& call) override {
+    return get(name, call, {});
+  }
+  // `secret` is the value of `rules::registry_secret`, or empty.
+  Result<Image> get(const std::string& name, const PrepareCall& call, std::string_view secret);
 
   // Returns the digest that the name means now, without pulling the image.
-  Result<std::string> resolve(const std::string& name, const std::stop_token& cancel);
+  Result<std::string> resolve(const std::string& name, const std::stop_token& cancel,
+                              std::string_view secret = {});
   // Returns the digest of the cached image with this name, if a task with these layers runs it.
   Result<std::string> digest_in_use(const std::string& name,
                                     const std::vector<std::string>& layers) const;
@@ -69,12 +75,14 @@ class ImageCache final : public ImageStore {
 
   // Fails if the name is wrong, or names a file that tasks may not read.
   Result<ImageName> checked_name(const std::string& text) const;
-  Result<Image> get_named(const std::string& text, const PrepareCall& call);
+  Result<Image> get_named(const std::string& text, const PrepareCall& call,
+                          std::string_view secret);
   Result<Image> pull_or_cached(const ImageName& name, const std::string& shown,
-                               const PrepareCall& call);
+                               const RegistryLogin& login, const PrepareCall& call);
   Result<void> make_room();
-  SkopeoOptions skopeo_options(const ImageName& name) const;
-  Result<Image> pull(const ImageName& name, const std::string& shown, const PrepareCall& call);
+  SkopeoOptions skopeo_options(const ImageName& name, const RegistryLogin& login) const;
+  Result<Image> pull(const ImageName& name, const std::string& shown, const RegistryLogin& login,
+                     const PrepareCall& call);
   Result<void> fetch_layers(const std::shared_ptr<SkopeoImage>& image,
                             const std::vector<LayerBlob>& layers,
                             const std::shared_ptr<PullProgress>& progress,

@@ -167,4 +167,12 @@ std::string find_credentials(std::string_view auth_file, const ImageName& name) 
   return from_base64(text_of(member(hub, "auth"))).value_or(std::string());
 }
 
+std::string encode_credentials(std::string_view credentials, const ImageName& name) {
+  Json file;
+  std::string encoded;
+  append_base64(credentials, encoded);
+  file["auths"][name.host]["auth"] = encoded;
+  return printed(file);
+}
+
 }  // namespace cluster::agentlib

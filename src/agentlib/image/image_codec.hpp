@@ -50,5 +50,7 @@ std::string decode_registry_token(std::string_view json);
 
 // Returns "user:password" for an image from a file that `docker login` writes; empty: none.
 std::string find_credentials(std::string_view auth_file, const ImageName& name);
+// Returns such a file with only these credentials, for the registry of this image.
+std::string encode_credentials(std::string_view credentials, const ImageName& name);
 
 }  // namespace cluster::agentlib

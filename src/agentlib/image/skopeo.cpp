@@ -135,8 +135,8 @@ Result<void> SkopeoImage::read_all(const std::string& auth_file, const std::stop
     Error error = std::move(opened).error();
     if (error.code == Errc::permission) {
       error.context += auth_file.empty()
-                           ? ". Check the name; a private image needs credentials: `cluster agent "
-                             "--registry-auth FILE`"
+                           ? ". Check the name; a private image needs credentials: the secret "
+                             "cluster/registry-auth, or `cluster agent --registry-auth FILE`"
                            : ". Check the name, and the credentials in " + auth_file;
     }
     return error;

@@ -179,7 +179,8 @@ Result<PreparedTask> TaskFiles::prepare(PrepareRequest request, const PrepareCal
   const TaskSettings& settings = request.spec.settings;
   if (has_images(settings)) stages.begin("image");
   PreparedTask prepared{.order = request.order, .images = std::move(request.images)};
-  if (auto got = get_images(settings, prepared.images, call); !got) return std::move(got).error();
+  if (auto got = get_images(settings, request.registry_secret, prepared.images, call); !got)
+    return std::move(got).error();
   if (!request.is_restart && !settings.downloads.empty()) {
     stages.begin("downloads");
     const auto reader = reader_of_downloads(request.spec, prepared.images);
@@ -223,14 +224,14 @@ Result<PreparedTask> TaskFiles::prepare(PrepareRequest request, const PrepareCal
   return prepared;
 }
 
-Result<void> TaskFiles::get_images(const TaskSettings& settings, Images& images,
-                                   const PrepareCall& call) {
+Result<void> TaskFiles::get_images(const TaskSettings& settings, std::string_view registry_secret,
+                                   Images& images, const PrepareCall& call) {
   std::vector<std::string> names{settings.image};
   for (const TaskContainer& container : settings.containers) names.push_back(container.image);
-  ImageStore& store = options_.own_images ? *options_.own_images : images_;
   for (const std::string& name : names) {
     if (name.empty() || images.contains(name)) continue;
-    auto got = store.get(name, call);
+    auto got = options_.own_images ? options_.own_images->get(name, call)
+                                   : images_.get(name, call, registry_secret);
     if (!got) return std::move(got).error();
     images.emplace(name, *std::move(got));
   }
@@ -374,8 +375,9 @@ std::shared_ptr<const void> TaskFiles::hold(const std::string& run, const Launch
 }
 
 Result<std::string> TaskFiles::resolve_image(const std::string& image, const std::string& run,
+                                             std::string_view registry_secret,
                                              const std::stop_token& cancel) {
-  if (run.empty()) return images_.resolve(image, cancel);
+  if (run.empty()) return images_.resolve(image, cancel, registry_secret);
   const auto order = read_order(run);
   if (!order) return Error{Errc::not_found, "the task does not run here"};
   return images_.digest_in_use(image, layers_of_task(run, *order));

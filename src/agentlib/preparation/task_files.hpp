@@ -50,6 +50,7 @@ struct PrepareRequest {
   bool is_restart = false;  // The sandbox has the files of the task's earlier run.
   Images images{};          // The earlier run used these. Others are looked up.
   TaskKey key{};
+  std::string registry_secret{};  // See base/task/registry_secret.hpp.
 };
 
 struct PreparedTask {
@@ -73,12 +74,14 @@ class TaskFiles {
   void make_room();
   // Returns the digest that an image has now, or in the task with the run directory `run`.
   Result<std::string> resolve_image(const std::string& image, const std::string& run,
+                                    std::string_view registry_secret,
                                     const std::stop_token& cancel);
   std::vector<std::string> registry_problems() const { return images_.problems(); }
 
  private:
   // Adds the images that are not known yet.
-  Result<void> get_images(const TaskSettings& settings, Images& images, const PrepareCall& call);
+  Result<void> get_images(const TaskSettings& settings, std::string_view registry_secret,
+                          Images& images, const PrepareCall& call);
   // Gets uploads and results from the masters.
   Result<void> get_inputs(const PrepareRequest& request, const PrepareCall& call);
   // Copies what earlier stages have left.

@@ -16,6 +16,7 @@
 #include "agentlib/process/task_process.hpp"
 #include "agentlib/process/task_result.hpp"
 #include "base/check.hpp"
+#include "base/task/registry_secret.hpp"
 #include "wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
@@ -119,6 +120,10 @@ void ProcessLauncher::begin(const TaskKey& key, Run& run, const Request& request
 
 void ProcessLauncher::prepare(const TaskKey& key, Run& run, const Request& request,
                               PrepareRequest files) {
+  if (const auto known = secrets_.find(key);
+      known != secrets_.end() && known->second.contains(rules::registry_secret)) {
+    files.registry_secret = known->second.at(rules::registry_secret);
+  }
   run.phase = Phase::preparing;
   run.preparation = ++last_preparation_;
   run.preparer = start_worker([this, key, request, id = run.preparation,

@@ -1,8 +1,10 @@
 #include "master/parts/secrets.hpp"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
+#include "base/task/registry_secret.hpp"
 #include "master/parts/activity.hpp"
 #include "master/parts/agents.hpp"
 #include "master/parts/sessions.hpp"
@@ -18,6 +20,16 @@ TaskSettings settings_with_secrets(const Bytes& spec) {
   if (spec.view().find("secrets") == ByteView::npos) return {};
   auto task = wire::decode_task_spec(spec.view());
   return task ? std::move(task->settings) : TaskSettings{};
+}
+
+bool needs_registry_secret(const ClusterState& state, const Bytes& spec) {
+  if (spec.view().find("image") == ByteView::npos ||
+      !state.secrets().contains(rules::registry_secret))
+    return false;
+  const auto task = wire::decode_task_spec(spec.view());
+  const auto has_image = [](const auto& part) { return !part.image.empty(); };
+  return task &&
+         (has_image(task->settings) || std::ranges::any_of(task->settings.containers, has_image));
 }
 
 Result<std::vector<wire::TaskSecret>> open_secrets(const Parts& parts, const AgentId& agent,
@@ -53,12 +65,23 @@ std::string problem_of_secrets(const Parts& parts, const AgentId& agent,
          " is on another machine and its connection is not encrypted; secrets need TLS (--certs)";
 }
 
+Bytes registry_credentials_for(const Parts& parts, const AgentId& agent) {
+  if (!parts.agents.session_of(agent)) return {};
+  TaskSettings settings;
+  settings.secrets = {{.name = rules::registry_secret}};
+  const auto values = open_secrets(parts, agent, settings);
+  return values ? values->front().value : Bytes();
+}
+
 void send_task(Timestamp at, const Parts& parts, const TaskRecord& task, bool is_known,
                Effects& effects) {
   const SessionId session = parts.agents.session_of(task.agent);
   if (!session) return;  // The task is sent when the agent registers.
   const TaskSettings settings = settings_with_secrets(task.spec);
-  if (is_known && settings.secrets.empty()) return;
+  const Bytes credentials = needs_registry_secret(parts.state, task.spec)
+                                ? registry_credentials_for(parts, task.agent)
+                                : Bytes();
+  if (is_known && settings.secrets.empty() && credentials.empty()) return;
   wire::RunTask run{.framework = task.key.framework,
                     .task = task.key.task,
                     .spec = spec_with_claims(parts.state, parts.agents.volumes(), task)};
@@ -78,6 +101,7 @@ void send_task(Timestamp at, const Parts& parts, const TaskRecord& task, bool is
     }
     run.secrets = *std::move(secrets);
   }
+  if (!credentials.empty()) run.secrets.push_back({rules::registry_secret, credentials});
   if (!is_known) parts.activity.on_sent(at, task.key);
   effects.send(session, wire::AgentMessage(std::move(run)));
 }

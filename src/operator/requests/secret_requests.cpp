@@ -1,7 +1,11 @@
 // Requests that set and remove secrets.
+#include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/task/registry_secret.hpp"
 #include "base/task/secret_name.hpp"
+#include "base/text/base64.hpp"
+#include "base/text/json_text.hpp"
 #include "operator/requests/request_kinds.hpp"
 #include "registry/state/access_objects.hpp"
 #include "registry/state/format.hpp"
@@ -20,6 +24,20 @@ bool has_secrets(const Call& call) {
   return false;
 }
 
+// With a credential store, `docker login` writes entries without credentials.
+std::string problem_of_registry_secret(ByteView value) {
+  const auto file = json_from<nlohmann::json>(value);
+  if (file.contains("auths") && file["auths"].is_object()) {
+    for (const auto& entry : file["auths"]) {
+      if (!entry.contains("auth") || !entry["auth"].is_string()) continue;
+      if (from_base64(entry["auth"].get<std::string>()).value_or("").find(':') != std::string::npos)
+        return {};
+    }
+  }
+  return "the value has no credentials for a registry; use the file that `skopeo login --authfile "
+         "FILE REGISTRY` writes";
+}
+
 RequestNeeds needs_for(const Context&, const wire::SetSecretRequest& set) {
   return needs("set secret " + set.name, Right::secrets, registry::object_of_secret(set.name));
 }
@@ -31,6 +49,8 @@ void set_secret(const Call& call, const wire::SetSecretRequest& set) {
     problem = "the value has " + std::to_string(set.value.size()) + " bytes; the most is " +
               std::to_string(rules::secret_size_max);
   }
+  if (problem.empty() && set.name == rules::registry_secret)
+    problem = problem_of_registry_secret(set.value.view());
   if (!call.is_valid(std::move(problem))) return;
   auto value = call.secrets->seal(set.name, set.value.view());
   if (!value) return call.reply(wire::Failure{std::move(value).error()});

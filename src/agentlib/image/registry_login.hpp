@@ -1,0 +1,23 @@
+// Chooses the credentials for one image, and provides them as a file that skopeo can read.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "agentlib/files/owned_file.hpp"
+#include "agentlib/image/image_name.hpp"
+
+namespace cluster::agentlib {
+
+struct RegistryLogin {
+  std::string auth_file{};              // Empty: there are no credentials.
+  std::shared_ptr<OwnedFile> memory{};  // Holds those of the secret, which never reach a disk.
+};
+
+// Prefers `secret` (base/task/registry_secret.hpp) to the agent's file if it has an entry for the
+// image.
+Result<RegistryLogin> registry_login_for(const ImageName&, std::string_view secret,
+                                         const std::string& agents_file);
+
+}  // namespace cluster::agentlib
