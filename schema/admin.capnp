@@ -67,6 +67,7 @@ struct MasterRow {
   id @0 :UInt64;
   endpoint @1 :Spec.Endpoint;
   reachable @2 :Bool;
+  certificate @3 :Spec.CertificateExpiry;
 }
 
 struct MasterStatus {
@@ -86,6 +87,8 @@ struct MasterStatus {
   process @13 :Int64;
   http @14 :Text;                 # Empty: it serves no HTTP.
   missingKeys @15 :List(Text);
+  format @16 :UInt32;
+  isHttps @17 :Bool;
 }
 
 struct AgentRow {
@@ -95,6 +98,8 @@ struct AgentRow {
   tasks @3 :UInt32;
   problems @4 :List(Spec.AgentProblem);
   features @5 :List(Spec.AgentFeature);
+  version @6 :Text;
+  certificate @7 :Spec.CertificateExpiry;
 }
 
 struct FrameworkRow {
@@ -247,6 +252,7 @@ struct ChangeVolume {
   move @2 :UInt64;
   other @3 :Text;
   wait @4 :Int64;
+  otherAgent @5 :Text;
 }
 
 # Snapshots, backups and restores: see src/wire/volume_messages.hpp.
@@ -517,6 +523,7 @@ struct ImagePin {
 struct ResolveImage {
   image @0 :Text;
   task @1 :Text;
+  credentials @2 :Data;
 }
 
 struct Plan {
@@ -524,10 +531,19 @@ struct Plan {
   drain @1 :List(Text);
 }
 
+struct ChangeGuard {
+  key @0 :Text;
+  isUsersKey @1 :Bool;
+  hasRevision @2 :Bool;
+  revision @3 :UInt64;
+}
+
 struct AdminMessage {
   id @0 :UInt64;
+  guard @114 :ChangeGuard;        # Masters ignore it before format 10 of the state.
   token @66 :Text;                # Proves who the sender is, instead of its certificate.
   at @41 :Spec.Endpoint;          # For a node's own socket: the process to ask. Absent: the node.
+  atAgent @115 :Text;              # Not empty: `at` is the endpoint of the agent with this id.
   union {
     none @1 :Void;                # An empty message; never valid.
     getStatus @2 :Void;
@@ -640,6 +656,17 @@ struct AdminMessage {
     deployed @111 :Text;          # JSON: src/wire/service_messages.hpp
     putUploadChunk @112 :PutUploadChunk;
     readTaskInput @113 :ReadTaskInput;  # The response is a logChunk.
+    getAuthority @116 :GetAuthority;
+    addJoinToken @117 :AddJoinToken;
+    removeJoinToken @118 :Text;
+    revokeIdentity @119 :Text;
+    changeAuthority @120 :ChangeAuthority;
+    importAuthority @121 :ImportAuthority;
+    authority @122 :AuthorityAnswer;
+    getBackupSchedule @123 :Void;
+    setBackupSchedule @124 :SetBackupSchedule;
+    removeBackupSchedule @125 :Void;
+    backupSchedule @126 :BackupSchedule;
   }
 }
 
@@ -671,4 +698,112 @@ struct ChangeReservation {
 struct RetryJob {
   job @0 :Text;
   stage @1 :Text;
+}
+
+enum IdentityKind {
+  agent @0;
+  master @1;
+  user @2;
+}
+
+enum RotationStage {
+  none @0;
+  requested @1;
+  trusting @2;
+  reissuing @3;
+}
+
+struct GetAuthority {
+  wantsTokens @0 :Bool;
+  wantsIdentities @1 :Bool;
+}
+
+struct AddJoinToken {
+  hash @0 :Text;
+  kind @1 :IdentityKind;
+  user @2 :Text;
+  rights @3 :List(Text);
+  lifetime @4 :Int64;
+  uses @5 :UInt32;
+}
+
+struct AuthoritySettings {
+  certificateLifetime @0 :Int64;
+  renewalGrace @1 :Int64;
+}
+
+struct ChangeAuthority {
+  settings @0 :AuthoritySettings;
+  rotates @1 :Bool;
+  disconnects @2 :Bool;
+  isForced @3 :Bool;
+  reseals @4 :Bool;
+}
+
+struct ImportAuthority {
+  certificates @0 :Text;
+  key @1 :Text;
+}
+
+struct AuthorityInfo {
+  fingerprint @0 :Text;
+  certificates @1 :Text;
+  expiresAt @2 :Int64;
+  settings @3 :AuthoritySettings;
+  secretsKey @4 :Text;
+  rotations @5 :UInt32;
+  rotation @6 :RotationStage;
+  waitingFor @7 :List(Text);
+}
+
+struct JoinTokenInfo {
+  id @0 :Text;
+  kind @1 :IdentityKind;
+  user @2 :Text;
+  rights @3 :List(Text);
+  expiresAt @4 :Int64;
+  uses @5 :UInt32;
+  used @6 :UInt32;
+  createdBy @7 :Text;
+}
+
+struct IdentityInfo {
+  id @0 :Text;
+  kind @1 :IdentityKind;
+  name @2 :Text;
+  hostname @3 :Text;
+  joinedAt @4 :Int64;
+  expiresAt @5 :Int64;
+  isRevoked @6 :Bool;
+}
+
+struct AuthorityAnswer {
+  authority @0 :AuthorityInfo;
+  tokens @1 :List(JoinTokenInfo);
+  identities @2 :List(IdentityInfo);
+}
+
+struct BackupScheduleOptions {
+  schedule @0 :Text;
+  timeZone @1 :Text;
+  keep @2 :UInt32;
+  credentialsSecret @3 :Text;
+}
+
+struct SetBackupSchedule {
+  place @0 :Text;
+  settings @1 :BackupScheduleOptions;
+}
+
+struct BackupSchedule {
+  place @0 :Text;
+  settings @1 :BackupScheduleOptions;
+  nextAt @2 :Int64;
+  attemptedAt @3 :Int64;
+  problem @4 :Text;
+  writtenAt @5 :Int64;
+  file @6 :Text;
+  bytes @7 :UInt64;
+  master @8 :UInt64;
+  secretsKeys @9 :List(Text);
 }

@@ -4,8 +4,10 @@
 
 #include "wire/access_messages.hpp"
 #include "wire/admin_body.hpp"
+#include "wire/backup_messages.hpp"
 #include "wire/exec_messages.hpp"
 #include "wire/file_messages.hpp"
+#include "wire/identity_messages.hpp"
 #include "wire/input_messages.hpp"
 #include "wire/member_messages.hpp"
 #include "wire/monitor_messages.hpp"
@@ -20,11 +22,13 @@ namespace cluster::wire {
 // Agents answer these; masters answer the others.
 using AgentRequests =
     JoinedTypes<ExecRequests, FileRequests, MonitorRequests, VolumeRequests>::List;
-using MasterRequests = JoinedTypes<TaskRequests, ResourceRequests, AccessRequests, MemberRequests,
-                                   ServiceRequests, ScheduleRequests, InputRequests>::List;
-using AdminAnswers = JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers,
-                                 MemberAnswers, ExecAnswers, FileAnswers, MonitorAnswers,
-                                 VolumeAnswers, ServiceAnswers, ScheduleAnswers>::List;
+using MasterRequests =
+    JoinedTypes<TaskRequests, ResourceRequests, AccessRequests, MemberRequests, ServiceRequests,
+                ScheduleRequests, InputRequests, IdentityRequests, BackupRequests>::List;
+using AdminAnswers =
+    JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers, MemberAnswers,
+                ExecAnswers, FileAnswers, MonitorAnswers, VolumeAnswers, ServiceAnswers,
+                ScheduleAnswers, IdentityAnswers, BackupAnswers>::List;
 
 using AdminBodies = JoinedTypes<AdminAnswers, MasterRequests, AgentRequests>::List;
 

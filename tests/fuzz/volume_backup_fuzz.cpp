@@ -1,5 +1,5 @@
-// link: cluster::backups
-// Manifests, names of backup files, and the stamps of a move.
+// link: cluster::backups cluster_operator
+// Manifests, names of backup files, credentials for S3, and the stamps of a move.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -9,6 +9,7 @@
 #include "backups/catalog.hpp"
 #include "backups/manifest.hpp"
 #include "base/check.hpp"
+#include "operator/backup_schedule.hpp"
 
 using namespace cluster;
 
@@ -22,6 +23,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CLUSTER_CHECK(agentlib::decode_stamps(agentlib::encode_stamps(*stamps)) == stamps,
                   "they are read again");
   }
+  if (const auto variables = operators::parse_s3_credentials(text)) {
+    for (const auto& [name, value] : *variables)
+      CLUSTER_CHECK(name.starts_with("AWS_"), "rclone gets no other variables");
+  }
   const backups::Catalog catalog({{text, 1}}, {"db.0"}, "dump");
   const std::string now = "20260131T020000Z";
   for (const std::string& name : catalog.expired(now, 1, [](const std::string&) { return true; })) {
@@ -34,5 +39,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 std::vector<std::string> fuzz_corpus() {
   return {to_json(backups::Manifest{
               .format = 1, .size = 9, .sha256 = std::string(64, 'a'), .parts = {"db.0"}}),
-          "17 4 1\n18 0 0\n", "db.0-20250131T020000Z.dump"};
+          "17 4 1\n18 0 0\n", "db.0-20250131T020000Z.dump",
+          "AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY=b"};
 }

@@ -33,7 +33,9 @@ constexpr RequestKind request_kind() {
 using RequestKinds = std::span<const RequestKind>;
 RequestKinds access_requests();
 RequestKinds agent_requests();
+RequestKinds backup_requests();
 RequestKinds booking_requests();
+RequestKinds identity_requests();
 RequestKinds input_requests();
 RequestKinds job_requests();
 RequestKinds quota_requests();
@@ -44,9 +46,9 @@ RequestKinds task_requests();
 
 // Returns null if no table has the request.
 inline const RequestKind* find_request_kind(const wire::AdminBody& body) {
-  for (const auto table :
-       {job_requests, task_requests, service_requests, schedule_requests, agent_requests,
-        quota_requests, booking_requests, secret_requests, access_requests, input_requests}) {
+  for (const auto table : {job_requests, task_requests, service_requests, schedule_requests,
+                           agent_requests, quota_requests, booking_requests, backup_requests,
+                           secret_requests, access_requests, identity_requests, input_requests}) {
     for (const RequestKind& kind : table()) {
       if (kind.matches(body)) return &kind;
     }

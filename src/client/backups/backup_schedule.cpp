@@ -1,0 +1,93 @@
+#include "client/backups/backup_schedule.hpp"
+
+#include "client/start.hpp"
+#include "operator/backup_schedule.hpp"
+#include "wire/backup_messages.hpp"
+#include "wire/member_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr Duration backup_poll_interval = std::chrono::milliseconds(200);
+
+// Earlier masters close the connection on these requests. Fails with `unsupported` after `wait`.
+Op<void> await_backup_support(Call call, Duration wait) {
+  const wire::GetStatus request;
+  for (const Time deadline = call.host().now() + wait;;) {
+    const auto status = co_await call.ask<wire::MasterStatus>(request);
+    if (!status) co_return status.error();
+    if (status->format >= operators::format_of_backup_schedules) co_return Result<void>();
+    // A master that has just started has not applied its log yet.
+    const Duration grace = status->leader ? Duration() : call.timeout();
+    if (call.host().now() >= deadline + grace) {
+      if (!status->leader) co_return Error{Errc::no_leader, "no master leads"};
+      co_return Error{Errc::unsupported, wire::format_is_too_old};
+    }
+    const auto slept = co_await call.sleep(backup_poll_interval);
+    if (!slept) co_return slept;
+  }
+}
+
+Op<BackupSchedule> set_backup_schedule_call(Call call, wire::SetBackupScheduleRequest request,
+                                            ChangeOptions options) {
+  const auto supported = co_await await_backup_support(call, call.timeout());
+  if (!supported) co_return supported.error();
+  co_return co_await call.change<BackupSchedule>(request, options);
+}
+
+Op<void> remove_backup_schedule_call(Call call, ChangeOptions options) {
+  const auto supported = co_await await_backup_support(call, call.timeout());
+  if (!supported) co_return supported;
+  const wire::RemoveBackupScheduleRequest request;
+  co_return co_await call.change<void>(request, options);
+}
+
+Op<BackupSchedule> wait_backup_call(Call call, BackupSchedule before) {
+  const wire::GetBackupSchedule request;
+  for (;;) {
+    auto now = co_await call.ask<BackupSchedule>(request);
+    if (!now && now.error().code != Errc::no_leader) co_return now;
+    if (now && now->attempted_at != before.attempted_at && now->attempted_at != WallTime()) {
+      if (!now->problem.empty()) co_return Error{Errc::failed, now->problem};
+      co_return now;
+    }
+    if (now && now->next_at == WallTime()) co_return Error{Errc::failed, "the schedule has ended"};
+    const auto slept = co_await call.sleep(backup_poll_interval);
+    if (!slept) co_return slept.error();
+  }
+}
+
+}  // namespace
+
+Op<BackupSchedule> get_backup_schedule(Call call) {
+  const auto supported = co_await await_backup_support(call, Duration());
+  if (!supported && supported.error().code != Errc::unsupported) co_return supported.error();
+  if (!supported) co_return operators::decode_backup_schedule(nullptr);
+  const wire::GetBackupSchedule request;
+  co_return co_await call.ask<BackupSchedule>(request);
+}
+
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<BackupSchedule> Client::set_backup_schedule(std::string place, BackupScheduleOptions settings,
+                                               ChangeOptions options) const {
+  return calls::start(*this, calls::set_backup_schedule_call,
+                      wire::SetBackupScheduleRequest{std::move(place), std::move(settings)},
+                      std::move(options));
+}
+
+Op<BackupSchedule> Client::backup_schedule() const {
+  return calls::start(*this, calls::get_backup_schedule);
+}
+
+Op<BackupSchedule> Client::wait(BackupSchedule backup) const {
+  return calls::start(*this, calls::wait_backup_call, std::move(backup));
+}
+
+Op<void> Client::remove_backup_schedule(ChangeOptions options) const {
+  return calls::start(*this, calls::remove_backup_schedule_call, std::move(options));
+}
+
+}  // namespace cluster

@@ -1,0 +1,153 @@
+#include "client/backups/stored_backups.hpp"
+
+#include "agentlib/volumes/volume_names.hpp"
+#include "backups/store.hpp"
+#include "client/masters/master_backup.hpp"
+#include "client/masters/stream_file.hpp"
+#include "cluster/text.hpp"
+#include "operator/backup_schedule.hpp"
+#include "registry/key_entries.hpp"
+#include "registry/shared_snapshot.hpp"
+#include "registry/state/command_codec.hpp"
+
+namespace cluster::calls {
+namespace {
+
+struct BackupSinkWriter final : SnapshotWriter {
+  explicit BackupSinkWriter(backups::Sink& to) : sink(to) {}
+  Result<void> write(ByteView data) override {
+    size += data.size();
+    return sink.write(data);
+  }
+
+  backups::Sink& sink;
+  std::uint64_t size = 0;
+};
+
+// The id keeps clusters that share a place, such as a restored copy, from removing each other's
+// files.
+std::string backup_prefix_of(const ScheduledBackup& backup) {
+  return "masters-" + to_hex(backup.cluster);
+}
+
+Result<void> remove_expired_backups(const backups::Store& store, const ScheduledBackup& backup,
+                                    const std::string& newest) {
+  const BackupSchedule& schedule = backup.schedule;
+  if (schedule.settings.keep == 0) return {};
+  const auto files = store.list_backups(schedule.place);
+  if (!files) return files.error();
+  const std::string prefix = backup_prefix_of(backup);
+  const backups::Catalog catalog(*files, {prefix}, "backup");
+  std::vector<std::string> names =
+      catalog.expired(newest, schedule.settings.keep, [&](const std::string& time) {
+        const auto file = files->find(catalog.file_of(prefix, time));
+        return file != files->end() && file->second > 0;
+      });
+  for (std::string& name : catalog.leftovers(newest)) names.push_back(std::move(name));
+  for (const std::string& name : names) {
+    if (auto done = store.remove_backup(backups::place_within(schedule.place, name)); !done)
+      return done;
+  }
+  return {};
+}
+
+Result<void> store_master_backup(const Call& call, const backups::Store& store,
+                                 ScheduledBackup& backup) {
+  BackupSchedule& schedule = backup.schedule;
+  const std::string time = agentlib::time_in_names();
+  schedule.file =
+      backups::place_within(schedule.place, backup_prefix_of(backup) + "-" + time + ".backup");
+  const auto sink = store.create_backup(schedule.file);
+  if (!sink) return sink.error();
+  BackupSinkWriter writer(**sink);
+  const auto head = copy_master_backup(call, backup.master, writer);
+  if (!head) return head.error();
+  Result<void> done = (*sink)->finish();
+  if (done) done = (*sink)->publish();
+  if (!done) return done;
+  schedule.written_at = head->taken_at;
+  schedule.bytes = writer.size;
+  schedule.master = head->member.value();
+  done = remove_expired_backups(store, backup, time);
+  schedule.problem =
+      done ? ""
+           : "the backup is complete, but older ones cannot be removed: " + done.error().context;
+  return {};
+}
+
+// Reads the snapshot at the beginning of a backup.
+class SnapshotInBackup final : public SnapshotReader {
+ public:
+  SnapshotInBackup(replog::BackupReader& backup, std::uint64_t size)
+      : backup_(backup), left_(size) {}
+
+  Result<Bytes> read(std::size_t bytes_max) override {
+    while (rest_.empty() && left_ > 0) {
+      const auto part = backup_.next();
+      if (!part) return part.error();
+      const Bytes* data = std::get_if<Bytes>(&*part);
+      if (data == nullptr) return Error{Errc::corrupt, "the snapshot is incomplete"};
+      rest_ = *data;
+      left_ -= rest_.size();
+    }
+    const std::size_t size = std::min(bytes_max, rest_.size());
+    return std::exchange(rest_, rest_.slice(size, rest_.size() - size)).slice(0, size);
+  }
+
+ private:
+  replog::BackupReader& backup_;
+  std::uint64_t left_;
+  Bytes rest_;
+};
+
+}  // namespace
+
+Op<BackupSchedule> write_scheduled_backup(Call call, ScheduledBackup backup) {
+  constexpr int attempts_max = 5;
+  std::stop_source stop;
+  // This sleep ends only with the call, or with the work.
+  call.until(stop.get_token()).sleep(Duration::max()).then([stop](const Result<void>&) mutable {
+    stop.request_stop();
+  });
+  const backups::Store store(stop.get_token(), backup.s3_variables);
+  const std::function<Result<void>()> work = [&] {
+    return store_master_backup(call, store, backup);
+  };
+  auto done = co_await call.blocking(work);
+  // The master may discard entries meanwhile, and the previous backup may be of the same second.
+  for (int attempt = 1; !done && attempt < attempts_max; ++attempt) {
+    if (done.error().code != Errc::truncated && done.error().code != Errc::already_exists) break;
+    done = co_await call.sleep(std::chrono::seconds(1));
+    if (done) done = co_await call.blocking(work);
+  }
+  stop.request_stop();
+  if (!done) co_return call.ended().value_or(done.error());
+  co_return backup.schedule;
+}
+
+std::optional<std::vector<std::string>> secrets_keys_in_backup(const std::string& path) {
+  const auto file = StreamFileReader::open(path);
+  if (!file) return std::nullopt;
+  replog::BackupReader backup(**file);
+  const auto head = backup.begin();
+  if (!head) return std::nullopt;
+  SnapshotInBackup snapshot(backup, head->snapshot ? head->snapshot->size : 0);
+  auto state = head->snapshot ? registry::restore_shared(snapshot)
+                              : Result<registry::SharedState>(registry::SharedState());
+  if (!state) return std::nullopt;
+  for (auto part = backup.next(); part; part = backup.next()) {
+    if (std::holds_alternative<replog::BackupEnd>(*part))
+      return operators::secrets_keys_of(state->cluster);
+    const auto* entries = std::get_if<std::vector<Entry>>(&*part);
+    if (entries == nullptr) continue;
+    for (const Entry& entry : *entries) {
+      if (registry::marked_key_entry(entry.data)) continue;
+      const auto command = decode_registry_command(entry.data.view());
+      if (!command && command.error().code == Errc::unsupported) return std::nullopt;
+      if (command) static_cast<void>(state->cluster.apply(entry.position, *command));
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace cluster::calls
