@@ -47,7 +47,7 @@ Result<std::optional<Bytes>> Channel::receive(const Message& message) {
   if (std::holds_alternative<Ping>(message)) return Received();
   if (const auto* closed = std::get_if<Closed>(&message)) return closed->why;
   const auto* ack = std::get_if<Ack>(&message);
-  const auto* data = std::get_if<Data>(&message);
+  const auto* data = std::get_if<Segment>(&message);
   if (ack == nullptr && data == nullptr) {
     return Error{Errc::protocol, "the relayed connection is already open"};
   }
@@ -91,7 +91,7 @@ std::vector<Bytes> Channel::take_output() {
     reported_ = received_;
   }
   for (; parts_sent_ < parts_.size(); ++parts_sent_) {
-    Data& data = parts_[parts_sent_];
+    Segment& data = parts_[parts_sent_];
     const std::uint64_t end = data.offset + data.part.size();
     if (end - acknowledged_ > window_size) break;
     reported_ = data.received = received_;

@@ -17,8 +17,8 @@ class Channel {
   // Queues a message, which is not empty. Fails if it is too large or the peer does not read; the
   // connection must then be closed.
   Result<void> send(const Bytes& message);
-  // Takes Data, Ack or Ping, and returns the message that this completes. Fails with the reason of
-  // `Closed`, or with `protocol`.
+  // Takes Segment, Ack or Ping, and returns the message that this completes. Fails with the reason
+  // of `Closed`, or with `protocol`.
   Result<std::optional<Bytes>> receive(const Message&);
   // Call it for each new session: the next output is an Ack and all that is not acknowledged.
   void restart();
@@ -28,7 +28,7 @@ class Channel {
  private:
   Result<void> on_ack(std::uint64_t received);
 
-  std::deque<Data> parts_;      // Not acknowledged.
+  std::deque<Segment> parts_;   // Not acknowledged.
   std::size_t parts_sent_ = 0;  // On the current session.
   std::uint64_t queued_end_ = 0;
   std::uint64_t sent_end_ = 0;  // On any session.

@@ -44,7 +44,7 @@ void HubCore::on_message(Time now, SessionId id, const Bytes& bytes, HubEffects&
     effects.sends.emplace_back(id, bytes);
     if (session.partner) effects.sends.emplace_back(session.partner, bytes);
   } else if (session.partner &&
-             (std::holds_alternative<Data>(message) || std::holds_alternative<Ack>(message))) {
+             (std::holds_alternative<Segment>(message) || std::holds_alternative<Ack>(message))) {
     forwarded_bytes_ += bytes.size();
     effects.sends.emplace_back(session.partner, bytes);
   } else if (const auto* closed = std::get_if<Closed>(&message)) {

@@ -62,14 +62,14 @@ void read_body(ByteReader& in, const Bytes&, Joined& message) {
   message.resumes = in.flag();
 }
 
-void write_body(ByteWriter& out, const Data& message) {
+void write_body(ByteWriter& out, const Segment& message) {
   out.reserve(data_header_max + message.part.size());
   out.number(message.offset);
   out.number(message.received);
   out.byte(message.is_last ? 1 : 0);
   out.text(message.part.view());
 }
-void read_body(ByteReader& in, const Bytes& bytes, Data& message) {
+void read_body(ByteReader& in, const Bytes& bytes, Segment& message) {
   message.offset = in.number();
   message.received = in.number();
   message.is_last = in.flag();

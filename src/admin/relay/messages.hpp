@@ -5,7 +5,7 @@
 //                                         <--------------  Attach
 //                          Joined  --------------------->
 //            <-------------------------------------------  Ack: the connection is open
-//   Data, Ack <------------------------------------------> Data, Ack
+//   Segment, Ack <-------------------------------------->  Segment, Ack
 //
 // A master that does not lead answers Connect with Redirect. `Closed` is final; if a session ends
 // without it, the master is lost, and the client resumes the channel through the next leader.
@@ -46,7 +46,7 @@ struct Joined {
   bool resumes = false;
 };
 // A part of a message of the admin lane.
-struct Data {
+struct Segment {
   std::uint64_t offset = 0;    // In all bytes that the sender has sent on this channel.
   std::uint64_t received = 0;  // As in Ack.
   bool is_last = false;
@@ -62,9 +62,9 @@ struct Closed {
 };
 
 // The index of an alternative is its tag on the wire.
-using Message = std::variant<Connect, Redirect, Attach, Joined, Data, Ack, Ping, Closed>;
+using Message = std::variant<Connect, Redirect, Attach, Joined, Segment, Ack, Ping, Closed>;
 
 Bytes encode(const Message&);
-Result<Message> decode(const Bytes&);  // `Data::part` shares the argument's memory.
+Result<Message> decode(const Bytes&);  // `Segment::part` shares the argument's memory.
 
 }  // namespace cluster::relay

@@ -40,7 +40,7 @@ TEST_CASE("a channel sends one window to a stalled reader, and limits its backlo
   CHECK(channel.take_output().size() == 1);
 
   CHECK_FALSE(channel.receive(Ack{2 * window_size}));
-  CHECK_FALSE(channel.receive(Data{.offset = 1, .is_last = true, .part = Bytes("x")}));
+  CHECK_FALSE(channel.receive(Segment{.offset = 1, .is_last = true, .part = Bytes("x")}));
   CHECK(channel.send(large));
   CHECK_FALSE(channel.send(large));
 }
