@@ -7,7 +7,7 @@ using namespace cluster::c;
 
 namespace {
 
-Result<Security> security_of(const cluster_runtime_options& options) {
+Result<Security> security_of(const cluster_runtime_options& options, cluster_runtime& runtime) {
   const CertificateFiles files{text(options.certificate), text(options.key),
                                text(options.authorities)};
   const bool has_any = !files.chain.empty() || !files.key.empty() || !files.authorities.empty();
@@ -15,11 +15,25 @@ Result<Security> security_of(const cluster_runtime_options& options) {
   if (options.insecure != 0 && has_any) {
     return Error{Errc::invalid_argument, "certificates are named and `insecure` too; choose one"};
   }
+  const bool has_credentials = options.credentials != nullptr;
+  runtime.is_managed = options.managed != 0 || has_credentials;
+  if (runtime.is_managed && (has_any || options.insecure != 0)) {
+    return Error{
+        Errc::invalid_argument,
+        "`managed` and `credentials` replace certificate files and `insecure`; choose one"};
+  }
+  if (has_credentials) {
+    auto credentials = Credentials::open(options.credentials);
+    if (!credentials) return std::move(credentials).error();
+    return Security(runtime.credentials.emplace(*std::move(credentials)).tls());
+  }
+  if (runtime.is_managed) return Security();
   if (options.insecure != 0) return Security(Insecure{});
   if (has_all) return Security(Tls{certificate_files(files)});
   return Error{Errc::invalid_argument,
                has_any ? "name all three of certificate, key and authorities"
                        : "say how connections are secured: name certificate, key and authorities, "
+                         "set `managed` or `credentials` for the cluster's own CA, "
                          "or set `insecure` for plain text"};
 }
 
@@ -74,13 +88,13 @@ int32_t cluster_runtime_open(const cluster_runtime_options* given, cluster_runti
     return refuse(Errc::invalid_argument, "cluster_runtime_options.queue is NULL; open one first");
   }
   if (auto code = refusal_of(options->queue)) return code;
-  auto security = security_of(*options);
+  auto handle = std::make_unique<cluster_runtime>();
+  auto security = security_of(*options, *handle);
   if (!security) return refuse(security.error());
   RuntimeOptions runtime;
   runtime.security = *std::move(security);
   auto opened = open_runtime(std::move(runtime));
   if (!opened) return refuse(opened.error());
-  auto handle = std::make_unique<cluster_runtime>();
   handle->queue = options->queue->queue;
   handle->runtime = &handle->own.emplace(*std::move(opened));
   *out = handle.release();

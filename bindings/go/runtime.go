@@ -21,6 +21,9 @@ type RuntimeOptions struct {
 	Key         string
 	Authorities string
 	Insecure    bool
+	// For a cluster with its own CA, instead of the fields above:
+	Managed     bool   // Takes the certificates of the one node that is opened with an Enrollment.
+	Credentials string // Takes those in this directory, which Login has filled.
 }
 
 // Runtime provides the threads, network and certificates for everything that is opened on it.
@@ -56,7 +59,7 @@ func NewRuntime(options RuntimeOptions) (*Runtime, error) {
 	defer memory.free()
 	err := refusal(C.shim_runtime_open(r.queue, memory.chars(options.Certificate),
 		memory.chars(options.Key), memory.chars(options.Authorities), flag(options.Insecure),
-		&r.runtime))
+		memory.chars(options.Credentials), flag(options.Managed), &r.runtime))
 	if err == nil {
 		r.poll, err = pollable(int(C.cluster_queue_descriptor(r.queue)))
 		if err != nil {

@@ -51,6 +51,7 @@ static inline told shim_queue_open(cluster_queue** out) {
 }
 static inline told shim_runtime_open(cluster_queue* queue, const char* certificate, const char* key,
                                      const char* authorities, int32_t insecure,
+                                     const char* credentials, int32_t managed,
                                      cluster_runtime** out) {
   cluster_runtime_options options = CLUSTER_RUNTIME_OPTIONS_INIT;
   options.queue = queue;
@@ -58,6 +59,8 @@ static inline told shim_runtime_open(cluster_queue* queue, const char* certifica
   options.key = key;
   options.authorities = authorities;
   options.insecure = insecure;
+  options.credentials = credentials;
+  options.managed = managed;
   return tell(cluster_runtime_open(&options, out));
 }
 

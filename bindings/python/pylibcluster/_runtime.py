@@ -4,6 +4,7 @@ from __future__ import annotations
 import asyncio
 import functools
 import itertools
+import os
 import struct
 from types import TracebackType
 from typing import Any, Awaitable, Callable, Coroutine, Generator, Iterator, ParamSpec, Self, TypeVar
@@ -160,12 +161,14 @@ class Runtime:
     """Threads, network and certificates for everything that is opened on it, in one event loop.
 
     Connections need either `certificate`, `key` and `authorities`, which name PEM files and are
-    read again when they change, or `insecure=True` for plain text. Use it with `async with`, or
-    call `close`.
+    read again when they change, or `insecure=True` for plain text. In a cluster with its own CA,
+    `managed=True` takes the certificates of the one node that is opened with an `Enrollment`, and
+    `credentials` those in a directory of `login`. Use it with `async with`, or call `close`.
     """
 
     def __init__(self, *, certificate: str | None = None, key: str | None = None,
-                 authorities: str | None = None, insecure: bool = False) -> None:
+                 authorities: str | None = None, insecure: bool = False, managed: bool = False,
+                 credentials: str | os.PathLike[str] | None = None) -> None:
         self._loop = asyncio.get_running_loop()
         out = ffi.new("cluster_queue**")
         check(lib.cluster_queue_open(ffi.NULL, out))
@@ -177,7 +180,9 @@ class Runtime:
         options.size = ffi.sizeof("cluster_runtime_options")
         options.queue = self._queue
         options.certificate, options.key, options.authorities = names
-        options.insecure = int(insecure)
+        options.insecure, options.managed = int(insecure), int(managed)
+        directory = ffi.NULL if credentials is None else ffi.new("char[]", os.fsencode(credentials))
+        options.credentials = directory
         runtime = ffi.new("cluster_runtime**")
         # In a simulation (pylibcluster.testing), the loop has the machine's runtime.
         self._copy = getattr(self._loop, "simulated_copy", None)

@@ -1,0 +1,47 @@
+"""Certificates from the cluster's own CA, which renew themselves."""
+from __future__ import annotations
+
+import asyncio
+import os
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from pylibcluster._connection import milliseconds
+from pylibcluster._library import Arguments, check, lib
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Enrollment:
+    """How a node on a `Runtime(managed=True)` gets its identity. Set one of `create`, `token` and
+    `adopt`. The directory keeps the identity, so later starts may pass the same options, or none."""
+    create: bool = False  # Creates a CA and a cluster of one master that enforces permissions.
+    #: Joins with a token from `Client.create_join_token`, which decides whether the node is a member.
+    token: str | None = field(default=None, repr=False)
+    adopt: str | None = None  # Takes over the identity in this folder (cert.pem, key.pem, ca.pem).
+    advertise: str | None = None  # Where the others reach this master. None: the node's `listen`.
+    hosts: Sequence[str] = ()  # Further names and addresses for this master's HTTPS certificate.
+    secrets_key_file: str | None = None  # For `create` and `adopt`: the secrets key to copy.
+    certificate_lifetime: float | None = None  # For `create`, in seconds. None: 90 days.
+    timeout: float | None = None  # For joining. None: 8 seconds.
+
+
+def enrollment_options(arguments: Arguments, enrollment: Enrollment) -> Any:
+    options = arguments.struct("cluster_enrollment")
+    options.create = int(enrollment.create)
+    for name in "token", "adopt", "advertise", "secrets_key_file":
+        setattr(options, name, arguments.chars(getattr(enrollment, name)))
+    hosts = [enrollment.hosts] if isinstance(enrollment.hosts, str) else enrollment.hosts
+    options.hosts, options.host_count = arguments.array("char*", len(hosts)), len(hosts)
+    options.hosts[0:len(hosts)] = [arguments.chars(host) for host in hosts]
+    options.certificate_lifetime_ms = milliseconds(enrollment.certificate_lifetime)
+    options.timeout_ms = milliseconds(enrollment.timeout)
+    return options
+
+
+async def login(directory: str | os.PathLike[str], token: str | None = None) -> None:
+    """Stores a user's credentials for `Runtime(credentials=directory)`, or brings them up to date.
+    Call it at each start; only the first needs a `token` of the kind "user". Raises
+    `PermissionDenied` if the token is not valid or the user is revoked."""
+    arguments = Arguments()
+    await asyncio.to_thread(lambda: check(lib.cluster_login(os.fsencode(directory), arguments.chars(token))))
