@@ -49,14 +49,15 @@ foreach(name peercache reel)
   cluster_precompiled(${name} cluster_precompiled_program)
   cluster_cold(${name})
 endforeach()
+cluster_example(deploy cluster::node)
 cluster_example(tasks cluster::agentlib)
 cluster_example(agent_extensions cluster::agentlib)
 cluster_example(agent_launcher cluster::agentlib)
 # Their agents run tasks with the supervisor and look for it in the same folder.
 if(TARGET cluster_supervisor)
-  set_target_properties(reel tasks agent_extensions agent_launcher PROPERTIES
+  set_target_properties(deploy reel tasks agent_extensions agent_launcher PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/apps/cluster)
-  foreach(name reel tasks agent_extensions agent_launcher)
+  foreach(name deploy reel tasks agent_extensions agent_launcher)
     add_dependencies(${name} cluster_supervisor)
   endforeach()
 endif()

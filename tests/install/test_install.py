@@ -12,7 +12,10 @@ import subprocess
 import sys
 import unittest
 
+from deploy_story import check_deploy_example
 from hidden import GO, hide, run, run_hidden, scratch
+from namespaces import why_not
+from tutorial_pages import follow
 
 BUILD, SOURCE, CXX = sys.argv[1:4]
 THIRD_PARTY = re.compile(r"\b(asio|kj|capnp|fmt|nlohmann|CLI|toml)::|\bMDB_|\bSSL_|\bEVP_")
@@ -50,7 +53,18 @@ class Installed(unittest.TestCase):
         run(os.path.join(SOURCE, "tools", "go-proxy"), scratch("proxy"))
         for folder in ("outside", "outside_go"):
             shutil.copytree(os.path.join(SOURCE, "tests", "install", folder), scratch(folder))
+        shutil.copy(os.path.join(SOURCE, "examples", "deploy.cpp"), scratch("outside"))
+        shutil.copytree(os.path.join(SOURCE, "bindings", "go", "examples", "deploy"), scratch("outside_go", "deploy"))
+        shutil.copy(os.path.join(SOURCE, "docs", "tutorial-embedding.md"), scratch())
         hide(BUILD, SOURCE)
+
+    def check_deploys(self, program, *variables):
+        if not self.installed("/cluster-supervisor"):
+            self.skipTest("built without the supervisor")
+        # A program finds the supervisor in the prefix in which it is installed itself.
+        folder = os.path.join(self.prefix, "sbin")
+        os.makedirs(folder, exist_ok=True)
+        check_deploy_example(self, *variables, shutil.copy(program, folder))
 
     def installed(self, ending):
         return sorted(os.path.join(folder, name) for folder, _, names in os.walk(self.prefix)
@@ -71,6 +85,17 @@ class Installed(unittest.TestCase):
         said = run(os.path.join(build, "calls"), scratch("calls"), str(free_port()))
         self.assertIn("coroutine: appended\n", said)
         self.assertIn("several: 3\n", said)
+        self.check_deploys(os.path.join(build, "deploy"))
+
+    def test_the_tutorial_about_embedding_works_as_printed(self):
+        if not self.installed("/cluster-supervisor") or why_not("--mount", "--net"):
+            self.skipTest("needs the supervisor and namespaces")
+        # Its ports are fixed, and its processes end with the namespace.
+        alone = ["timeout", "--signal=KILL", "200", "unshare", "--net", "--pid", "--mount-proc", "--kill-child",
+                 "sh", "-ec", 'ip link set lo up; mount -t tmpfs -o ro none /sys/fs/cgroup; "$@"', "sh"]
+        with open(scratch("tutorial-embedding.md"), encoding="utf-8") as page:
+            follow(self, page.read(), alone, cwd=scratch(),
+                   env=os.environ | {"CMAKE_PREFIX_PATH": self.prefix, "CMAKE_GENERATOR": "Ninja", "CXX": CXX})
 
     def test_pkg_config_finds_the_shared_library_wherever_it_was_installed(self):
         found = self.installed("cluster.pc")
@@ -95,6 +120,8 @@ class Installed(unittest.TestCase):
         address = f"127.0.0.1:{free_port()}"
         self.assertEqual("hello from Go\n", run(scratch("outside_go", "example"), scratch("member"), address,
                                                 env=environment))
+        run(GO, "build", cwd=scratch("outside_go", "deploy"), env=environment)
+        self.check_deploys(scratch("outside_go", "deploy", "deploy"), "LD_LIBRARY_PATH=" + environment["LD_LIBRARY_PATH"])
 
     def test_the_installed_program_runs_a_task_with_the_installed_supervisor(self):
         program = os.path.join(self.prefix, "bin", "cluster")

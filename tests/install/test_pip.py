@@ -14,6 +14,7 @@ import subprocess
 import sys
 import unittest
 
+from deploy_story import check_deploy_example
 from hidden import hide, run, run_hidden, scratch
 
 BUILD, SOURCE = (os.path.realpath(path) for path in sys.argv[1:3])
@@ -64,6 +65,9 @@ class Pip(unittest.TestCase):
     def test_the_demo_runs_by_both_names(self):
         for name in ("pylibcluster.demo", "cluster.demo"):
             self.assertIn("together they count to 2", run(self.python, "-m", name))
+
+    def test_copies_deploy_and_run_tasks_while_their_leader_is_killed(self):
+        check_deploy_example(self, self.python, "-u", scratch("libcluster", "bindings", "python", "examples", "deploy.py"))
 
     def test_the_earlier_name_yields_the_same_objects(self):
         run(self.python, "-c", "import cluster, cluster.testing, pylibcluster, pylibcluster.testing\n"

@@ -17,6 +17,11 @@ add_executable(task task.cpp)
 target_link_libraries(task PRIVATE cluster::agentlib cluster::net)
 target_compile_definitions(task PRIVATE SUPERVISOR="${cluster_SUPERVISOR}")
 
+if(EXISTS ${CMAKE_SOURCE_DIR}/deploy.cpp)  # test_install.py copies it from examples/.
+  add_executable(deploy deploy.cpp)
+  target_link_libraries(deploy PRIVATE cluster::node)
+endif()
+
 # Programs that were written before headers and names changed must still compile. calls.cpp is an example of that time.
 add_executable(old_names old_names.cpp)
 target_link_libraries(old_names PRIVATE cluster::registry)

@@ -1,0 +1,61 @@
+// Three copies of command deploy form a cluster, deploy two versions of a service, scale it, and run
+// a scheduled batch. Idempotency keys apply each step once, so any copy may be killed. Enter ends it.
+// Run it as "deploy 127.0.0.1:7001 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003".
+package main
+
+import (
+	"context"
+	"fmt"
+	"libcluster.internal/cluster"
+	"log"
+	"os"
+)
+
+const webFile = `name = "web"
+kind = "service"
+instances = 2
+shell = "echo serving version $VERSION; exec sleep 600"
+deployment = { healthy_for = "1s" }`
+
+func main() {
+	runtime := must(cluster.NewRuntime(cluster.RuntimeOptions{Insecure: true}))
+	defer runtime.Close()
+	node := must(runtime.OpenNode(cluster.NodeOptions{Directory: "deploy." + os.Args[1], Listen: os.Args[1],
+		Founders: 3, Discovery: os.Args[2], Secret: "of one's own, and secret", Agent: &cluster.AgentOptions{}}))
+	client, ctx := node.Client(), context.Background()
+	defer node.StopAgent(ctx, true) // Without this, the tasks would continue.
+
+	web := must(cluster.ParseJobSpec(webFile))
+	for _, version := range []string{"1", "2"} {
+		web.Stages[0].Command.Environment["VERSION"] = version
+		deployment := must(client.Deploy(ctx, web, once("web-"+version)))
+		role := "follower"
+		if must(node.Status(ctx)).IsLeader {
+			role = "leader"
+		}
+		fmt.Printf("%s: deploying version %d\n", role, deployment.Version)
+		must(client.WaitDeployment(ctx, deployment))
+	}
+	scaled := must(client.Scale(ctx, "web", 5, once("scale")))
+	fmt.Println(must(client.WaitDeployment(ctx, scaled)).Service.Ready, "instances ready")
+
+	report := cluster.JobSpec{Name: "report", Schedule: cluster.ScheduleSettings{Times: "0 2 * * *"},
+		Stages: []cluster.StageSpec{{Command: cluster.Command{Shell: "echo report of $CLUSTER_JOB"}}}}
+	must(client.SetSchedule(ctx, report, once("schedule")))
+	run := must(client.RunSchedule(ctx, "report", once("first run")))
+	logs := must(client.Logs(ctx, run.ID, cluster.LogsOptions{Follow: true}))
+	for logs.Next() {
+		os.Stdout.Write(logs.Value().Data)
+	}
+	fmt.Println(must("done", logs.Err()))
+	fmt.Scanln()
+}
+
+func once(key string) cluster.ChangeOptions { return cluster.ChangeOptions{IdempotencyKey: key} }
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		log.Panic(err)
+	}
+	return value
+}
