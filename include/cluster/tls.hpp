@@ -16,9 +16,11 @@
 // header.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "cluster/result.hpp"
 
@@ -32,6 +34,10 @@ struct Certificates {
   std::string chain;        // Our certificate first, then the intermediate ones.
   std::string key;          // The private key of our certificate; not encrypted.
   std::string authorities;  // The authorities whose certificates we accept.
+  // Peers to refuse, each by a name in its certificate or by the id of its key
+  // (`IdentityInfo::id`).
+  std::vector<std::string> revoked{};
+  std::uint32_t epoch = 0;  // When it rises, all open connections are closed.
 
   friend bool operator==(const Certificates&, const Certificates&) = default;
 };
@@ -45,6 +51,9 @@ class CertificateSource {
   // Returning the same pointer means that nothing has changed. After an error or with an invalid
   // set, the last valid set is used, and a warning is logged.
   virtual Result<std::shared_ptr<const Certificates>> certificates() = 0;
+  // If true, `revoked` and `epoch` also apply to open connections. `certificates` is then called
+  // for each read, and must be cheap.
+  virtual bool revokes_connections() const { return false; }
 };
 
 struct CertificateFiles {

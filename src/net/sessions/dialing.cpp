@@ -4,7 +4,7 @@
 #include <cstring>
 #include <utility>
 
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::net {
 namespace {

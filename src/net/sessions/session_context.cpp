@@ -53,20 +53,21 @@ SessionContext::SessionContext(asio::io_context& io_context, TcpOptions tcp_opti
       forget(std::move(forget_session)),
       lookups(io_context, options.resolver, options.lookups),
       read_buffer(128 * 1024),
-      is_chosen_(!std::holds_alternative<std::monostate>(chosen)),
+      is_chosen_(std::holds_alternative<Insecure>(chosen)),
       ack_timer_(io_context) {
-  const auto* tls = std::get_if<Tls>(&chosen);
-  if (tls == nullptr) return;
+  if (const auto* with = std::get_if<Tls>(&chosen)) use_certificates(with->certificates);
+}
+
+bool SessionContext::use_certificates(const std::shared_ptr<CertificateSource>& source) {
+  if (is_chosen_ || source == nullptr) return !is_chosen_;  // Null chooses nothing.
   // Static objects are destroyed at exit in reverse order. Starting OpenSSL here ensures that a
   // static runtime is destroyed before OpenSSL.
   OpensslUse use;
   // The buffer is larger than a read, because the data may complete a record that began earlier.
   plain_buffer.resize(read_buffer.size() + 32 * 1024);
-  if (tls->certificates == nullptr) {
-    is_chosen_ = false;
-  } else {
-    tls_ = std::make_unique<TlsContexts>(tls->certificates, logger);
-  }
+  tls_ = std::make_unique<TlsContexts>(source, logger);
+  is_chosen_ = true;
+  return true;
 }
 
 Result<std::shared_ptr<TlsContext>> SessionContext::security() {

@@ -84,6 +84,9 @@ class SessionContext {
   // Returns the context for the next connection; null means plain text. Fails if no security was
   // chosen, or there are no certificates.
   Result<std::shared_ptr<TlsContext>> security();
+  bool uses_tls() const { return static_cast<bool>(tls_); }
+  TlsContexts* tls() const { return tls_.get(); }                    // Null: plain text.
+  bool use_certificates(const std::shared_ptr<CertificateSource>&);  // See `Transport`.
 
   // Returns the header of a frame. It is cached, because the same bytes often go to several peers,
   // and the checksum need not be computed again.

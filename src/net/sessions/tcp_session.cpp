@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
 #include "net/unix_socket.hpp"
 
 namespace cluster::net {
@@ -13,6 +13,7 @@ namespace {
 
 // From this many bytes on, data is sent immediately.
 constexpr std::size_t flush_at_once_min = 1 << 20;
+constexpr std::size_t unverified_message_max = 16 << 10;
 
 }  // namespace
 
@@ -230,7 +231,11 @@ void TcpSession::on_preamble(const wire::Preamble& preamble) {
 
   lane_ = static_cast<runtime::Lane>(preamble.lane);
   if (tls_ && is_busy_lane()) tls_->keep_buffers();
-  handler_ = preamble.lane == 0 ? nullptr : context_.find_handler(listener_, lane_);
+  const bool is_unverified = tls_ && tls_->is_enrollment();
+  if (is_unverified) reader_ = wire::FrameReader(unverified_message_max);
+  const bool may_use_lane =
+      preamble.lane != 0 && is_unverified == (lane_ == runtime::Lane::enrollment);
+  handler_ = may_use_lane ? context_.find_handler(listener_, lane_) : nullptr;
   auto reply = wire::encode_preamble({.lane = handler_ == nullptr ? std::uint8_t{0} : preamble.lane,
                                       .side = wire::Side::acceptor});
   queue_.push_raw(ByteView(reply.data(), reply.size()));

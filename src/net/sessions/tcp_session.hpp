@@ -41,6 +41,7 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
   bool send(Bytes message);
   std::size_t queued_bytes() const { return queue_.bytes() + (tls_ ? tls_->unsent().size() : 0); }
   const runtime::PeerIdentity& peer() const;
+  std::string local_host() { return is_local() ? "" : local_endpoint(socket_.get()).host; }
   void close();
   void abandon();  // Ends the session immediately, without calling the handler.
 
@@ -50,6 +51,9 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
   // Returns true if no sent data waits for an acknowledgement. Ends the session if the peer's
   // machine has been silent for too long.
   bool is_acknowledged();
+
+  // Ends the session and returns true if the certificate of its peer has been revoked.
+  bool end_if_revoked();
 
   bool is_of(runtime::ListenerId listener) const { return listener_ == listener; }
   bool is_of(runtime::ListenerId listener, runtime::Lane lane) const {

@@ -33,6 +33,7 @@ Result<void> TcpSession::begin_tls() {
         std::make_unique<TlsStream>(*std::move(security), context_.cipher_spare, std::move(wanted));
   } else {
     tls_ = std::make_unique<TlsStream>(*std::move(security), context_.cipher_spare);
+    tls_->allow_enrollment();
   }
   if (is_busy_lane()) tls_->keep_buffers();
   return {};
@@ -47,6 +48,7 @@ void TcpSession::on_cipher(ByteView cipher) {
     bool was_ready = tls_->is_ready();
     auto received = tls_->receive(std::exchange(cipher, {}), buffer);
     if (!was_ready && tls_->is_ready()) on_secured();
+    if (end_if_revoked()) return;
     has_more = received.has_more;
     if (received.plain_size > 0) on_bytes(ByteView(buffer.data(), received.plain_size));
     if (state_ == State::failing || state_ == State::over) return;
@@ -54,6 +56,15 @@ void TcpSession::on_cipher(ByteView cipher) {
     bool has_words = !was_ready && tls_->is_ready() && !queue_.is_empty();
     if ((has_words || !tls_->unsent().empty()) && !is_blocked_) flush();
   }
+}
+
+bool TcpSession::end_if_revoked() {
+  if (!tls_ || state_ == State::over) return false;
+  const std::string why = context_.tls()->revocation_of(*tls_);
+  if (why.empty()) return false;
+  context_.warn("session closed", peer_, why);
+  fail({Errc::closed, "closed the session with " + to_string(peer_) + ": " + why, Outcome::maybe});
+  return true;
 }
 
 void TcpSession::on_secured() {

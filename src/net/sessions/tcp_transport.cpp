@@ -1,5 +1,6 @@
 #include "net/sessions/tcp_transport.hpp"
 
+#include <openssl/ssl.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -7,7 +8,8 @@
 #include <vector>
 
 #include "base/check.hpp"
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
+#include "net/tls/tls_peer.hpp"
 #include "net/unix_socket.hpp"
 
 namespace cluster::net {
@@ -19,7 +21,9 @@ TcpTransport::TcpTransport(asio::io_context& io, const Logger& logger, const Sec
           [this](runtime::ListenerId listener, runtime::Lane lane) {
             return find_handler(listener, lane);
           },
-          [this](runtime::SessionId id) { sessions_.erase(id); }) {}
+          [this](runtime::SessionId id) { sessions_.erase(id); }) {
+  watch_revocations();
+}
 
 TcpTransport::~TcpTransport() {
   context_.flush_now();
@@ -97,6 +101,46 @@ const runtime::PeerIdentity& TcpTransport::peer(runtime::SessionId id) const {
   static const runtime::PeerIdentity nobody;
   auto found = sessions_.find(id);
   return found == sessions_.end() ? nobody : found->second->peer();
+}
+
+std::shared_ptr<CertificateSource> TcpTransport::certificate_source() const {
+  return uses_tls() ? context_.tls()->source() : nullptr;
+}
+
+bool TcpTransport::use_certificates(const std::shared_ptr<CertificateSource>& source) {
+  if (!context_.use_certificates(source)) return false;
+  watch_revocations();
+  return true;
+}
+
+// Each read checks its own session. This finds the peers that only listen.
+void TcpTransport::watch_revocations() {
+  if (!uses_tls() || !certificate_source()->revokes_connections()) return;
+  revocation_timer_.expires_after(std::chrono::milliseconds(500));
+  revocation_timer_.async_wait(lifeline_.guard([this](const asio::error_code& failure) {
+    if (failure) return;
+    watch_revocations();
+    const auto current = context_.security();
+    if (!current || std::exchange(checked_, *current) == *current) return;
+    const auto all = sessions_;
+    for (const auto& [id, session] : all) session->end_if_revoked();
+  }));
+}
+
+std::optional<CertificateExpiry> TcpTransport::certificate_expiry(WallTime now) {
+  const auto source = certificate_source();
+  return source ? expiry_.read(*source, now) : std::nullopt;
+}
+
+std::vector<std::string> TcpTransport::own_names() {
+  const auto security = context_.security();
+  X509* own = security && *security ? SSL_CTX_get0_certificate((*security)->get()) : nullptr;
+  return own == nullptr ? std::vector<std::string>() : identity_of(own).names;
+}
+
+std::string TcpTransport::local_host(runtime::SessionId id) const {
+  auto found = sessions_.find(id);
+  return found == sessions_.end() ? std::string() : found->second->local_host();
 }
 
 bool TcpTransport::send(runtime::SessionId id, Bytes message) {

@@ -7,6 +7,8 @@
 #include <unordered_map>
 
 #include "net/sessions/tcp_session.hpp"
+#include "net/tls/expiry_reader.hpp"
+#include "runtime/host.hpp"
 
 namespace cluster::net {
 
@@ -24,6 +26,12 @@ class TcpTransport final : public runtime::Transport {
   runtime::SessionId dial(const Endpoint&, runtime::Lane, runtime::SessionHandler&,
                           NodeId member) override;
   const runtime::PeerIdentity& peer(runtime::SessionId) const override;
+  bool uses_tls() const override { return context_.uses_tls(); }
+  std::shared_ptr<CertificateSource> certificate_source() const override;
+  bool use_certificates(const std::shared_ptr<CertificateSource>&) override;
+  std::optional<CertificateExpiry> certificate_expiry(WallTime now) override;
+  std::vector<std::string> own_names() override;
+  std::string local_host(runtime::SessionId) const override;
   bool send(runtime::SessionId, Bytes message) override;
   std::size_t queued_bytes(runtime::SessionId) const override;
   void close(runtime::SessionId) override;
@@ -49,11 +57,16 @@ class TcpTransport final : public runtime::Transport {
   void wait_acceptable(const std::shared_ptr<Listener>&);
   void accept_some(const std::shared_ptr<Listener>&);
   void pause_accepting(const std::shared_ptr<Listener>&, const std::string& why);
+  void watch_revocations();
   template <class Predicate>
   void close_sessions(Predicate);
   runtime::SessionId next_session() { return runtime::SessionId{++session_last_}; }
 
   SessionContext context_;
+  asio::steady_timer revocation_timer_{context_.io};
+  ExpiryReader expiry_;
+  runtime::Lifeline lifeline_;
+  std::shared_ptr<TlsContext> checked_;  // All sessions have been checked against it.
   std::map<runtime::ListenerId, std::shared_ptr<Listener>> listeners_;
   std::unordered_map<runtime::SessionId, std::shared_ptr<TcpSession>> sessions_;
   std::uint64_t listener_last_ = 0;

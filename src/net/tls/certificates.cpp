@@ -9,6 +9,7 @@
 #include <ctime>
 
 #include "net/tls/openssl.hpp"
+#include "net/tls/signing.hpp"
 #include "net/tls/tls_context.hpp"
 #include "net/tls/tls_peer.hpp"
 
@@ -137,9 +138,39 @@ std::string common_name_of(const X509_NAME* name) {
   return text;
 }
 
+Result<CertificatePointer> sign_certificate(const KeyAndCertificate& authority,
+                                            const CertificateRequest& request, EVP_PKEY* key) {
+  auto issuer_pem = open_pem(authority.certificate);
+  auto issuer = read_certificate(issuer_pem.get());
+  auto key_pem = open_pem(authority.key);
+  auto issuer_key = read_key(key_pem.get());
+  if (!issuer || !issuer_key || X509_check_private_key(issuer.get(), issuer_key.get()) != 1) {
+    ERR_clear_error();
+    return Error{Errc::invalid_argument, "the authority's key and certificate do not fit together"};
+  }
+  auto names = alternative_names(request);
+  if (!names) return std::move(names).error();
+  auto made = begin_certificate(request.common_name, request.validity, key);
+  if (!made) return std::move(made).error();
+  X509* raw = made->get();
+  const char* uses = request.serves ? "serverAuth,clientAuth" : "clientAuth";
+  bool is_signed = X509_set_issuer_name(raw, X509_get_subject_name(issuer.get())) == 1 &&
+                   add_extension(raw, issuer.get(), NID_basic_constraints, "critical,CA:FALSE") &&
+                   add_extension(raw, issuer.get(), NID_key_usage, "critical,digitalSignature") &&
+                   add_extension(raw, issuer.get(), NID_ext_key_usage, uses) &&
+                   add_extension(raw, issuer.get(), NID_subject_key_identifier, "hash") &&
+                   add_extension(raw, issuer.get(), NID_authority_key_identifier, "keyid:always") &&
+                   add_extension(raw, issuer.get(), NID_subject_alt_name, *names) &&
+                   X509_sign(raw, issuer_key.get(), EVP_sha256()) > 0;
+  if (!is_signed) return failed("cannot issue a certificate for '" + request.common_name + "'");
+  return made;
+}
+
 }  // namespace
 
 Result<KeyAndCertificate> make_authority(const std::string& common_name, Validity validity) {
+  const OpensslUse use;
+  if (!use) return Error{Errc::closed, "this process is exiting"};
   KeyPointer key(EVP_EC_gen("P-256"));
   if (!key) return failed("cannot make a key");
   auto made = begin_certificate(common_name, validity, key.get());
@@ -156,35 +187,32 @@ Result<KeyAndCertificate> make_authority(const std::string& common_name, Validit
 
 Result<KeyAndCertificate> issue(const KeyAndCertificate& authority,
                                 const CertificateRequest& request) {
-  auto issuer_pem = open_pem(authority.certificate);
-  auto issuer = read_certificate(issuer_pem.get());
-  auto key_pem = open_pem(authority.key);
-  auto issuer_key = read_key(key_pem.get());
-  if (!issuer || !issuer_key || X509_check_private_key(issuer.get(), issuer_key.get()) != 1) {
-    ERR_clear_error();
-    return Error{Errc::invalid_argument, "the authority's key and certificate do not fit together"};
-  }
-  auto names = alternative_names(request);
-  if (!names) return std::move(names).error();
   KeyPointer key(EVP_EC_gen("P-256"));
   if (!key) return failed("cannot make a key");
-  auto made = begin_certificate(request.common_name, request.validity, key.get());
+  auto made = sign_certificate(authority, request, key.get());
   if (!made) return std::move(made).error();
-  X509* raw = made->get();
-  const char* uses = request.serves ? "serverAuth,clientAuth" : "clientAuth";
-  bool is_signed = X509_set_issuer_name(raw, X509_get_subject_name(issuer.get())) == 1 &&
-                   add_extension(raw, issuer.get(), NID_basic_constraints, "critical,CA:FALSE") &&
-                   add_extension(raw, issuer.get(), NID_key_usage, "critical,digitalSignature") &&
-                   add_extension(raw, issuer.get(), NID_ext_key_usage, uses) &&
-                   add_extension(raw, issuer.get(), NID_subject_key_identifier, "hash") &&
-                   add_extension(raw, issuer.get(), NID_authority_key_identifier, "keyid:always") &&
-                   add_extension(raw, issuer.get(), NID_subject_alt_name, *names) &&
-                   X509_sign(raw, issuer_key.get(), EVP_sha256()) > 0;
-  if (!is_signed) return failed("cannot issue a certificate for '" + request.common_name + "'");
-  return to_pem(raw, key.get());
+  return to_pem(made->get(), key.get());
+}
+
+Result<std::string> certify(const KeyAndCertificate& authority, const CertificateRequest& request,
+                            const std::string& holder) {
+  const OpensslUse use;
+  if (!use) return Error{Errc::closed, "this process is exiting"};
+  const auto shown = read_certificate(open_pem(holder).get());
+  EVP_PKEY* key = shown ? X509_get0_pubkey(shown.get()) : nullptr;
+  if (key == nullptr) return failed("cannot read the public key");
+  auto made = sign_certificate(authority, request, key);
+  if (!made) return std::move(made).error();
+  return pem_of(made->get());
+}
+
+bool is_certifiable_host(const std::string& host) {
+  return is_plain_name(host) && (host.find(':') == std::string::npos || is_address(host));
 }
 
 Result<CertificateFacts> describe_certificate(const std::string& pem) {
+  const OpensslUse use;
+  if (!use) return Error{Errc::closed, "this process is exiting"};
   auto text = open_pem(pem);
   auto certificate = read_certificate(text.get());
   ERR_clear_error();
@@ -201,6 +229,8 @@ Result<CertificateFacts> describe_certificate(const std::string& pem) {
 }
 
 Result<void> check_certificates(const Certificates& certificates) {
+  const OpensslUse use;
+  if (!use) return Error{Errc::closed, "this process is exiting"};
   auto made = TlsContext::make(certificates);
   if (!made) return std::move(made).error();
   return {};

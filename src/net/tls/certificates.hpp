@@ -37,6 +37,12 @@ Result<KeyAndCertificate> make_authority(const std::string& common_name, Validit
 // invalid.
 Result<KeyAndCertificate> issue(const KeyAndCertificate& authority, const CertificateRequest&);
 
+// Like `issue`, for the public key of `holder`, which is any certificate.
+Result<std::string> certify(const KeyAndCertificate& authority, const CertificateRequest&,
+                            const std::string& holder);
+
+bool is_certifiable_host(const std::string& host);  // True if `CertificateRequest` accepts it.
+
 struct CertificateFacts {
   std::string common_name;
   std::string issuer;  // The issuer's common name.

@@ -67,7 +67,7 @@ std::string to_der(ByteView signature) {
   return der;
 }
 
-const EVP_MD* digest_of(std::string_view algorithm) {
+const EVP_MD* hash_algorithm_of(std::string_view algorithm) {
   if (algorithm.ends_with("256")) return EVP_sha256();
   if (algorithm.ends_with("384")) return EVP_sha384();
   return algorithm.ends_with("512") ? EVP_sha512() : nullptr;
@@ -119,7 +119,7 @@ Result<PublicKey> PublicKey::elliptic(std::string_view curve, ByteView x, ByteVi
 
 bool PublicKey::verify(std::string_view algorithm, ByteView data, ByteView signature) const {
   OpensslUse use;
-  const EVP_MD* digest = digest_of(algorithm);
+  const EVP_MD* digest = hash_algorithm_of(algorithm);
   if (!use || digest == nullptr || algorithm.size() != 5) return false;
   const bool is_elliptic = impl_->coordinate_size != 0;
   const bool is_pss = algorithm.starts_with("PS");

@@ -78,6 +78,7 @@ void set_protocol(SSL_CTX* context) {
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_CLIENT | SSL_SESS_CACHE_NO_INTERNAL);
   SSL_CTX_set_session_id_context(context, id_context, sizeof id_context);
   SSL_CTX_sess_set_new_cb(context, TlsStream::on_new_session);
+  SSL_CTX_set_client_hello_cb(context, TlsStream::on_client_hello, nullptr);
   SSL_CTX_set_num_tickets(context, 1);
 }
 
@@ -92,7 +93,7 @@ Result<std::shared_ptr<TlsContext>> TlsContext::make(const Certificates& certifi
         use_authorities(context.get(), certificates.authorities)}) {
     if (!outcome) return outcome.error();
   }
-  return std::shared_ptr<TlsContext>(new TlsContext(std::move(context)));
+  return std::shared_ptr<TlsContext>(new TlsContext(std::move(context), certificates));
 }
 
 SslSessionPointer TlsContext::find_session(const std::string& place) const {
@@ -134,6 +135,12 @@ Result<std::shared_ptr<TlsContext>> TlsContexts::current() {
                     outcome.error().context);
   }
   return good_;
+}
+
+std::string TlsContexts::revocation_of(const TlsStream& stream) {
+  if (!source_->revokes_connections()) return {};
+  const OpensslUse use;
+  return use && current() ? stream.revocation_in(*good_) : "";
 }
 
 Result<void> TlsContexts::refresh() {

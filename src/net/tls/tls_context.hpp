@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "cluster/logger.hpp"
@@ -12,6 +13,8 @@
 #include "net/tls/openssl.hpp"
 
 namespace cluster::net {
+
+class TlsStream;
 
 // A connection keeps the context that it began with. Sessions for resumption belong to the context
 // too, so that new certificates are always verified.
@@ -27,14 +30,22 @@ class TlsContext {
   SslSessionPointer find_session(const std::string& place) const;
   void remember_session(const std::string& place, SslSessionPointer);
 
+  bool is_revoked(const std::string& name_or_key) const { return revoked_.contains(name_or_key); }
+  std::uint32_t epoch() const { return epoch_; }
+
   std::string describe() const;  // Returns the names in our certificate, and when it expires.
   // Returns an empty string while our own certificate is valid.
   std::string problem_of_own() const;
 
  private:
-  explicit TlsContext(SslContextPointer context) : context_(std::move(context)) {}
+  TlsContext(SslContextPointer context, const Certificates& certificates)
+      : context_(std::move(context)),
+        revoked_(certificates.revoked.begin(), certificates.revoked.end()),
+        epoch_(certificates.epoch) {}
 
   SslContextPointer context_;
+  std::set<std::string> revoked_;
+  std::uint32_t epoch_;
   std::map<std::string, SslSessionPointer> sessions_;
 };
 
@@ -46,6 +57,10 @@ class TlsContexts {
   // Returns the current context. If the source's certificates are invalid, that is the last valid
   // one.
   Result<std::shared_ptr<TlsContext>> current();
+  const std::shared_ptr<CertificateSource>& source() const { return source_; }
+
+  // Returns why an open connection must end now; "" if it may continue.
+  std::string revocation_of(const TlsStream&);
 
  private:
   Result<void> refresh();

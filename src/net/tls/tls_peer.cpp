@@ -52,6 +52,15 @@ bool is_of_host(X509* certificate, const std::string& host) {
                          nullptr) == 1;
 }
 
+bool names_agent_id(const runtime::PeerIdentity& identity) {
+  constexpr ByteView prefix = "cluster:agent:agent-";
+  constexpr std::size_t digits = 16;
+  if (identity.names.empty()) return false;
+  const std::string& name = identity.names.front();
+  return name.starts_with(prefix) && name.size() == prefix.size() + digits &&
+         name.find_first_not_of("0123456789abcdef", prefix.size()) == std::string::npos;
+}
+
 }  // namespace
 
 std::string dns_name_of(const std::string& host) {
@@ -90,7 +99,11 @@ std::string problem_with(X509* certificate, const WantedPeer& wanted) {
     return shown + ", not of " + std::string(member_prefix) + std::to_string(wanted.member.value());
   }
   if (!identity.members.empty()) return {};
-  if (wanted.lane != runtime::Lane::admin) return shown + ", and not of a member of the cluster";
+  const bool may_be_agent =
+      wanted.lane == runtime::Lane::admin || wanted.lane == runtime::Lane::agent_admin;
+  if (!may_be_agent) return shown + ", and not of a member of the cluster";
+  // On this lane, the dialer compares the agent's id with the certificate.
+  if (wanted.lane == runtime::Lane::agent_admin && names_agent_id(identity)) return {};
   if (is_of_host(certificate, wanted.endpoint.host)) return {};
   return shown + ", not of a member or of the host '" + wanted.endpoint.host + "'";
 }
@@ -128,6 +141,7 @@ std::string describe_alert(int alert) {
   switch (alert) {
     case TLS1_AD_UNKNOWN_CA: return "it does not know the authority of our certificate";
     case SSL_AD_CERTIFICATE_EXPIRED: return "it says that our certificate has expired";
+    case SSL_AD_CERTIFICATE_REVOKED: return "it says that our certificate is revoked";
     case SSL_AD_BAD_CERTIFICATE: return "our certificate is not of whom it wanted to reach";
     case SSL_AD_UNSUPPORTED_CERTIFICATE:
       return "it says that our certificate is not made for this end of a connection";

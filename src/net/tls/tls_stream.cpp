@@ -8,12 +8,26 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "net/tls/signing.hpp"
 
 namespace cluster::net {
 namespace {
 
 constexpr std::size_t record_size_max = 16 * 1024;
 constexpr std::size_t batch_size = 256 * 1024;  // The amount to encrypt before it is sent.
+
+// A list of one protocol for ALPN (RFC 7301), which begins with its length.
+constexpr unsigned char enrollment_protocol[] = "\016cluster-enroll";
+constexpr unsigned enrollment_protocol_size = sizeof enrollment_protocol - 1;
+
+std::string revocation_by(const TlsContext& context, const std::string& key,
+                          const std::vector<std::string>& names) {
+  const auto is_revoked = [&](const std::string& name) {
+    return name.starts_with("cluster:") && context.is_revoked(name);
+  };
+  const bool is_rejected = context.is_revoked(key) || std::ranges::any_of(names, is_revoked);
+  return is_rejected ? "its certificate is revoked" : "";
+}
 
 // Returns the next record of the queue: in place if possible, otherwise copied together.
 ByteView next_record(SendQueue& queue, std::array<char, record_size_max>& buffer) {
@@ -95,6 +109,9 @@ TlsStream::TlsStream(std::shared_ptr<TlsContext> context, std::string& spare, Wa
       ssl_(SSL_new(context_->get())) {
   begin();
   SSL_set_connect_state(ssl_.get());
+  is_enrollment_ = wanted_->lane == runtime::Lane::enrollment;
+  if (is_enrollment_)
+    SSL_set_alpn_protos(ssl_.get(), enrollment_protocol, enrollment_protocol_size);
   const std::string name = dns_name_of(wanted_->endpoint.host);
   if (!name.empty()) SSL_set_tlsext_host_name(ssl_.get(), name.c_str());
   if (auto session = context_->find_session(place_)) SSL_set_session(ssl_.get(), session.get());
@@ -165,6 +182,11 @@ bool TlsStream::shake_hands(Received& received) {
     is_ready_ = true;
     return true;
   }
+  if (certificate != nullptr && is_enrollment_) {
+    peer_.unverified = pem_of(certificate);
+    is_ready_ = true;
+    return true;
+  }
   std::string problem =
       certificate == nullptr ? "it showed no certificate" : problem_of_peer(certificate);
   if (!problem.empty()) {
@@ -173,11 +195,19 @@ bool TlsStream::shake_hands(Received& received) {
     return false;
   }
   peer_ = identity_of(certificate);
+  peer_key_ = fingerprint_of(certificate).substr(0, key_id_size);
   is_ready_ = true;
   return true;
 }
 
+std::string TlsStream::revocation_in(const TlsContext& current) const {
+  if (&current == context_.get()) return {};  // The handshake checks this one.
+  if (current.epoch() > context_->epoch()) return "the CA was replaced; connect again";
+  return revocation_by(current, peer_key_, peer_.names);
+}
+
 std::string TlsStream::problem_of_peer(X509* certificate) const {
+  if (SSL_get_verify_result(ssl_.get()) != X509_V_OK) return "its certificate was not verified";
   std::string problem = problem_of_time(certificate);
   if (problem.empty() && wanted_) problem = problem_with(certificate, *wanted_);
   return problem;
@@ -245,16 +275,44 @@ void TlsStream::sent(std::size_t bytes) {
   std::string().swap(unsent_);
 }
 
+int TlsStream::on_client_hello(SSL* ssl, int*, void*) {
+  auto& stream = *static_cast<TlsStream*>(SSL_get_app_data(ssl));
+  constexpr std::size_t length_size = 2;
+  const unsigned char* list = nullptr;
+  std::size_t size = 0;
+  if (stream.allows_enrollment_ &&
+      SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_application_layer_protocol_negotiation, &list,
+                                &size) == 1 &&
+      size == length_size + enrollment_protocol_size &&
+      std::memcmp(list + length_size, enrollment_protocol, enrollment_protocol_size) == 0) {
+    stream.is_enrollment_ = true;
+    // Resumption skips verification, so this session must never be resumed on another lane.
+    SSL_set_session_id_context(ssl, enrollment_protocol, enrollment_protocol_size);
+    SSL_set_options(ssl, SSL_OP_NO_TICKET);
+    SSL_set_num_tickets(ssl, 0);
+  }
+  return SSL_CLIENT_HELLO_SUCCESS;
+}
+
 int TlsStream::on_verify(int is_good, X509_STORE_CTX* check) {
   auto* ssl =
       static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
   auto& stream = *static_cast<TlsStream*>(SSL_get_app_data(ssl));
   X509* certificate = X509_STORE_CTX_get_current_cert(check);
+  if (stream.is_enrollment_) return 1;
   if (is_good != 1) {
     stream.refusal_ = describe_verification(X509_STORE_CTX_get_error(check), certificate);
     return 0;
   }
-  if (X509_STORE_CTX_get_error_depth(check) > 0 || !stream.wanted_) return 1;
+  if (X509_STORE_CTX_get_error_depth(check) > 0) return 1;
+  stream.refusal_ =
+      revocation_by(*stream.context_, fingerprint_of(certificate).substr(0, key_id_size),
+                    identity_of(certificate).names);
+  if (!stream.refusal_.empty()) {
+    X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
+    return 0;
+  }
+  if (!stream.wanted_) return 1;
   stream.refusal_ = problem_with(certificate, *stream.wanted_);
   if (stream.refusal_.empty()) return 1;
   X509_STORE_CTX_set_error(check, X509_V_ERR_HOSTNAME_MISMATCH);
@@ -264,7 +322,7 @@ int TlsStream::on_verify(int is_good, X509_STORE_CTX* check) {
 // Returning 1 takes ownership of the session.
 int TlsStream::on_new_session(SSL* ssl, SSL_SESSION* session) {
   auto& stream = *static_cast<TlsStream*>(SSL_get_app_data(ssl));
-  if (!stream.wanted_) return 0;
+  if (!stream.wanted_ || stream.is_enrollment_) return 0;
   stream.context_->remember_session(stream.place_, SslSessionPointer(session));
   return 1;
 }

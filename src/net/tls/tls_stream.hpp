@@ -45,6 +45,13 @@ class TlsStream {
   bool is_resumed() const { return SSL_session_reused(ssl_.get()) == 1; }
   const runtime::PeerIdentity& peer() const { return peer_; }
 
+  // Lets the dialer ask for a handshake in which certificates are not verified.
+  void allow_enrollment() { allows_enrollment_ = true; }
+  // True for such a handshake. The connection must carry nothing but the enrollment lane.
+  bool is_enrollment() const { return is_enrollment_; }
+  // Returns why this context rejects the peer; "" if it does not.
+  std::string revocation_in(const TlsContext&) const;
+
   // Encrypts queued data, up to one batch, in records that are as large as possible.
   Result<void> encrypt(SendQueue&);
   void end();              // Tells the peer that no more data follows.
@@ -54,6 +61,7 @@ class TlsStream {
   void sent(std::size_t bytes);  // Removes the first `bytes` of `unsent`.
 
   // OpenSSL's callbacks.
+  static int on_client_hello(SSL*, int* alert, void*);
   static int on_verify(int is_good, X509_STORE_CTX*);
   static int on_new_session(SSL*, SSL_SESSION*);
 
@@ -76,6 +84,9 @@ class TlsStream {
   std::size_t sent_ = 0;  // How much of `unsent_` has been sent.
   std::string refusal_;   // Why the peer's certificate was refused.
   runtime::PeerIdentity peer_;
+  std::string peer_key_;  // The id of its key.
+  bool allows_enrollment_ = false;
+  bool is_enrollment_ = false;
   bool is_ready_ = false;
   bool is_over_ = false;
 };
