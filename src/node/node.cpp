@@ -13,7 +13,7 @@ namespace {
 
 Result<void> check_options(NodeOptions& options) {
   auto wrong = [](std::string what) { return Error{Errc::invalid_argument, std::move(what)}; };
-  if (!options.is_member && !options.agent) {
+  if (!options.is_member && !options.agent && !options.enrollment) {
     return wrong("a node is a member, an agent or both; this is neither");
   }
   if (options.directory.empty() && options.agent) options.directory = options.agent->directory;

@@ -34,6 +34,9 @@ void append(Metrics& all, Metrics more) {
 }  // namespace
 
 Result<void> Node::Impl::open(Runtime& runtime) {
+  auto identity = node::EnrolledNode::open(outer, options);
+  if (!identity) return std::move(identity).error();
+  enrolled = *std::move(identity);
   runtime::run_on_node(outer, [this] { alarm = outer.make_alarm([this] { look_after_waits(); }); });
   if (options.is_member) {
     if (options.gateway) {
@@ -45,6 +48,10 @@ Result<void> Node::Impl::open(Runtime& runtime) {
     if (auto opened = open_agent(runtime); !opened) return opened;
   }
   if (options.opens_socket) open_socket();
+  if (!enrolled) return {};
+  if (auto fits = agent ? enrolled->on_agent(agent->id()) : Result<void>(); !fits) return fits;
+  runtime::run_on_node(outer,
+                       [this] { enrolled->watch([this](const Error& why) { on_revoked(why); }); });
   return {};
 }
 
@@ -60,7 +67,8 @@ Result<void> Node::Impl::open_member() {
   const bool is_told = !log.members.empty() || !log.join.empty() || outer.disks() != nullptr;
   if (!options.formation && is_told) return open_log(log);
 
-  auto begun = Forming::start(*inner, std::move(log), options.formation);
+  auto begun = Forming::start(*inner, std::move(log), options.formation,
+                              {.advertise = enrolled ? enrolled->advertised() : Endpoint()});
   if (!begun) return std::move(begun).error();
   if (begun->status().stage == FormingStatus::Stage::formed) {
     auto ready = begun->finish().get();
@@ -111,6 +119,7 @@ Result<void> Node::Impl::open_log(const LogOptions& log) {
     auto keys = net::open_secret_keys(options.secrets_key_file, options.is_secrets_key_optional);
     if (!keys) return std::move(keys).error();
     member.secrets = *std::move(keys);
+    member.secrets_key_file = options.secrets_key_file;
   }
   member.keeper = keeper_options();
   if (options.gateway) {
@@ -124,9 +133,15 @@ Result<void> Node::Impl::open_log(const LogOptions& log) {
   (*started)->on_failed([this](const Error& error) { fail(error); });
   runtime::run_on_node(outer, [&] {
     master = *std::move(started);
-    if (options.gateway) options.gateway->serve(master->parts());
+    if (enrolled) enrolled->on_master(own_endpoint(master->endpoint()));
+    if (options.gateway) {
+      gateway::MasterParts parts = master->parts();
+      parts.runtime_host = &outer;
+      options.gateway->serve(parts);
+    }
     forming.reset();
     if (socket) socket->forward_to({own_endpoint(master->endpoint())});
+    if (backend != nullptr) backend->add_master(own_endpoint(master->endpoint()));
     if (!late) return;
     registry::MarkedLog marked(master->log());
     std::exchange(late, nullptr)->open(marked);
@@ -139,7 +154,7 @@ Result<void> Node::Impl::open_log(const LogOptions& log) {
 std::optional<MemberKeeperOptions> Node::Impl::keeper_options() const {
   auto note = outer.disks() == nullptr ? forming::read_note(options.directory) : forming::Note{};
   const bool was_formed = note && (*note || !note->secret.empty());
-  if (!options.formation && !was_formed) return std::nullopt;
+  if (!options.formation && !was_formed && !enrolled) return std::nullopt;
   MemberKeeperOptions keeper{.policy = options.members, .secret = {}};
   if (note) keeper.secret = note->secret;
   const auto* expect = std::get_if<Formation::Expect>(&options.formation.way);
@@ -149,6 +164,7 @@ std::optional<MemberKeeperOptions> Node::Impl::keeper_options() const {
 
 Result<void> Node::Impl::open_agent(Runtime& runtime) {
   AgentOptions with = *options.agent;
+  if (with.version.empty()) with.version = options.version;
   if (with.directory.empty()) with.directory = options.directory + "/agent";
   if (options.is_member) {
     const Endpoint own = master ? master->endpoint() : options.listen;
@@ -179,6 +195,11 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
   }
   runtime::run_on_node(outer, [&] {
     agent = std::make_shared<Agent>(*std::move(started));
+    if (!options.is_member) {
+      with.masters = AgentParts::masters(*agent);
+      follow_masters(with.masters);
+      AgentParts::on_masters(*agent, [this](const auto& masters) { follow_masters(masters); });
+    }
     if (has_services) {
       const auto attribute = [&with](const char* name) {
         const auto found = with.attributes.find(name);
@@ -200,6 +221,15 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
     if (options.agent_gateway) options.agent_gateway->serve(*agent, with);
   });
   return {};
+}
+
+// A node that is no member learns of new masters through its agent.
+void Node::Impl::follow_masters(const std::vector<Endpoint>& masters) {
+  if (is_closed || masters.empty()) return;
+  options.agent->masters = masters;
+  if (services) services->set_masters(masters);
+  if (socket) socket->set_masters(masters);
+  if (backend != nullptr) backend->set_masters(masters);
 }
 
 Result<std::optional<proxy::AddressBlock>> Node::Impl::service_block() const {
@@ -273,6 +303,7 @@ void Node::Impl::close() {
     static_cast<void>(socket.release());
     static_cast<void>(alarm.release());
     static_cast<void>(late.release());
+    static_cast<void>(enrolled.release());
     runtime::leave_to_parent(std::move(options.gateway));
     runtime::leave_to_parent(std::move(options.agent_gateway));
     if (forming) static_cast<void>(new Forming(*std::move(forming)));
@@ -281,6 +312,8 @@ void Node::Impl::close() {
   bool was_opening = false;
   runtime::run_on_node(outer, [&] {
     is_closed = true;
+    backend = nullptr;
+    if (connection) connection->close();
     look_after_waits();
     alarm.reset();
     socket.reset();
@@ -293,6 +326,7 @@ void Node::Impl::close() {
   std::unique_ptr<MasterNode> last_master;
   std::shared_ptr<Agent> last_agent;
   runtime::run_on_node(outer, [&] {
+    enrolled.reset();
     last_master = std::move(master);
     last_agent = std::move(agent);
   });
@@ -385,6 +419,16 @@ void Node::Impl::fail(const Error& error) {
       [weak = weak_from_this(), observer = std::exchange(on_failed, nullptr), error] {
         if (!weak.expired()) observer(error);
       });
+}
+
+// The masters have declared a revoked agent gone and replace its tasks, so these must end.
+void Node::Impl::on_revoked(const Error& why) {
+  if (is_closed) return;
+  if (options.is_member) return fail(why);
+  has_ended_tasks = true;
+  agent->stop(true).then([weak = weak_from_this(), why](const Result<void>&) {
+    if (auto impl = weak.lock()) impl->outer.post([impl, why] { impl->fail(why); });
+  });
 }
 
 // A learner that has joined can become a voter, so it counts too.

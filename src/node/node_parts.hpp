@@ -7,9 +7,11 @@
 #include <optional>
 #include <vector>
 
+#include "client/network_backend.hpp"
 #include "cluster/node.hpp"
 #include "node/admin_socket.hpp"
 #include "node/deferred_log.hpp"
+#include "node/enrolled_node.hpp"
 #include "node/master_node.hpp"
 #include "proxy/service_proxy.hpp"
 #include "registry/driver.hpp"
@@ -34,6 +36,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   std::optional<MemberKeeperOptions> keeper_options() const;
   Result<void> open_agent(Runtime&);
   Result<std::optional<proxy::AddressBlock>> service_block() const;
+  void follow_masters(const std::vector<Endpoint>&);
   void open_socket();
   void hand_over();
   void close();
@@ -51,6 +54,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   void on_formed(Result<LogOptions>);
   void give_up(const Error&);  // This node will never become a member.
   void fail(const Error&);
+  void on_revoked(const Error&);
   bool is_last() const;
   void leave(Promise<void>, Time deadline);
   void leave_members(std::shared_ptr<Promise<void>>, Time deadline);
@@ -62,6 +66,8 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   std::optional<Runtime> inner;  // The runtime of the node's own parts; none once it is closed.
   std::unique_ptr<registry::RegistryDriver> state;  // Must outlive the log.
   std::optional<Registry> registry;
+  std::unique_ptr<node::EnrolledNode>
+      enrolled;  // Null if the cluster does not manage its certificates.
   std::mutex closing;
 
   // These are used only on the node thread.
@@ -73,6 +79,10 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   std::unique_ptr<proxy::ServiceProxy> services;  // Leads the agent's tasks to services.
   bool has_ended_tasks = false;                   // Nobody needs the services here any more.
   std::unique_ptr<node::AdminSocket> socket;
+  // These three are made by the first `Node::client`.
+  std::shared_ptr<Client> client;
+  std::shared_ptr<calls::Connection> connection;
+  calls::NetworkBackend* backend = nullptr;  // Null once `connection` is closed.
   bool is_closed = false;
   bool is_leaving = false;
   bool has_left = false;

@@ -7,9 +7,12 @@
 
 #include "base/metrics/metrics.hpp"
 #include "operator/access.hpp"
+#include "operator/authority_checks.hpp"
 #include "operator/queries/state_metrics.hpp"
 #include "operator/queries/visible_counts.hpp"
 #include "operator/requests/requests.hpp"
+#include "pki/authority/documents.hpp"
+#include "pki/signer.hpp"
 #include "registry/service/key_service.hpp"
 #include "registry/state/access_control.hpp"
 
@@ -48,6 +51,10 @@ std::vector<std::string> missing_keys_of(const ClusterState& state, SecretBox* b
   for (const auto& [name, secret] : state.secrets()) {
     if (!tried.insert(secret.value.key).second) continue;
     if (box == nullptr || !box->open(name, secret.value)) missing.push_back(secret.value.key);
+  }
+  for (const pki::SealedKey& sealed : pki::signing_keys_of(state)) {
+    if (tried.insert(sealed.key).second && !pki::open_key(box, sealed))
+      missing.push_back(sealed.key);
   }
   return missing;
 }
@@ -123,9 +130,12 @@ void Service::handle(Request request, Reply reply) {
           master::Timestamp at, master::Core* core, master::Effects& effects) mutable {
         if (!core || !requests_) return reply(wire::AdminRedirect{parts_.master.leader()});
         const Caller sender = request.caller;
-        const auto admitted =
-            admit(request, parts_.master.identify(request.caller), parts_.registry.state());
+        const auto caller = parts_.master.identify(sender);
+        if (caller && requests_->replay(request, *caller, reply)) return;
+        const auto admitted = admit(request, caller, parts_.registry.state());
         if (!admitted) return refuse(request, admitted.error(), reply);
+        if (auto fits = check_own_certificates(host_, request.body); !fits)
+          return reply(wire::Failure{fits.error()});
         if (images_.is_needed(request.body)) {
           request.caller = sender;  // The request is admitted again after the wait.
           return images_.resolve(request.body, *core,
@@ -234,7 +244,9 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
                             .members = {},
                             .version = options_.version,
                             .process = options_.process,
-                            .http = http_};
+                            .http = http_,
+                            .format = state.format()};
+  status.is_https = is_https_;
   if (knows_rights && registry::AccessControl(state).allows(*caller, Right::view, {})) {
     status.missing_keys = missing_keys_of(state, std::to_address(parts_.secrets));
   }
@@ -243,7 +255,8 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
   for (const Peer& member : members) {
     status.members.push_back({.id = member.id,
                               .endpoint = member.endpoint,
-                              .reachable = peers_.is_reachable(member.id)});
+                              .reachable = peers_.is_reachable(member.id),
+                              .certificate = peers_.certificate_of(member.id)});
   }
   return status;
 }

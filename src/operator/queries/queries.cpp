@@ -7,6 +7,7 @@
 
 #include "base/task/spec_rules.hpp"
 #include "operator/queries/agents_of_view.hpp"
+#include "operator/queries/authority_query.hpp"
 #include "operator/queries/offer_holders.hpp"
 #include "operator/queries/role_queries.hpp"
 #include "operator/queries/schedule_queries.hpp"
@@ -140,7 +141,7 @@ wire::AuditRows audit_rows(const View& view, const wire::GetAudit& request, cons
   wire::AuditRows response;
   for (std::size_t i = trail.size() - std::min<std::size_t>(trail.size(), request.limit);
        i < trail.size(); ++i) {
-    response.rows.push_back(trail[i]);
+    response.rows.emplace_back(trail[i]).receipt.reset();
   }
   return response;
 }
@@ -240,6 +241,7 @@ constexpr std::array query_kinds = {
     query_kind<wire::PlanRequest, plan_of>(),
     query_kind<wire::GetSchedules, schedule_rows>("list schedules"),
     query_kind<wire::GetSecrets, secret_rows>("list secrets", Right::secrets),
+    query_kind<wire::GetAuthority, authority_answer>(),
     query_kind<wire::GetAccess, access_rows>(),
     query_kind<wire::GetAudit, audit_rows>()};
 

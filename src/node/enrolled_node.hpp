@@ -1,0 +1,42 @@
+// Connects a node to the identity in its directory (cluster/enrollment.hpp).
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "cluster/node.hpp"
+#include "runtime/host.hpp"
+
+namespace cluster::pki {
+class Holder;
+}
+
+namespace cluster::node {
+
+class EnrolledNode {
+ public:
+  // Enrolls if the options say so, secures the host, and completes the options. Returns null for a
+  // node without such an identity. It blocks, so it must not run on the node thread.
+  static Result<std::unique_ptr<EnrolledNode>> open(runtime::Host&, NodeOptions&);
+  EnrolledNode(runtime::Host&, std::shared_ptr<pki::Holder>);
+
+  Endpoint advertised() const;
+  void on_master(const Endpoint& own);
+  Result<void> on_agent(const AgentId&);
+
+  // Logs failed renewals, and reports a revocation once. Call it on the node thread, and then
+  // destroy this object there.
+  void watch(std::function<void(const Error&)> on_revoked);
+
+ private:
+  void check();
+
+  runtime::Host& host_;
+  std::shared_ptr<pki::Holder> holder_;
+  std::function<void(const Error&)> on_revoked_;
+  Time warn_at_ = time_never;
+  std::unique_ptr<runtime::Alarm> alarm_;
+};
+
+}  // namespace cluster::node
