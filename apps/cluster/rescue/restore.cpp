@@ -86,7 +86,9 @@ int cmd_restore(const RestoreOptions& options) {
       "%s is the only member, %llu, of the NEW cluster %s.\n"
       "  it has: everything before position %s of cluster %s\n\n"
       "%s\n"
-      "Do not start masters of the old cluster again: agents and clients would use them.\n",
+      "Do not start masters of the old cluster again: agents and clients would use them.\n"
+      "If `cluster create` made the old cluster, start this one with\n"
+      "`cluster create --dir DIR --secrets-key FILE` instead, and let the others join.\n",
       options.directory.c_str(), static_cast<unsigned long long>(restored->identity.member.value()),
       to_hex(restored->identity.cluster).c_str(), number(restored->from.end).c_str(),
       to_hex(restored->from.cluster).c_str(), how_to_start(options.directory).c_str());
