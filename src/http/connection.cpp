@@ -89,6 +89,7 @@ void Connection::on_cipher(ByteView cipher) {
   }
   for (bool has_more = true; has_more && !is_over_;) {
     auto received = tls_->receive(std::exchange(cipher, {}), context_.plain_buffer);
+    if (!context_.tls->revocation_of(*tls_).empty()) return finish();
     has_more = received.has_more;
     if (received.plain_size > 0) {
       on_plain(ByteView(context_.plain_buffer.data(), received.plain_size));
@@ -169,9 +170,9 @@ void Connection::on_input_end() {
   is_input_over_ = true;
   reader_.end();
   for (const auto& exchange : exchanges_) pass_body(*exchange);
-  const bool has_stream =
-      std::ranges::any_of(exchanges_, [](const auto& one) { return one->is_stream; });
-  if (has_stream || is_parting_ || (exchanges_.empty() && queue_.is_empty())) return finish();
+  const bool is_watched = std::ranges::any_of(
+      exchanges_, [](const auto& one) { return one->is_stream || one->on_closed; });
+  if (is_watched || is_parting_ || (exchanges_.empty() && queue_.is_empty())) return finish();
 }
 
 void Connection::respond(const std::shared_ptr<Exchange>& exchange, const HttpResponse& response) {
@@ -182,6 +183,7 @@ void Connection::respond(const std::shared_ptr<Exchange>& exchange, const HttpRe
     exchange->keeps_alive = false;
   }
   exchange->text = response_text(response, *exchange);
+  exchange->on_closed = {};
   exchange->is_complete = true;
   lose_body(*exchange);
   send_responses();
@@ -236,6 +238,11 @@ void Connection::watch(const std::shared_ptr<Exchange>& exchange, std::function<
   if (exchange->is_complete) return;
   if (is_over_) return observer();
   exchange->on_closed = std::move(observer);
+  if (is_input_over_) finish();
+}
+
+void Connection::abort_stream() {
+  if (!is_over_) finish();
 }
 
 void Connection::drop_slow(const std::shared_ptr<Exchange>& exchange) {
@@ -370,6 +377,7 @@ void Connection::begin_parting() {
 
 void Connection::check(Time now) {
   if (is_over_) return;
+  if (tls_ && !context_.tls->revocation_of(*tls_).empty()) return finish();
   if (is_parting_) {
     if (active_ + parting_max <= now) finish();
   } else if (is_blocked_ && progress_ + context_.limits.stalled_max <= now) {

@@ -83,6 +83,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void add_chunks(const std::shared_ptr<Exchange>&, const SharedChunks&);
   void end_stream(const std::shared_ptr<Exchange>&);
   void watch(const std::shared_ptr<Exchange>&, std::function<void()> observer);
+  void abort_stream();
   void drop_slow(const std::shared_ptr<Exchange>&);
   void read_body(const std::shared_ptr<Exchange>&, std::function<void(HttpPart)> take);
   // Calls `f` after the next attempt to send what is queued, or now if there is nothing to send.

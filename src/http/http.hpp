@@ -91,6 +91,8 @@ class HttpStream {
       std::function<void()> on_sent = [] {});
   // Ends the response and the connection once everything is sent.
   virtual void close() = 0;
+  // Closes the connection at once, so that the client sees that the response is incomplete.
+  virtual void abort() = 0;
   // `observer` is called once, on the server's thread, as soon as the client is gone; soon if it is
   // gone already. It is not called after `close`.
   virtual void on_closed(std::function<void()> observer) = 0;
@@ -103,13 +105,16 @@ class HttpStream {
   virtual void call_after_sending(std::function<void()>) = 0;
 };
 
-// The way to respond to one request: exactly one of its functions is called, once, at any time. If
-// none is called before it is destroyed, the client gets status 500.
+// The way to respond to one request: either `respond` or `stream` is called, once, at any time. If
+// neither is called before it is destroyed, the client gets status 500.
 class HttpReply {
  public:
   virtual ~HttpReply() = default;
   virtual void respond(HttpResponse response) = 0;
   virtual std::shared_ptr<HttpStream> stream(HttpResponse head) = 0;  // The head has no body.
+  // Like `HttpStream::on_closed`, but from now until the response is complete. A client that closes
+  // only its sending side then counts as gone.
+  virtual void on_closed(std::function<void()> observer) = 0;
 };
 
 using HttpHandler = std::function<void(HttpRequest request, std::shared_ptr<HttpReply> reply)>;

@@ -28,6 +28,9 @@ struct Way {
   void run(F f) const {
     run(std::move(f), [] {});
   }
+  void watch(const std::function<void()>& observer) const {
+    run([observer](Connection& open, const auto& its) { open.watch(its, observer); }, observer);
+  }
 };
 
 class Stream final : public HttpStream {
@@ -53,11 +56,12 @@ class Stream final : public HttpStream {
     way_.run([](Connection& open, const auto& its) { open.end_stream(its); });
   }
 
-  void on_closed(std::function<void()> observer) override {
-    way_.run(
-        [observer](Connection& open, const auto& its) { open.watch(its, std::move(observer)); },
-        observer);
+  void abort() override {
+    way_.exchange->is_closed = true;
+    way_.run([](Connection& open, const auto&) { open.abort_stream(); });
   }
+
+  void on_closed(std::function<void()> observer) override { way_.watch(observer); }
 
   std::size_t waiting_bytes() const override { return way_.exchange->waiting; }
 
@@ -110,6 +114,8 @@ class Reply final : public HttpReply {
     });
     return std::make_shared<Stream>(way_);
   }
+
+  void on_closed(std::function<void()> observer) override { way_.watch(observer); }
 
  private:
   const Way way_;
