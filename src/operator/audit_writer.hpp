@@ -19,13 +19,13 @@ class AuditWriter {
       : host_(host), log_(log), state_(state) {}
 
   // Records a refused request, unless there were many just now: whoever is refused must not be able
-  // to fill the log.
-  void refused(const Request&, const std::string& why);
+  // to fill the log. `what` replaces the description of the request's body.
+  void refused(const Request&, const std::string& why, const std::string& what = {});
   // Records something that was done, or why it failed.
   void done(const Request&, const std::string& failure);
 
  private:
-  void write(const Request&, std::string refused);
+  void write(const Request&, std::string refused, const std::string& what = {});
 
   runtime::Host& host_;
   Log& log_;

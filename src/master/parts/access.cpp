@@ -112,6 +112,10 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
   if (question.id == 0) return verdict;
   Caller shown = question.caller;
   shown.is_trusted = false;  // An agent does not ask about masters.
+  const Delegations& delegations = *parts.options.delegations;
+  if (const auto found = delegations.find(shown.token); found != delegations.end()) {
+    shown = found->second;
+  }
   const auto record_command = [&](const Caller& who) {
     if (question.right != Right::exec || question.task.empty() || who.is_trusted) return;
     parts.refusals.record(at, who, text_of(question, agent), "", effects);
