@@ -35,6 +35,8 @@ struct MasterParts {
   operators::Service& operators;
   std::function<Metrics()> metrics;  // Returns the metrics of the process.
   services::HttpClient http{};       // Empty: this process sends no HTTP requests.
+  // The host of the user's runtime, for work that may outlast the master. Null: that is `host`.
+  runtime::Host* runtime_host = nullptr;
 };
 
 }  // namespace gateway

@@ -36,9 +36,11 @@ class MasterGateway final : public Gateway {
                    "this build cannot register masters in ZooKeeper: it has no APIs of Mesos"};
     }
     node_ = std::make_shared<NodeSide>(host);
+    const auto tls = server_tls(options_, host);
+    if (!tls) return tls.error();
     auto server =
         http::HttpServer::start({.listen = options_.listen,
-                                 .tls = options_.tls,
+                                 .tls = *tls,
                                  .needs_certificate = options_.needs_certificate,
                                  .logger = host.logger()},
                                 [this](HttpRequest request, std::shared_ptr<HttpReply> reply) {
@@ -82,10 +84,12 @@ class MasterGateway final : public Gateway {
     web_ = std::make_unique<WebApi>(with_own_metrics(parts), web_settings(),
                                     [this] { return leader_ ? leader_->news() : LeaderNews(); });
     for (const auto& api : apis_) api->serve(parts);
-    leader_ = std::make_unique<LeaderWatch>(parts, address_, [this](const LeaderNews& news) {
-      for (const auto& api : apis_) api->on_leader(news);
-      server_->executor()->execute([this, news] { news_ = news; });
-    });
+    parts.operators.set_https(options_.tls.has_value());
+    leader_ = std::make_unique<LeaderWatch>(
+        parts, address_, has_open_host(options_), [this](const LeaderNews& news) {
+          for (const auto& api : apis_) api->on_leader(news);
+          server_->executor()->execute([this, news] { news_ = news; });
+        });
     parts.operators.after_start([node = node_] { node->open(); });
   }
 
@@ -122,7 +126,8 @@ class MasterGateway final : public Gateway {
   }
 
   ReadJobFile job_reader() const {
-    if (options_.read_job_with || !options_.read_job) return options_.read_job_with;
+    if (options_.read_job_with) return options_.read_job_with;
+    if (!options_.read_job) return parse_posted_job;
     return [read = options_.read_job](std::string_view text, const auto& parameters) {
       if (parameters.empty()) return read(text);
       return Result<wire::DeployRequest>(

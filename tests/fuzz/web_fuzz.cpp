@@ -12,6 +12,7 @@
 
 #include "base/check.hpp"
 #include "gateway/authentication.hpp"
+#include "gateway/web/calls/arguments.hpp"
 #include "gateway/web/lists/selection.hpp"
 #include "gateway/web/login/id_token.hpp"
 #include "gateway/web/routes.hpp"
@@ -56,6 +57,13 @@ void change(const std::string& text) {
     return Result<wire::DeployRequest>(std::move(made));
   });
   CLUSTER_CHECK(change || !change.error().context.empty(), "a refusal says why");
+  for (const char* method : {"GET", "POST"}) {
+    call.request.method = method;
+    if (const auto route = gateway::find_route(call))
+      static_cast<void>(gateway::arguments_of(**route, call));
+  }
+  call.request.headers = {{"if-match", text}, {"idempotency-key", text}};
+  static_cast<void>(call.guard());
 }
 
 void read_identity(std::string_view text) {
@@ -88,6 +96,9 @@ std::vector<std::string> fuzz_corpus() {
           "services/web/scale\n{\"instances\":3}",
           "jobs/a/retry\n{\"stage\":\"b\"}",
           "schedules/a/run",
+          "logs/a?follow&tail=1",
+          "members/change\n{\"remove\":[1]}",
+          "\"17\"",
           "services/a/remove?check=TRUE&check=0",
           "grants\n{\"principal\":\"a\",\"rights\":[\"run\"],\"users\":[]}",
           "tokens\n{\"groups\":[\"a\"],\"lifetime\":\"2h\"}",

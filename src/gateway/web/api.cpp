@@ -1,10 +1,12 @@
 #include "gateway/web/api.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <ctime>
 #include <utility>
 
+#include "cluster/gateway.hpp"
 #include "gateway/authentication.hpp"
 #include "gateway/web/lists/instances.hpp"
 #include "gateway/web/lists/lists.hpp"
@@ -15,7 +17,6 @@
 #include "gateway/web/site.hpp"
 #include "http/target.hpp"
 #include "master/driver.hpp"
-#include "operator/access.hpp"
 #include "operator/queries/demand.hpp"
 #include "operator/service.hpp"
 #include "registry/driver.hpp"
@@ -32,6 +33,14 @@ std::vector<std::string> parts_below_root(const HttpRequest& request) {
   std::vector<std::string> parts = http::parts_of_path(request.target);
   parts.erase(parts.begin(), parts.begin() + std::min(parts_of_root, std::ssize(parts)));
   return parts;
+}
+
+// These know the role and job that a request concerns, so their errors say more.
+bool checks_own_permission(WebHandler handler) {
+  constexpr std::array all{WebHandler::forward, WebHandler::change, WebHandler::instances,
+                           WebHandler::changes, WebHandler::events, WebHandler::output,
+                           WebHandler::usage,   WebHandler::files,  WebHandler::download};
+  return std::ranges::find(all, handler) != all.end();
 }
 
 double processor_milliseconds() {
@@ -69,7 +78,8 @@ WebApi::WebApi(const MasterParts& parts, WebSettings settings, std::function<Lea
       files_(parts),
       traffic_(parts),
       events_(parts),
-      history_(parts) {}
+      history_(parts),
+      calls_(parts, settings_.sessions.is_secure) {}
 
 void WebApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
   WebCall call{.path = parts_below_root(request), .reply = std::move(reply)};
@@ -89,21 +99,24 @@ void WebApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
     return call.refuse(Errc::invalid_argument,
                        "requests that change something need the header X-Cluster-Request: 1");
   }
-  const bool needs_leader =
-      route.handler != WebHandler::session && route.handler != WebHandler::history;
-  if (needs_leader && !parts_.master.is_leading()) return redirect(call);
-  // The operators' service checks the permissions of requests that are forwarded to it.
-  if (route.query != nullptr && route.handler != WebHandler::forward) {
-    if (const auto admitted = admit(call, route.query(call)); !admitted)
-      return call.refuse(admitted.error());
-  }
+  if (route.needs_leader && !parts_.master.is_leading()) return redirect(call);
+  if (const auto admitted = admit(route, call); !admitted) return call.refuse(admitted.error());
   dispatch(route, call);
 }
 
-// Says whether the sender may make this request with a tool.
-Result<void> WebApi::admit(const WebCall& call, wire::AdminBody body) const {
-  operators::Request request = call.request_for(std::move(body));
-  return operators::admit(request, call.caller, parts_.registry.state());
+Result<void> WebApi::admit(const WebRoute& route, const WebCall& call) const {
+  if (!route.right || checks_own_permission(route.handler)) return {};
+  const registry::AccessControl access(parts_.registry.state());
+  if (!route.is_cluster_wide && access.rights_of(call.caller).allows_some(*route.right)) return {};
+  std::string why = access.refusal(call.caller, *route.right, {});
+  if (why.empty()) return {};
+  if (route.uses_client()) {
+    constexpr std::size_t audited_path_max = 200;
+    parts_.operators.record_refusal(
+        call.request_for({}),
+        call.request.method + " " + call.request.target.substr(0, audited_path_max), why);
+  }
+  return Error{Errc::permission, std::move(why)};
 }
 
 void WebApi::serve_metrics(HttpRequest request, const std::shared_ptr<HttpReply>& reply) const {
@@ -142,7 +155,11 @@ void WebApi::dispatch(const WebRoute& route, const WebCall& call) {
     case WebHandler::usage: return files_.respond_usage(call);
     case WebHandler::files: return files_.respond_files(call);
     case WebHandler::download: return files_.respond_download(call);
-    case WebHandler::forward: return ask(call, route.query(call));
+    case WebHandler::forward: return ask(call, {.request = route.query(call)});
+    case WebHandler::openapi: return call.respond(openapi_document());
+    case WebHandler::method:
+    case WebHandler::coroutine:
+    case WebHandler::backup: return calls_.start(route, call);
     case WebHandler::traffic: return traffic_.respond(call);
     case WebHandler::services: return serve_services(call);
     case WebHandler::instances: return serve_instances(parts_, call);
@@ -215,15 +232,16 @@ void WebApi::serve_services(const WebCall& call) {
       });
 }
 
-void WebApi::ask(const WebCall& call, wire::AdminBody body, const std::string& done,
-                 bool is_dry_run) {
-  operators::Request request = call.request_for(std::move(body));
-  request.is_dry_run = is_dry_run;
-  parts_.operators.handle(std::move(request), [call, done](const wire::AdminBody& answer) {
-    const auto* task = answer.get_if<wire::TaskAnswer>();
-    auto json = task == nullptr ? answer_json(answer, done) : object_json(*task);
-    json ? call.respond(*std::move(json)) : call.refuse(json.error());
-  });
+void WebApi::ask(const WebCall& call, WebChange change) {
+  operators::Request request = call.request_for(std::move(change.request));
+  request.is_dry_run = change.only_checks;
+  request.guard = std::move(change.guard);
+  parts_.operators.handle(
+      std::move(request), [call, done = std::move(change.done)](const wire::AdminBody& answer) {
+        const auto* task = answer.get_if<wire::TaskAnswer>();
+        auto json = task == nullptr ? answer_json(answer, done) : object_json(*task);
+        json ? call.respond(*std::move(json)) : call.refuse(json.error());
+      });
 }
 
 void WebApi::read(WebCall call, Make make, bool with_waiting_tasks) {
@@ -292,7 +310,7 @@ void WebApi::perform(const WebCall& call, Result<WebChange> change) {
                        "this cluster has no permissions yet: begin with `cluster rights grant NAME "
                        "admin`");
   }
-  ask(call, std::move(change->request), change->done, change->only_checks);
+  ask(call, *std::move(change));
 }
 
 }  // namespace cluster::gateway

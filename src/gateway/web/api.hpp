@@ -1,4 +1,4 @@
-// The JSON API of the web UI, below /cluster/v1/. routes.cpp lists its requests.
+// The JSON API of the web UI, below /cluster/v1/. routes.hpp describes its requests.
 //
 // Lists are made on another thread from an immutable view of the cluster. Objects and changes are
 // requests of operators (src/operator) with the caller that HTTP showed, so they have the same
@@ -14,6 +14,7 @@
 #include "gateway/gateway.hpp"
 #include "gateway/leader_watch.hpp"
 #include "gateway/web/call.hpp"
+#include "gateway/web/calls/client_calls.hpp"
 #include "gateway/web/event_stream.hpp"
 #include "gateway/web/history.hpp"
 #include "gateway/web/login/sessions.hpp"
@@ -26,7 +27,7 @@ namespace cluster::gateway {
 
 struct WebSettings {
   SessionSettings sessions{};
-  ReadJobFile read_job{};  // None: jobs cannot be submitted here.
+  ReadJobFile read_job{};
 };
 
 class WebApi {
@@ -47,10 +48,8 @@ class WebApi {
   void perform(const WebCall&, Result<WebChange>);
   void serve_services(const WebCall&);  // The list, or one of them.
   void serve_overview(const WebCall&, const registry::CallerRights&);
-  Result<void> admit(const WebCall&, wire::AdminBody) const;
-  // Makes the request of an operator. `done` is the response if it is answered with `Done`.
-  void ask(const WebCall&, wire::AdminBody, const std::string& done = "{}",
-           bool is_dry_run = false);
+  Result<void> admit(const WebRoute&, const WebCall&) const;
+  void ask(const WebCall&, WebChange);  // Makes the request of an operator.
   // Responds on another thread with what `make` returns for a view of the cluster.
   using Make = std::function<Result<std::string>(const operators::View&)>;
   void read(WebCall, Make make, bool with_waiting_tasks = false);
@@ -65,6 +64,7 @@ class WebApi {
   ServiceTraffic traffic_;
   EventStreams events_;
   MetricsHistory history_;
+  ClientCalls calls_;
   runtime::Lifeline lifeline_;
 };
 

@@ -18,8 +18,8 @@ namespace cluster::gateway {
 inline constexpr std::string_view web_api_path = "/cluster/v1/";
 
 HttpResponse json_response(std::string json, int status = 200);
-// {"error": "...", "right": "kill"}. Whoever has not logged in gets status 401 where a right is
-// missing.
+// {"error": "...", "code": "permission", "right": "kill"}. Whoever has not logged in gets status
+// 401 where a right is missing.
 HttpResponse json_refusal(const Error&, const Caller&);
 
 struct WebCall {
@@ -34,6 +34,8 @@ struct WebCall {
   // True for "tasks/F/T/kill" if the parts are "tasks", "*", "*" and "kill".
   bool is(std::initializer_list<std::string_view> parts) const;
   std::string parameter(const std::string& name) const;  // Empty: it is not there.
+  // Reads the headers Idempotency-Key and If-Match.
+  Result<wire::ChangeGuard> guard() const;
   // Returns the request of an operator's tool with which this call goes on. It names the token of
   // the caller, because a token may do less than a certificate.
   operators::Request request_for(wire::AdminBody, std::stop_token cancel = {}) const;

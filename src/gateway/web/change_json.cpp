@@ -2,63 +2,24 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <limits>
 #include <optional>
 #include <utility>
 
 #include "base/field_json.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/json_writer.hpp"
+#include "gateway/web/routes/bodies.hpp"
 #include "http/parameters.hpp"
-#include "operator/access.hpp"
+#include "jobfile/job_file.hpp"
+#include "jobfile/job_id.hpp"
 #include "operator/lists/amounts.hpp"
+#include "operator/queries/group_names.hpp"
 #include "wire/access_messages.hpp"
+#include "wire/resource_messages.hpp"
 #include "wire/task_messages.hpp"
 
 namespace cluster::gateway {
 namespace {
-
-constexpr std::uint32_t not_given = std::numeric_limits<std::uint32_t>::max();
-
-// The fields of the requests' JSON.
-struct ScaleBody {
-  std::uint32_t instances = not_given;
-  CLUSTER_FIELDS(instances)
-};
-struct RetryBody {
-  std::string stage{};
-  CLUSTER_FIELDS(stage)
-};
-struct RollbackBody {
-  std::uint32_t version = 0;
-  CLUSTER_FIELDS(version)
-};
-struct WeightBody {
-  double weight = 0;
-  CLUSTER_FIELDS(weight)
-};
-struct QuotaBody {
-  // Texts such as "cpus:40;mem:64GiB". What is missing stays as it is.
-  std::optional<std::string> guarantee{};
-  std::optional<std::string> limit{};
-  bool force = false;
-  CLUSTER_FIELDS(guarantee, limit, force)
-};
-struct TokenBody {
-  std::string principal{};
-  std::vector<std::string> groups{};
-  Duration lifetime = operators::own_token_lifetime_max;
-  std::string description{};
-  CLUSTER_FIELDS(principal, groups, lifetime, description)
-};
-struct GrantBody {
-  std::string principal{};
-  std::string role{};
-  std::string job{};
-  std::vector<std::string> rights{};
-  std::vector<std::string> users{};
-  CLUSTER_FIELDS(principal, role, job, rights, users)
-};
 
 constexpr std::size_t job_file_size_max = 4u << 20;
 
@@ -110,6 +71,16 @@ Result<wire::DeployRequest> job_file_in(const WebCall& call, const ReadJobFile& 
 
 }  // namespace
 
+Result<wire::DeployRequest> parse_posted_job(std::string_view text,
+                                             const std::map<std::string, std::string>& parameters) {
+  // Jobs may have any name. Those of services are checked when they are deployed.
+  auto file = jobfile::parse_job_file(text, "job", jobfile::JobUse::submit, parameters);
+  if (!file) return std::move(file).error();
+  return wire::DeployRequest{.job = std::move(file->job),
+                             .settings = std::move(file->service),
+                             .schedule = std::move(file->schedule)};
+}
+
 Result<void> expect_no_fields(const WebCall& call) {
   if (call.request.body.empty()) return {};
   const auto object = fields::parse_object(call.request.body, "the request's fields");
@@ -123,6 +94,11 @@ Result<WebChange> submitted_job(const WebCall& call, const ReadJobFile& read_job
   if (!file->schedule.times.empty()) {
     std::string name = object_with("schedule", file->job.name);
     return WebChange{.request = *std::move(file), .done = std::move(name)};
+  }
+  // A repeated request must name the same job.
+  if (const auto guard = call.guard(); guard && guard->is_users_key) {
+    JobSpec& job = file->job;
+    job.id = jobfile::derived_job_id(job.name, role_of(job) + '\n' + job.name + '\n' + guard->key);
   }
   std::string done = object_with("id", file->job.id.value());
   return WebChange{.request = wire::SubmitJobRequest{std::move(file->job)},
@@ -171,7 +147,19 @@ Result<WebChange> rollback_of_service(const WebCall& call) {
       .request = wire::ChangeServiceRequest{.name = call.path[1],
                                             .action = wire::ServiceAction::rollback,
                                             .number = body->version,
-                                            .is_forced = http::flag_of(call.request, "force")}};
+                                            .is_forced = http::flag_of(call.request, "force"),
+                                            .wants_version = true},
+      .done = object_with("name", call.path[1])};
+}
+
+Result<WebChange> restart_of_service(const WebCall& call) {
+  if (auto empty = expect_no_fields(call); !empty) return std::move(empty).error();
+  return WebChange{
+      .request = wire::ChangeServiceRequest{.name = call.path[1],
+                                            .action = wire::ServiceAction::restart,
+                                            .is_forced = http::flag_of(call.request, "force"),
+                                            .wants_version = true},
+      .done = object_with("name", call.path[1])};
 }
 
 Result<WebChange> retry_of_job(const WebCall& call) {
@@ -210,11 +198,15 @@ Result<WebChange> quota_of_role(const WebCall& call) {
 Result<WebChange> new_grant(const WebCall& call) {
   auto body = read_body<GrantBody>(call);
   if (!body) return std::move(body).error();
-  return WebChange{.request = wire::SetGrantRequest{{.principal = std::move(body->principal),
-                                                     .role = std::move(body->role),
-                                                     .job = std::move(body->job),
-                                                     .rights = std::move(body->rights),
-                                                     .users = std::move(body->users)}}};
+  const GrantRecord grant{.principal = std::move(body->principal),
+                          .role = std::move(body->role),
+                          .job = std::move(body->job),
+                          .rights = std::move(body->rights),
+                          .users = std::move(body->users)};
+  GrantRecord stored = grant;
+  stored.principal = operators::stored_principal(grant.principal);
+  return WebChange{.request = wire::SetGrantRequest{grant},
+                   .done = object_with("id", grant_id(stored))};
 }
 
 Result<WebChange> new_token(const WebCall& call) {

@@ -20,10 +20,15 @@ namespace cluster::gateway {
 using ReadJobFile = std::function<Result<wire::DeployRequest>(
     std::string_view text, const std::map<std::string, std::string>& parameters)>;
 
+// The default `ReadJobFile`. It reads no local file, so uploads need their digests.
+Result<wire::DeployRequest> parse_posted_job(std::string_view text,
+                                             const std::map<std::string, std::string>& parameters);
+
 struct WebChange {
   wire::AdminBody request{};
   std::string done = "{}";   // The response to a request that is answered with `Done`.
   bool only_checks = false;  // It is a dry run.
+  wire::ChangeGuard guard{};
 };
 
 // These read a job file, and fail with `unsupported` if the reader is empty.
@@ -34,6 +39,7 @@ Result<WebChange> planned_change(const WebCall&, const ReadJobFile&);
 // These read JSON fields. The call must have the path of their route.
 Result<WebChange> scale_of_service(const WebCall&);
 Result<WebChange> rollback_of_service(const WebCall&);
+Result<WebChange> restart_of_service(const WebCall&);
 Result<WebChange> retry_of_job(const WebCall&);
 Result<WebChange> weight_of_role(const WebCall&);
 Result<WebChange> quota_of_role(const WebCall&);

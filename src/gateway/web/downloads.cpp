@@ -26,14 +26,14 @@ HttpResponse attachment(const std::string& path) {
 Downloads::Downloads(runtime::Host& host, admin::Client& agents)
     : host_(host), agents_(agents), alarm_(host.make_alarm([this] { look_at_slow(); })) {}
 
-void Downloads::start(const WebCall& call, const Endpoint& agent, wire::ReadFile file) {
+void Downloads::start(const WebCall& call, const admin::AgentTarget& agent, wire::ReadFile file) {
   file.size_max = download_piece;
   read_next(
       std::make_shared<Download>(Download{.call = call, .agent = agent, .next = std::move(file)}));
 }
 
 void Downloads::read_next(const Pointer& download) {
-  agents_.ask_at(download->agent, download->next, agent_patience)
+  agents_.ask_agent(download->agent, download->next, agent_patience)
       .then(lifeline_.guard([this, download](Result<wire::AdminBody> body) {
         pass_on(download, admin::expect<wire::LogChunk>(std::move(body)));
       }));

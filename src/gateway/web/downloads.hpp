@@ -18,12 +18,12 @@ class Downloads {
   Downloads(runtime::Host&, admin::Client& agents);
 
   // Responds with the file, or says why there is none.
-  void start(const WebCall&, const Endpoint& agent, wire::ReadFile file);
+  void start(const WebCall&, const admin::AgentTarget& agent, wire::ReadFile file);
 
  private:
   struct Download {
     WebCall call;
-    Endpoint agent;
+    admin::AgentTarget agent;
     wire::ReadFile next;
     std::shared_ptr<HttpStream> stream{};  // Set after the first piece.
   };

@@ -21,7 +21,8 @@ constexpr Duration traffic_age_max = std::chrono::seconds(5);
 }  // namespace
 
 ServiceTraffic::ServiceTraffic(const MasterParts& parts)
-    : parts_(parts), agents_(parts.host, {}, std::nullopt, parts.master.own_token()) {}
+    : parts_(parts),
+      agents_(parts.host, {parts.master.own_endpoint()}, std::nullopt, parts.master.own_token()) {}
 
 void ServiceTraffic::respond(const WebCall& call) {
   if (parts_.host.now() < fresh_until_) return call.respond(json_for(call.caller));
@@ -35,7 +36,7 @@ void ServiceTraffic::ask_agents() {
   for (const auto& [id, agent] : parts_.registry.state().agents()) {
     if (agent.state != AgentRecord::State::registered || ++known_ > counting_agents_max) continue;
     ++awaited_;
-    agents_.ask_at(agent.endpoint, wire::GetNames{"*"}, traffic_patience)
+    agents_.ask_agent({agent.id, agent.endpoint}, wire::GetNames{"*"}, traffic_patience)
         .then(lifeline_.guard([this](Result<wire::AdminBody> body) { take(std::move(body)); }));
   }
   if (awaited_ == 0) finish();

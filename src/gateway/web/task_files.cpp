@@ -98,7 +98,7 @@ std::string files_json(const std::string& path, const wire::FileRows& files) {
 TaskFiles::TaskFiles(const MasterParts& parts)
     : parts_(parts),
       // The token proves to agents that a master asks, where it shows no certificate.
-      agents_(parts.host, {}, std::nullopt, parts.master.own_token()),
+      agents_(parts.host, {parts.master.own_endpoint()}, std::nullopt, parts.master.own_token()),
       downloads_(parts.host, agents_) {}
 
 std::optional<TaskFiles::Place> TaskFiles::find(const WebCall& call, Right right) const {
@@ -147,10 +147,10 @@ void TaskFiles::respond_output(const WebCall& call) {
   wire::ReadTaskLog end = read;
   end.only_new = true;
   end.wait = {};
-  agents_.ask_at(place->agent.endpoint, std::move(end), patience)
+  agents_.ask_agent(place->target(), std::move(end), patience)
       .then(lifeline_.guard(
           [this, call, place = *place, read = std::move(read),
-           size = static_cast<std::uint64_t>(-*offset)](Result<wire::AdminBody> body) mutable {
+           size = 0 - static_cast<std::uint64_t>(*offset)](Result<wire::AdminBody> body) mutable {
             const auto chunk = admin::expect<wire::LogChunk>(std::move(body));
             if (!chunk) return call.refuse(chunk.error());
             read.offset = chunk->offset - std::min(chunk->offset, size);
@@ -161,7 +161,7 @@ void TaskFiles::respond_output(const WebCall& call) {
 void TaskFiles::read_output(const WebCall& call, const Place& place, wire::ReadTaskLog read) {
   const bool begins_anywhere = call.parameter("offset").starts_with('-') && read.offset > 0;
   const Duration time = read.wait + patience;
-  agents_.ask_at(place.agent.endpoint, std::move(read), time)
+  agents_.ask_agent(place.target(), std::move(read), time)
       .then([call, begins_anywhere](Result<wire::AdminBody> body) {
         const auto chunk = admin::expect<wire::LogChunk>(std::move(body));
         if (!chunk) return call.refuse(chunk.error());
@@ -172,7 +172,7 @@ void TaskFiles::read_output(const WebCall& call, const Place& place, wire::ReadT
 void TaskFiles::respond_usage(const WebCall& call) {
   const auto place = find(call, Right::view);
   if (!place) return;
-  agents_.ask_at(place->agent.endpoint, wire::GetUsage{}, patience)
+  agents_.ask_agent(place->target(), wire::GetUsage{}, patience)
       .then([call, place = *place](Result<wire::AdminBody> body) {
         const auto usage = admin::expect<wire::UsageRows>(std::move(body));
         if (!usage) return call.refuse(usage.error());
@@ -191,7 +191,7 @@ void TaskFiles::respond_files(const WebCall& call) {
   if (!place) return;
   wire::ListFiles list{
       .framework = place->task.framework, .task = place->task.task, .path = call.parameter("path")};
-  agents_.ask_at(place->agent.endpoint, list, patience)
+  agents_.ask_agent(place->target(), list, patience)
       .then([call, path = list.path](Result<wire::AdminBody> body) {
         const auto files = admin::expect<wire::FileRows>(std::move(body));
         if (!files) return call.refuse(files.error());
@@ -202,7 +202,7 @@ void TaskFiles::respond_files(const WebCall& call) {
 void TaskFiles::respond_download(const WebCall& call) {
   const auto place = find(call, Right::output);
   if (!place) return;
-  downloads_.start(call, place->agent.endpoint,
+  downloads_.start(call, place->target(),
                    {.framework = place->task.framework,
                     .task = place->task.task,
                     .path = call.parameter("path")});

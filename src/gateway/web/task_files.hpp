@@ -28,6 +28,8 @@ class TaskFiles {
   struct Place {
     TaskKey task;
     AgentRecord agent;
+
+    admin::AgentTarget target() const { return {agent.id, agent.endpoint}; }
   };
   // Returns nothing, and refuses the call, if the task has no agent or the caller lacks the right.
   std::optional<Place> find(const WebCall&, Right) const;

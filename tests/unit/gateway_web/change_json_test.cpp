@@ -91,7 +91,7 @@ TEST_CASE("web requests about services are those of operators", "[gateway][web]"
   CHECK(request_in<Change>(post("jobs/web-1/scale", R"({"instances": 0})")) ==
         Change{.name = "web-1", .action = Action::scale, .number = 0});
   CHECK(request_in<Change>(post("services/web/rollback")) ==
-        Change{.name = "web", .action = Action::rollback, .number = 0});
+        Change{.name = "web", .action = Action::rollback, .number = 0, .wants_version = true});
   CHECK(request_in<Change>(post("services/web/rollback", R"({"version": 3})")).number == 3);
   CHECK(request_in<Change>(post("services/web/remove")).action == Action::remove);
   CHECK(request_in<wire::PlanRequest>(post("plan?drain=rack%3D3,a-1")).drain ==
@@ -107,7 +107,7 @@ TEST_CASE("web requests about batches and schedules are those of operators", "[g
         "stages: there is no such field; did you mean stage?");
   using Change = wire::ChangeScheduleRequest;
   CHECK(request_in<Change>(post("schedules/report/run")) ==
-        Change{.name = "report", .action = wire::ScheduleAction::run});
+        Change{.name = "report", .action = wire::ScheduleAction::run, .wants_run = true});
   CHECK(problem_with("schedules/report/start")
             .ends_with("the actions are pause, resume, run, remove"));
 }
@@ -169,7 +169,9 @@ TEST_CASE("a wrong change says what is right", "[gateway][web]") {
         R"(write a weight over 0: {"weight": 2.5})");
   CHECK(problem_with("plan").starts_with("send a job file"));
   CHECK(problem_with("services/web/explode").starts_with("there is no POST"));
-  CHECK(problem_with("agents/a/explode").ends_with("drain, deactivate, activate, gone"));
+  CHECK(
+      problem_with("agents/a/explode").find("are drain, deactivate, activate, gone, maintenance") !=
+      std::string::npos);
 }
 
 }  // namespace cluster::gateway

@@ -82,6 +82,32 @@ const std::map<std::string, WebRequest>& web_requests() {
        {"POST", "tokens", R"({"principal": "web", "lifetime": "10000h"})"}},
       {"make own token with a group",
        {"POST", "tokens", R"({"principal": "web", "groups": ["admins"], "lifetime": "1h"})"}},
+      {"status", {.path = "masters"}},
+      {"members", {.path = "members"}},
+      {"secrets", {.path = "secrets"}},
+      {"set secret", {"POST", "secrets/web%2Fkey", R"({"value": "eA=="})"}},
+      {"set other secret", {"POST", "secrets/db%2Fkey", R"({"value": "eA=="})"}},
+      {"remove secret", {"POST", "secrets/web%2Fkey/remove"}},
+      {"remove framework", {"POST", "frameworks/none/remove"}},
+      {"ask keys", {.path = "keys"}},
+      {"watch keys", {.path = "key-changes?after=0"}},
+      {"change members", {"POST", "members/change"}},
+      {"add member", {"POST", "members"}},
+      {"transfer", {"POST", "members/9/lead"}},
+      {"backup schedule", {.path = "backup-schedule"}},
+      {"schedule backups", {"POST", "backup-schedule"}},
+      {"end backups", {"POST", "backup-schedule/remove"}},
+      {"authority", {.path = "ca"}},
+      {"rotate", {"POST", "ca/rotate"}},
+      {"import a CA", {"POST", "ca/import"}},
+      {"remove join token", {"POST", "join-tokens/none/remove"}},
+      {"begin backup", {"POST", "backup"}},
+      {"read snapshot", {"POST", "backup"}},
+      {"read entries", {"POST", "backup"}},
+      {"reserve", {"POST", "agents/none/reserve"}},
+      {"reserve agents", {"POST", "reservations", R"({"role": "web", "count": 1})"}},
+      {"upload", {"POST", "uploads?role=web&job=back-1", "x"}},
+      {"upload own", {"POST", "uploads?job=front-1", "x"}},
       {"remove token", {"POST", "tokens/none/remove"}}};
   return all;
 }
@@ -167,47 +193,20 @@ class ServedMaster {
 TEST_CASE("HTTP refuses whatever the native protocol refuses, and nothing else",
           "[gateway][web][access]") {
   ServedMaster master;
-  // HTTP has no requests for these.
-  std::set<std::string> others = {"status",
-                                  "members",
-                                  "secrets",
-                                  "remove framework",
-                                  "set secret",
-                                  "set other secret",
-                                  "reseal secret",
-                                  "remove secret",
-                                  "ask keys",
-                                  "watch keys",
-                                  "change members",
-                                  "add member",
-                                  "transfer",
-                                  "begin backup",
-                                  "read snapshot",
-                                  "read entries",
+  // No route makes exactly these requests, or only in a cluster that has a CA.
+  std::set<std::string> others = {"reseal secret",
                                   "node",
-                                  "log",
-                                  "stop agent",
-                                  "start exec",
-                                  "write exec",
-                                  "read exec",
-                                  "control exec",
-                                  "usage",
-                                  "volumes",
-                                  "remove volume",
-                                  "list files",
-                                  "read file",
-                                  "reserve",
-                                  "reserve agents",
-                                  "names",
-                                  "change volume",
-                                  "upload",
-                                  "upload own",
                                   "read input",
-                                  "resolve image",
-                                  "start volume operation",
-                                  "step volume operation"};
+                                  "reseal the CA",
+                                  "revoke",
+                                  "token for agents",
+                                  "token for masters",
+                                  "token for a user"};
   for (const TableRow& row : request_table()) {
     CAPTURE(row.name);
+    // tests/system/test_http_api.py checks what agents answer.
+    if (row.request.visit([]<class Body>(const Body&) { return In<Body, wire::AgentRequests>; }))
+      continue;
     const auto web = web_requests().find(row.name);
     if (web == web_requests().end()) {
       CHECK(others.erase(row.name) == 1);  // A new request needs a row, or a place in the list.

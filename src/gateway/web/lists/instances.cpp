@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "operator/queries/instance_rows.hpp"
 #include "operator/service.hpp"
 

@@ -7,7 +7,9 @@
 #include "base/text/json_text.hpp"
 #include "operator/json/object_json.hpp"
 #include "operator/lists/text.hpp"
+#include "registry/state/revisions.hpp"
 #include "wire/access_messages.hpp"
+#include "wire/schedule_messages.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -20,9 +22,17 @@ double seconds_in(Duration time) { return std::chrono::duration<double>(time).co
 
 }  // namespace
 
-std::string object_json(const wire::AgentRow& agent) { return text_of(json_of(agent)); }
+std::string object_json(const wire::AgentRow& agent) {
+  operators::Json json = json_of(agent);
+  json["revision"] = registry::revision_of(agent.record);
+  return text_of(json);
+}
 std::string object_json(const wire::FrameworkRow& framework) { return text_of(json_of(framework)); }
-std::string object_json(const wire::ServiceRow& service) { return text_of(json_of(service)); }
+std::string object_json(const wire::ServiceRow& service) {
+  operators::Json json = json_of(service);
+  json["revision"] = service.revision;
+  return text_of(json);
+}
 std::string object_json(const wire::TaskAnswer& task) {
   operators::Json json = json_of(task);
   const Bytes& result = task.row.status.data;
@@ -37,6 +47,10 @@ Result<std::string> answer_json(const wire::AdminBody& answer, const std::string
     json["version"] = deployed->version;
     if (!deployed->warnings.empty()) json["warnings"] = deployed->warnings;
     return text_of(json);
+  }
+  if (const auto* schedules = answer.get_if<wire::ScheduleRows>()) {
+    if (schedules->rows.empty() || schedules->rows.front().record.runs.empty()) return done;
+    return text_of({{"id", schedules->rows.front().record.runs.back()}});
   }
   if (const auto* job = answer.get_if<wire::JobAnswer>()) {
     return text_of(json_of(job->job, {.tasks = false, .settings = true, .commands = true}));

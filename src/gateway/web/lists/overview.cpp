@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/certificate_expiry.hpp"
 #include "gateway/web/lists/row_json.hpp"
 #include "gateway/web/lists/service_health.hpp"
 #include "gateway/web/lists/task_list.hpp"
@@ -122,6 +123,19 @@ void write_services(JsonWriter& out, wire::ServiceRows services, std::vector<Pro
   out.close_array();
 }
 
+void add_certificate_problems(const operators::View& view, const wire::MasterStatus& masters,
+                              std::vector<Problem>& problems) {
+  const auto check = [&](std::string_view kind, const std::string& id, const auto& expiry) {
+    if (!expiry || !expiry->is_due) return;
+    problems.push_back(
+        {kind, id, expiry_text(*expiry, view.live.at), expiry->expires_at <= view.live.at});
+  };
+  for (const wire::MasterRow& master : masters.members)
+    check("master", std::to_string(master.id.value()), master.certificate);
+  for (const auto& [id, process] : view.live.processes)
+    check("agent", id.value(), process.certificate);
+}
+
 // The worst come first.
 void write_problems(JsonWriter& out, std::vector<Problem> problems) {
   std::ranges::stable_sort(problems, std::ranges::greater(), &Problem::blocks);
@@ -167,6 +181,7 @@ std::string overview_json(const operators::View& view, const wire::MasterStatus&
       problems.push_back({"agent", id, one.message, one.blocks_launches});
     }
   }
+  add_certificate_problems(view, masters, problems);
 
   Counts frameworks = {{"total", 0}, {"connected", 0}};
   for (const auto& [id, framework] : view.state.frameworks) {

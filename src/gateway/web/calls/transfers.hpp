@@ -1,0 +1,17 @@
+// Routes whose bodies are files: uploads for jobs, and backups of the masters. Neither uses the
+// master's disk.
+#pragma once
+
+#include <string>
+#include "client/call.hpp"
+#include "gateway/web/call.hpp"
+
+namespace cluster::gateway {
+
+// Stores the body as an upload with one file (model/uploads.hpp), and yields its digest as JSON.
+Op<std::string> store_upload(calls::Call, WebCall);
+
+// Responds by itself, as fast as the client reads, and yields an empty text.
+Op<std::string> send_backup(calls::Call, WebCall);
+
+}  // namespace cluster::gateway

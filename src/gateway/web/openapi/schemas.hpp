@@ -1,0 +1,49 @@
+// Collects the JSON Schemas of the OpenAPI document. Pure.
+//
+// The records of `Client` describe themselves. The other objects are written field by field, and
+// objects.cpp describes them in this notation:
+//
+//   string integer number boolean object binary base64    basic types
+//   Name  [T]  {T}  A|B  =a,b       an object or record; a list; a map; either; an enum
+//   name:T  name  name?:T  ...Name  a field; a string; one that may be missing; all of another
+#pragma once
+
+#include <nlohmann/json.hpp>
+#include <span>
+#include <string>
+#include <string_view>
+#include "base/shape.hpp"
+
+namespace cluster::gateway {
+
+using Schema = nlohmann::ordered_json;
+
+struct ObjectType {
+  std::string_view name;
+  std::string_view description;
+  std::string_view fields;
+};
+std::span<const ObjectType> object_types();
+
+// Each function adds the components that its result refers to.
+class Schemas {
+ public:
+  Schema of_type(std::string_view type);
+  Schema of_client(const std::string& schema);  // For a schema of `api_description`.
+  // For a flat struct that `fields::Reader` reads.
+  Schema of_body(const Shape&, std::string_view required);
+  // The parameter `fields` makes all fields of the rows optional.
+  Schema of_page(std::string_view row);
+
+  const Schema& components() const { return components_; }
+
+ private:
+  Schema reference_to(const std::string& name);
+  Schema object_of(const ObjectType&);
+  void add_fields(std::string_view fields, Schema& object);
+  void add_references(const Schema&);
+
+  Schema components_ = Schema::object();
+};
+
+}  // namespace cluster::gateway

@@ -1,0 +1,109 @@
+#include "gateway/web/routes.hpp"
+
+#include <algorithm>
+#include <set>
+#include "cluster/gateway.hpp"
+#include "gateway/web/calls/arguments.hpp"
+#include "http/target.hpp"
+#include "tests/catch.hpp"
+#include "wire/admin_messages.hpp"
+
+namespace cluster::gateway {
+namespace {
+
+// Returns the arguments of the method that the request calls, or its error.
+std::string arguments_for(const char* method, const char* target, const char* body = "",
+                          HttpHeaders headers = {}) {
+  WebCall call;
+  call.request = {.method = method, .target = target, .headers = std::move(headers), .body = body};
+  http::split_target(call.request);
+  call.path = http::parts_of_path(target);
+  const auto route = find_route(call);
+  if (!route) return route.error().context;
+  const auto arguments = arguments_of(**route, call);
+  return arguments ? *arguments : arguments.error().context;
+}
+
+}  // namespace
+
+TEST_CASE("every request of an operator has a route", "[gateway][routes]") {
+  std::set<std::string> offered = {
+      "readTaskInput",  // Only agents send it.
+      "resolveImage",   // Only the leader sends it.
+      "getNode",        // Only a node's own socket answers it.
+  };
+  for (const WebRoute& route : web_routes()) {
+    for (const std::string& request : route_words(route.requests)) offered.insert(request);
+  }
+  for (const std::string_view request :
+       JoinedTypes<wire::MasterRequests, wire::AgentRequests>::List::names) {
+    INFO("add a route that `offers` " << request << " to src/gateway/web/routes");
+    CHECK(offered.erase(std::string(request)) == 1);
+  }
+  CHECK(offered == std::set<std::string>());
+}
+
+TEST_CASE("each route is one operation of OpenAPI, and agrees with its method",
+          "[gateway][routes]") {
+  std::set<std::string> ids;
+  for (const WebRoute& route : web_routes()) {
+    const std::string id(route.id);
+    CAPTURE(id);
+    CHECK(ids.insert(id).second);
+    CHECK(openapi_document().find("\"operationId\":\"" + id + '"') != std::string::npos);
+    const ApiMethod* method = method_of(route);
+    if (method == nullptr) continue;
+    CHECK(route.guards.key == method->is_change);
+    const auto inputs = inputs_of(route);
+    std::vector<std::string> names = route_words(route.options);
+    for (const std::string& segment : route_words(route.path, '/')) {
+      if (segment.starts_with('{')) names.push_back(segment.substr(1, segment.size() - 2));
+    }
+    for (const std::string& name : names) {
+      CAPTURE(name);
+      CHECK(std::ranges::count(inputs, name, &RouteInput::name) == 1);
+    }
+  }
+}
+
+TEST_CASE("no route lets a caller name a file of the master", "[gateway][routes]") {
+  const std::set<std::string> local = {"path",        "place",       "directory",
+                                       "directories", "destination", "spec"};
+  for (const WebRoute& route : web_routes()) {
+    if (route.id == "set_backup_schedule") continue;  // Its `place` must be in S3.
+    CAPTURE(route.id);
+    for (const RouteInput& input : inputs_of(route)) CHECK_FALSE(local.contains(input.name));
+  }
+  CHECK_THAT(arguments_for("GET", "doctor?directories=data"), Catch::Contains("no parameter"));
+  CHECK(arguments_for("GET", "doctor", R"({"directories": ["data"]})") == "{}");
+}
+
+TEST_CASE("path, query, body and headers become the arguments of a method", "[gateway][routes]") {
+  CHECK(arguments_for("GET", "logs/web?follow&tail=3&timeout=1s") ==
+        R"({"follow":true,"name":"web","tail":"3"})");
+  CHECK(arguments_for("GET", "services/web/wait?goal=version&version=2") ==
+        R"({"deployment":{"goal":"version","service":"web","version":"2"}})");
+  CHECK(arguments_for("POST", "secrets/a%2Fb", R"({"value": "eA=="})",
+                      {{"if-match", "\"7\""}, {"idempotency-key", "k"}}) ==
+        R"({"expected_revision":7,"idempotency_key":"k","name":"a/b","value":"eA=="})");
+}
+
+TEST_CASE("a route rejects what it would ignore", "[gateway][routes]") {
+  using Catch::Contains;
+  CHECK(arguments_for("GET", "services/web/wait?version=2") == "goal is required");
+  CHECK(arguments_for("POST", "secrets/a", R"({"name": "b"})") ==
+        "name: there is no such field; this request takes value");
+  CHECK_THAT(arguments_for("POST", "exec/a", R"({"output_size_max": 1})"),
+             Contains("no such field"));
+  CHECK_THAT(arguments_for("POST", "volumes/a/remove?check=1"), Contains("no parameter 'check'"));
+  CHECK_THAT(arguments_for("POST", "volumes/a/remove", "", {{"if-match", "1"}}),
+             Contains("does not support the header If-Match"));
+  CHECK_THAT(arguments_for("POST", "exec/a", "", {{"idempotency-key", "k"}}),
+             Contains("does not support the header Idempotency-Key"));
+  for (const char* revision : {"", "*", "\"1-2-3\"", "-1", "1, 2"}) {
+    CHECK_THAT(arguments_for("POST", "secrets/a", "", {{"if-match", revision}}),
+               Contains("If-Match takes"));
+  }
+}
+
+}  // namespace cluster::gateway
