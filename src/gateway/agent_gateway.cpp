@@ -25,9 +25,11 @@ class HttpAgentGateway final : public AgentGateway {
 
   Result<void> open(runtime::Host& host) override {
     const Logger logger = host.logger().with_part("gateway");
+    const auto tls = server_tls(options_, host);
+    if (!tls) return tls.error();
     auto server = http::HttpServer::start(
         {.listen = options_.listen,
-         .tls = options_.tls,
+         .tls = *tls,
          .logger = host.logger(),
          .is_streamed =
              [this](const HttpRequest& head) { return api_ && api_->is_streamed(head); }},

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
 #include "master/driver.hpp"
 #include "operator/service.hpp"
 #include "registry/driver.hpp"
@@ -22,8 +22,11 @@ std::optional<HttpResponse> redirect(const LeaderNews& news, const std::string& 
   return elsewhere;
 }
 
-LeaderWatch::LeaderWatch(const MasterParts& parts, const Endpoint& own, Observer observer)
+LeaderWatch::LeaderWatch(const MasterParts& parts, const Endpoint& own, bool has_open_host,
+                         Observer observer)
     : parts_(parts),
+      own_(own),
+      has_open_host_(has_open_host),
       observer_(std::move(observer)),
       alarm_(parts.host.make_alarm([this] { look(); })) {
   observer_(news_);
@@ -55,7 +58,11 @@ void LeaderWatch::look() {
   LeaderNews news{
       .is_self = parts_.master.is_leading(), .leader = {}, .is_open_to_all = is_open_to_all()};
   for (const Peer& member : parts_.master.members()) {
-    if (member.id == parts_.log.self()) continue;
+    if (member.id == parts_.log.self()) {
+      if (has_open_host_ && !is_loopback(member.endpoint))
+        parts_.operators.set_http(to_string(Endpoint{member.endpoint.host, own_.port}));
+      continue;
+    }
     if (auto http = parse_endpoint(parts_.operators.http_of(member.id))) {
       news.others.push_back(*std::move(http));
     }

@@ -32,7 +32,7 @@ class LeaderWatch {
  public:
   using Observer = std::function<void(const LeaderNews&)>;
   // Calls `observer` with each change, first immediately. `own` is the address of this master.
-  LeaderWatch(const MasterParts&, const Endpoint& own, Observer observer);
+  LeaderWatch(const MasterParts&, const Endpoint& own, bool has_open_host, Observer observer);
   LeaderWatch(const LeaderWatch&) = delete;
   LeaderWatch& operator=(const LeaderWatch&) = delete;
   ~LeaderWatch();
@@ -44,6 +44,8 @@ class LeaderWatch {
   bool is_open_to_all() const;
 
   MasterParts parts_;
+  const Endpoint own_;
+  const bool has_open_host_;  // Others are told the host of this member, which they can reach.
   const Observer observer_;
   LeaderNews news_;
   bool is_starting_ = true;

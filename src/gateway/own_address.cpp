@@ -1,7 +1,8 @@
 #include "gateway/own_address.hpp"
 
 #include "agentlib/limits/machine.hpp"
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
+#include "runtime/transport.hpp"
 
 namespace cluster::gateway {
 
@@ -11,6 +12,21 @@ Endpoint told_address(const GatewayOptions& options, const Endpoint& bound) {
   if (!options.advertise.host.empty()) address.host = options.advertise.host;
   if (options.advertise.port != 0) address.port = options.advertise.port;
   return address;
+}
+
+bool has_open_host(const GatewayOptions& options) {
+  return options.advertise.host.empty() &&
+         (options.listen.host == "0.0.0.0" || options.listen.host == "::");
+}
+
+Result<std::optional<Tls>> server_tls(const GatewayOptions& options, runtime::Host& host) {
+  std::optional<Tls> tls = options.tls;
+  if (!tls || tls->certificates) return tls;
+  runtime::run_on_node(host, [&] { tls->certificates = host.transport().certificate_source(); });
+  if (tls->certificates) return tls;
+  return Error{
+      Errc::invalid_argument,
+      "HTTPS needs certificates: give them to the gateway or to the runtime, or enroll the node"};
 }
 
 OwnNames own_names(const GatewayOptions& options) {

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
 #include "net/web_request.hpp"
 
 namespace cluster::gateway {

@@ -9,6 +9,7 @@
 #include "base/text/json_text.hpp"
 #include "base/text/json_writer.hpp"
 #include "base/text/url_encoding.hpp"
+#include "client/login_link.hpp"
 #include "gateway/authentication.hpp"
 #include "operator/queries/group_names.hpp"
 #include "operator/service.hpp"
@@ -59,6 +60,7 @@ Result<Caller> Sessions::identify(HttpRequest& request) const {
 void Sessions::handle(const WebCall& call) {
   if (call.is({"login"})) return begin_oidc(call);
   if (call.is({"login", "callback"})) return finish_oidc(call);
+  if (call.is({"login", "link"})) return redeem_link(call);
   if (call.is_get()) return describe(call);
   if (call.request.method == "POST") return log_in(call);
   log_out(call);
@@ -160,6 +162,33 @@ void Sessions::log_out(const WebCall& call) const {
   HttpResponse response = json_response("{}");
   response.headers.emplace_back("Set-Cookie", cookie(session_cookie, "", Duration(), "Strict"));
   call.reply->respond(std::move(response));
+}
+
+void Sessions::redeem_link(const WebCall& call) {
+  const ClusterState& state = parts_.registry.state();
+  std::erase_if(redeemed_, [&](const std::string& id) { return !state.tokens().contains(id); });
+  const std::string code = call.parameter("code");
+  const auto parts = registry::parse_token(code);
+  const auto caller =
+      registry::AccessControl(state).identify({.token = code}, parts_.host.wall_now());
+  const TokenRecord* link = parts && caller ? state.tokens().get(std::string(parts->id)) : nullptr;
+  if (link == nullptr || link->description != calls::login_link_description ||
+      call.request.method == "HEAD" || !redeemed_.insert(link->id).second) {
+    return refuse_login(call,
+                        "this link has been used, or has expired; `cluster ui` makes a new one");
+  }
+  OidcIdentity identity;
+  identity.name = caller->name;
+  for (const std::string& group : caller->groups)
+    identity.groups.push_back(operators::shown_name(group));
+  // The log has the removal before the session, so no later leader accepts the link again.
+  parts_.operators.handle(
+      {.body = wire::RemoveTokenRequest{link->id},
+       .who = identity.name,
+       .cancel = {},
+       .caller = {.name = identity.name, .from = call.sender.from, .is_trusted = true}},
+      [](const wire::AdminBody&) {});
+  open_session(call, identity);
 }
 
 void Sessions::begin_oidc(const WebCall& call) const {

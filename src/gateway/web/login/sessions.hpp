@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,7 +20,7 @@ struct SessionSettings {
   bool is_secure = false;      // The server uses TLS, so browsers must not send cookies without it.
   std::string cluster_name{};  // Shown to users.
   std::shared_ptr<OidcLogin> oidc{};           // None: users log in only with tokens.
-  Duration lifetime = std::chrono::hours(12);  // A session that begins with OIDC lasts this long.
+  Duration lifetime = std::chrono::hours(12);  // For sessions that begin with OIDC or a link.
   // The provider sends browsers back to this address. Empty: to the one that the browser used.
   std::string callback{};
 };
@@ -32,13 +33,14 @@ class Sessions {
            std::function<std::vector<std::string>()> other_masters);
 
   Result<Caller> identify(HttpRequest&) const;
-  // Serves "session", "login" and "login/callback".
+  // Serves "session", "login", and the paths below it.
   void handle(const WebCall&);
 
  private:
   void describe(const WebCall&) const;
   void log_in(const WebCall&) const;
   void log_out(const WebCall&) const;
+  void redeem_link(const WebCall&);
   void begin_oidc(const WebCall&) const;
   void finish_oidc(const WebCall&) const;
   void open_session(const WebCall&, const OidcIdentity&) const;
@@ -50,6 +52,7 @@ class Sessions {
   MasterParts parts_;
   const SessionSettings& settings_;
   const std::function<std::vector<std::string>()> other_masters_;
+  std::set<std::string> redeemed_;  // The tokens of used links, until their removal is applied.
   runtime::Lifeline lifeline_;
 };
 
