@@ -19,6 +19,8 @@ nav:
   - Getting started:
       - Installation: packages.md
       - Run an application: tutorial-laptop.md
+      - Three machines: tutorial-machines.md
+      - Embed a cluster: tutorial-embedding.md
       - Embedding: embedding.md
       - Coming from Compose: from-compose.md
       - Coming from Kubernetes: from-kubernetes.md
@@ -35,6 +37,7 @@ nav:
       - Allocator: allocator.md
       - Membership: members.md
   - Guides:
+      - Client API: client.md
       - Services: services.md
       - Service discovery: discovery.md
       - Ingress: ingress.md
@@ -47,6 +50,7 @@ nav:
       - Operating a cluster: operating.md
       - Partitions and cloned agents: partitions.md
       - Running under systemd: systemd.md
+      - Ansible and cloud-init: provisioning.md
       - Security: security.md
       - Gangs: gangs.md
       - Files of jobs: files.md
@@ -59,6 +63,7 @@ nav:
       - Command line: cli.md
       - Job files: jobfile.md
       - HTTP API: http-api.md
+      - HTTP reference: http-reference.md
       - Metrics: metrics.md
       - Mesos API: mesos.md
       - Marathon API: marathon.md

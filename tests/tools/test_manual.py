@@ -23,7 +23,7 @@ def sections(page):
 
 class CliReference(unittest.TestCase):
     def test_the_page_is_current(self):
-        done = run(ROOT / "tools/docs", "--print", PROGRAM)
+        done = run(ROOT / "tools/docs", "--print", "--page", "cli", PROGRAM)
         self.assertEqual(0, done.returncode, done.stderr)
         stored = sections((ROOT / "docs/cli.md").read_text(encoding="utf-8"))
         generated = sections(done.stdout)
@@ -44,6 +44,15 @@ class CliReference(unittest.TestCase):
         for signature in ("  --for TEXT=1h Excludes: --b --a", "  --for TEXT [1h]  Excludes: --a --b"):
             self.assertEqual("- `--for TEXT=1h`: How long (excludes `--a`, `--b`)",
                              option_item(signature + "\n" + " " * 30 + "How long"))
+
+
+class HttpReference(unittest.TestCase):
+    def test_the_page_is_current(self):
+        done = run(ROOT / "tools/docs", "--print", "--page", "http-reference", PROGRAM)
+        self.assertEqual(0, done.returncode, done.stderr)
+        stored = (ROOT / "docs/http-reference.md").read_text(encoding="utf-8")
+        differences = difflib.unified_diff(stored.split("\n"), done.stdout.split("\n"), n=0)
+        self.assertEqual([], list(differences), "run tools/docs")
 
 
 @unittest.skipUnless(shutil.which("mkdocs"), "mkdocs is not installed")
