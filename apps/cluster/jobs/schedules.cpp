@@ -1,4 +1,6 @@
 // `cluster schedules`: lists schedules, changes them, and shows when one would be due.
+#include "jobs/schedules.hpp"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -10,7 +12,6 @@
 #include "client.hpp"
 #include "cluster/client/listings.hpp"
 #include "jobs/progress.hpp"
-#include "jobs/schedules.hpp"
 #include "json.hpp"
 #include "listing.hpp"
 #include "text.hpp"
