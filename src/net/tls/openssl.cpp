@@ -31,7 +31,8 @@ void end_openssl_uses() {
 
 // Handlers of exit() run in reverse order, so OpenSSL must register its own first.
 bool register_end() {
-  ::OPENSSL_init_crypto(0, nullptr);
+  // Without any option, this call would return before it registers the handler.
+  ::OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CRYPTO_STRINGS, nullptr);
   std::atexit(end_openssl_uses);
   // Only the thread that called fork exists in the child.
   ::pthread_atfork(nullptr, nullptr, [] { openssl_uses = own_openssl_uses; });
