@@ -72,6 +72,7 @@ interface AgentRow {
   resources: string;
   since: string;
   isolation: string;
+  version: string;
   attributes: Record<string, string>;
   problem: string;
 }
