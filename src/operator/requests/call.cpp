@@ -6,6 +6,7 @@
 #include "master/saturating.hpp"
 #include "model/importance.hpp"
 #include "registry/state/quota_rules.hpp"
+#include "registry/state/revisions.hpp"
 
 namespace cluster::operators {
 
@@ -21,7 +22,9 @@ void Call::propose(std::string what, ClusterCommand command, OnRefused on_refuse
                    wire::AdminBody done) const {
   if (!has_room()) return;
   if (request.is_dry_run) return reply(std::move(done));
-  command = audited(request.who, std::move(what), at.wall, std::move(command), request.caller.from);
+  command = guard.attach(
+      audited(request.who, std::move(what), at.wall, std::move(command), request.caller.from),
+      done);
   ++*backlog.changes;
   effects.propose(
       std::move(command),
@@ -30,7 +33,8 @@ void Call::propose(std::string what, ClusterCommand command, OnRefused on_refuse
         --*changes;
         if (result) return reply(done);
         if (result.error().outcome == Outcome::maybe) return reply(wire::Failure{result.error()});
-        reply(on_refused(result.error().context));
+        const std::string& why = result.error().context;
+        reply(registry::is_conflict(why) ? failure(Errc::conflict, why) : on_refused(why));
       });
 }
 
@@ -44,7 +48,8 @@ void Call::change_document(std::string document, std::string what,
                                                              .make = std::move(make),
                                                              .reply = reply,
                                                              .pending = backlog.changes,
-                                                             .is_dry_run = request.is_dry_run}),
+                                                             .is_dry_run = request.is_dry_run,
+                                                             .guard = guard}),
              at, effects);
 }
 
@@ -71,9 +76,7 @@ bool Call::is_valid(std::string problem) const {
 
 bool Call::has_format(std::uint32_t format) const {
   if (state.format() >= format) return true;
-  fail(Errc::unsupported,
-       "the cluster's state can't hold this yet: it can some seconds after all masters have been "
-       "started with this version");
+  fail(Errc::unsupported, wire::format_is_too_old);
   return false;
 }
 

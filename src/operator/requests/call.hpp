@@ -49,6 +49,7 @@ struct Call {
   Backlog& backlog;
   SecretBox* secrets;          // Null: no secret can be stored.
   const RandomSource& random;  // Empty: no token can be made.
+  const Guard& guard;
 };
 
 }  // namespace cluster::operators

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "registry/state/revisions.hpp"
+
 namespace cluster::operators {
 namespace {
 
@@ -29,11 +31,15 @@ void try_change(const std::shared_ptr<DocumentChange>& change, master::Timestamp
   if (change->is_dry_run || (is_same && made->jobs.empty())) return change->reply(response);
   ++*change->pending;
   effects.propose(
-      audited(change->who, change->what, at.wall,
-              command_to_store(*change, known, *std::move(made), at.wall), change->from),
+      change->guard.attach(
+          audited(change->who, change->what, at.wall,
+                  command_to_store(*change, known, *std::move(made), at.wall), change->from),
+          response),
       [change, response](master::Timestamp now, const Result<void>& result, master::Effects& more) {
         --*change->pending;
         if (result) return change->reply(response);
+        const std::string& why = result.error().context;
+        if (registry::is_conflict(why)) return change->reply(failure(Errc::conflict, why));
         const bool is_final =
             result.error().outcome == Outcome::maybe || ++change->tries == changes_tried_max;
         if (is_final) return change->reply(wire::Failure{result.error()});

@@ -11,6 +11,7 @@
 
 #include "master/effects.hpp"
 #include "operator/request.hpp"
+#include "operator/requests/guard.hpp"
 #include "registry/state/cluster_state.hpp"
 
 namespace cluster::operators {
@@ -35,6 +36,7 @@ struct DocumentChange {
   Reply reply;
   std::shared_ptr<std::size_t> pending;  // Counts the changes that are being committed.
   bool is_dry_run = false;
+  Guard guard{};
   int tries = 0;
 };
 

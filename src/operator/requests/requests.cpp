@@ -2,21 +2,58 @@
 
 #include <algorithm>
 
+#include "operator/access.hpp"
 #include "operator/queries/queries.hpp"
 #include "operator/requests/request_kinds.hpp"
 #include "wire/admin_messages.hpp"
 
 namespace cluster::operators {
+namespace {
 
-void Requests::on(master::Timestamp at, master::Core& core, const Request& request,
-                  const Reply& reply, master::Effects& effects) {
-  const Call call{request, reply, at, state_, core, effects, backlog_, secrets_.get(), random_};
+void perform_request(const Call& call) {
+  const Request& request = call.request;
   if (const RequestKind* kind = find_request_kind(request.body)) return kind->perform(call);
   if (find_query(request.body) != nullptr) return call.query();
   if (request.body.visit([]<class Body>(const Body&) { return In<Body, wire::AgentRequests>; })) {
     return call.fail(Errc::invalid_argument, "this is a request for an agent; here is a master");
   }
   call.fail(Errc::protocol, "this is no request that a master answers");
+}
+
+}  // namespace
+
+void Requests::on(master::Timestamp at, master::Core& core, const Request& request,
+                  const Reply& reply, master::Effects& effects) {
+  if (replay(request, request.caller, reply)) return;
+  const auto guard = guard_of(request, state_);
+  if (!guard) return reply(wire::Failure{guard.error()});
+  const auto call_with = [&](const Reply& respond) {
+    return Call{request,  respond,        at,      state_, core, effects,
+                backlog_, secrets_.get(), random_, *guard};
+  };
+  if (!guard->receipt) return perform_request(call_with(reply));
+  const Reply reply_to_all = receipts_.begin(*guard->receipt, reply);
+  if (!request.guard.is_users_key) return perform_request(call_with(reply_to_all));
+
+  // A change that succeeds at once had nothing to do. It needs a receipt too, or a late repetition
+  // would undo what others have changed since.
+  const auto immediate = std::make_shared<std::optional<wire::AdminBody>>();
+  perform_request(
+      call_with([reply_to_all, weak = std::weak_ptr(immediate)](wire::AdminBody response) {
+        const auto kept = weak.lock();
+        if (!kept || response.is<wire::Failure>()) return reply_to_all(std::move(response));
+        *kept = std::move(response);
+      }));
+  if (*immediate) {
+    call_with(reply_to_all)
+        .propose(needs_of(request, state_).what + " (no change)", NoChange(), refusal_is_failure,
+                 **immediate);
+  }
+}
+
+bool Requests::replay(const Request& request, const Caller& caller, const Reply& reply) {
+  const auto receipt = receipt_of(request, caller);
+  return receipt && receipts_.replay(*receipt, reply);
 }
 
 void Requests::on_applied(const std::vector<ClusterEvent>& events) {

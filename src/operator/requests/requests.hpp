@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "operator/requests/call.hpp"
+#include "operator/requests/receipts.hpp"
 
 namespace cluster::operators {
 
@@ -24,11 +25,18 @@ class Requests {
   // can be stored, and without `random` no token made.
   explicit Requests(const ClusterState& state, RequestLimits limits = {},
                     std::shared_ptr<SecretBox> secrets = nullptr, RandomSource random = {})
-      : state_(state), secrets_(std::move(secrets)), random_(std::move(random)), backlog_{limits} {}
+      : state_(state),
+        secrets_(std::move(secrets)),
+        random_(std::move(random)),
+        backlog_{limits},
+        receipts_(state) {}
   Requests(const Requests&) = delete;
   Requests& operator=(const Requests&) = delete;
 
   void on(master::Timestamp, master::Core&, const Request&, const Reply&, master::Effects&);
+  // Returns true if `caller` has sent this change before; then `reply` gets its first response.
+  // This needs no permission, which may have gone with the object that the change removed.
+  bool replay(const Request&, const Caller& caller, const Reply&);
   // Call it after each applied entry. Answers requests that wait for these events.
   void on_applied(const std::vector<ClusterEvent>&);
   void on_time(Time now);  // Answers requests whose time to wait has passed.
@@ -49,6 +57,7 @@ class Requests {
   const std::shared_ptr<SecretBox> secrets_;
   const RandomSource random_;
   Backlog backlog_;
+  Receipts receipts_;
 };
 
 }  // namespace cluster::operators

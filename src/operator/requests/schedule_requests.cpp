@@ -66,7 +66,10 @@ void change_schedule(const Call& call, const wire::ChangeScheduleRequest& change
         if (!known) return std::move(known).error();
         auto changed = schedules::change(state, *std::move(known), change.action, at);
         if (!changed) return std::move(changed).error();
-        return document_with(*std::move(changed));
+        const ScheduleRecord with_run{.name = change.name, .runs = {changed->run}};
+        ChangedDocument result = document_with(*std::move(changed));
+        if (change.wants_run) result.response = wire::ScheduleRows{{{.record = with_run}}};
+        return result;
       });
 }
 

@@ -5,7 +5,9 @@
 
 #include "base/check.hpp"
 #include "model/importance.hpp"
+#include "registry/state/format.hpp"
 #include "registry/state/holdings.hpp"
+#include "registry/state/revisions.hpp"
 
 namespace cluster {
 
@@ -82,16 +84,22 @@ void RegistryApply::on(const RaiseFormat& command) {
 
 // A refused command changed nothing, so it does not appear in the audit trail.
 void RegistryApply::on(const Audited& command) {
+  if (command.expected && state_.format_ >= registry::format_of_guards) {
+    std::string conflict = registry::conflict_of(state_, *command.expected);
+    if (!conflict.empty()) return refuse({}, std::move(conflict));
+  }
   std::visit([this](const auto& body) { on(body); }, command.command->command);
   if (events_.empty() || events_.front().kind == Kind::refused) return;
   add_audit({.position = at_.value(),
              .at = command.at,
              .who = command.who,
              .what = command.what,
-             .from = has_format_8() ? command.from : std::string()});
+             .from = has_format_8() ? command.from : std::string(),
+             .receipt = command.receipt});
 }
 
 void RegistryApply::add_audit(AuditRecord row) {
+  if (state_.format_ < registry::format_of_guards) row.receipt.reset();
   for (std::string* text : {&row.who, &row.what, &row.from, &row.refused}) {
     if (text->size() > state_.limits_.audit_text_max) text->resize(state_.limits_.audit_text_max);
   }

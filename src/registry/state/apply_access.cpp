@@ -76,4 +76,6 @@ void RegistryApply::on(const RecordRefusal& command) {
   events_.push_back(ClusterEvent{.kind = Kind::audit_recorded});
 }
 
+void RegistryApply::on(const NoChange&) { tell(Kind::audit_recorded); }
+
 }  // namespace cluster

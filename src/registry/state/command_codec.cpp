@@ -65,6 +65,8 @@ void write_audited(stored::Audited::Builder out, const Audited& command) {
   out.setWhat(wire::to_text(command.what));
   out.setAt(wire::to_wire(command.at));
   if (!command.from.empty()) out.setFrom(wire::to_text(command.from));
+  if (command.receipt) wire::write_fields(out.initReceipt(), *command.receipt);
+  if (command.expected) wire::write_fields(out.initExpected(), *command.expected);
   command_codec().write(out.initCommand(), &command.command->command);
 }
 Audited read_audited(Decoding& decoding, stored::Audited::Reader in) {
@@ -77,11 +79,16 @@ Audited read_audited(Decoding& decoding, stored::Audited::Reader in) {
       break;
     default: inner.command = read_command(in.getCommand(), decoding);
   }
-  return {.who = wire::from_text(in.getWho()),
-          .what = wire::from_text(in.getWhat()),
-          .at = wire::read_wall_time(decoding, in.getAt()),
-          .command = std::make_shared<const AnyCommand>(std::move(inner)),
-          .from = wire::from_text(in.getFrom())};
+  Audited command{.who = wire::from_text(in.getWho()),
+                  .what = wire::from_text(in.getWhat()),
+                  .at = wire::read_wall_time(decoding, in.getAt()),
+                  .command = std::make_shared<const AnyCommand>(std::move(inner)),
+                  .from = wire::from_text(in.getFrom())};
+  if (in.hasReceipt())
+    command.receipt = wire::read_fields<ChangeReceipt>(decoding, in.getReceipt());
+  if (in.hasExpected())
+    command.expected = wire::read_fields<ExpectedRevision>(decoding, in.getExpected());
+  return command;
 }
 
 const wire::FieldCodec& command_codec() {

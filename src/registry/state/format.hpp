@@ -22,6 +22,7 @@
 //      - volumes of services have ids, generations, roles and CSI handles; `parallel_start`
 //      - agents have a holder; lost tasks can be resumed; attempts are skipped after a restore; a
 //        clean shutdown is no lost run; the message of a failed job names the exit status once
+//      - audited commands can expect a revision, and rows of the audit trail have receipts
 //
 // Masters of different versions write the newest format that all of them read. Only a log entry
 // raises the format: docs/registry.md, "Formats".
@@ -66,6 +67,7 @@ inline constexpr std::uint32_t format_of_resumption = 10;
 inline constexpr std::uint32_t format_of_gangs = 10;
 inline constexpr std::uint32_t format_of_task_inputs = 10;
 inline constexpr std::uint32_t format_of_job_history = 10;
+inline constexpr std::uint32_t format_of_guards = 10;
 
 // Fails with `unsupported` if this program cannot read the format. `by` is the version that raised
 // the format.

@@ -35,9 +35,12 @@ class ToolWorld : public master::test::World {
   }
 
   void ask(wire::AdminBody body, std::stop_token cancel = {}) {
+    send_request({.body = std::move(body), .who = "cluster:client:alice", .cancel = cancel});
+  }
+  void send_request(const Request& request) {
     master::Effects effects;
     requests->on(
-        at, *core, {.body = std::move(body), .who = "cluster:client:alice", .cancel = cancel},
+        at, *core, request,
         [this](wire::AdminBody response) { responses.push_back(std::move(response)); }, effects);
     perform(effects);
     answer_queries();

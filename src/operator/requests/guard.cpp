@@ -1,0 +1,151 @@
+#include "operator/requests/guard.hpp"
+
+#include <utility>
+
+#include "base/bytes/sha256.hpp"
+#include "registry/state/format.hpp"
+#include "registry/state/revisions.hpp"
+#include "wire/access_messages.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/schedule_messages.hpp"
+#include "wire/service_messages.hpp"
+#include "wire/task_messages.hpp"
+
+namespace cluster::operators {
+namespace {
+
+std::uint64_t short_sha256(ByteView bytes) {
+  Sha256 sum;
+  sum.add(bytes);
+  std::uint64_t hash = 0;
+  for (const auto byte : sum.bytes()) hash = hash << 8 | static_cast<std::uint8_t>(byte);
+  return hash;
+}
+
+// Leaves out what a client may compute differently each time, and the values of secrets, which
+// could be guessed from their hash.
+std::uint64_t fingerprint_of(wire::AdminBody body) {
+  if (auto* deploy = body.get_if<wire::DeployRequest>()) {
+    deploy->job.id = {};
+    deploy->images.clear();
+    deploy->image_problem.clear();
+  } else if (auto* submit = body.get_if<wire::SubmitJobRequest>()) {
+    submit->job.settings.deadline.clear();
+  } else if (auto* change = body.get_if<wire::ChangeBookingRequest>()) {
+    change->booking.from = change->booking.until = {};
+  } else if (auto* agent = body.get_if<wire::ChangeAgentRequest>()) {
+    auto* window = std::get_if<wire::ChangeAgentRequest::Window>(&agent->to);
+    if (window != nullptr && *window)
+      **window = {.ends = WallTime((*window)->ends - (*window)->begins)};
+  } else if (auto* secret = body.get_if<wire::SetSecretRequest>()) {
+    secret->value = Bytes(std::to_string(secret->value.size()));
+  } else if (auto* service = body.get_if<wire::ChangeServiceRequest>()) {
+    const VolumeHome home = service->volume;
+    service->volume = {.instance = home.instance, .volume = home.volume, .agent = home.agent};
+  }
+  return short_sha256(wire::encode(wire::AdminMessage{.body = std::move(body)}).view());
+}
+
+// Returns the row whose revision a request can expect.
+std::optional<ExpectedRevision> changed_row(const wire::AdminBody& body,
+                                            const ClusterState& state) {
+  using enum ExpectedRevision::Table;
+  const auto row = [](ExpectedRevision::Table table, std::string name) {
+    return ExpectedRevision{.table = table, .name = std::move(name)};
+  };
+  if (const auto* deploy = body.get_if<wire::DeployRequest>()) {
+    const std::string& name = deploy->job.name;
+    return row(documents, deploy->schedule.times.empty() ? document_of_service(name)
+                                                         : document_of_schedule(name));
+  }
+  if (const auto* change = body.get_if<wire::ChangeServiceRequest>()) {
+    const std::string document = document_of_service(change->name);
+    return state.documents().contains(document) ? row(documents, document)
+                                                : row(jobs, change->name);
+  }
+  if (const auto* stop = body.get_if<wire::StopJobRequest>()) {
+    const std::string& name = stop->job.value();
+    return state.find(stop->job) != nullptr ? row(jobs, name)
+                                            : row(documents, document_of_service(name));
+  }
+  if (const auto* it = body.get_if<wire::ChangeScheduleRequest>())
+    return row(documents, document_of_schedule(it->name));
+  if (const auto* it = body.get_if<wire::SubmitJobRequest>()) return row(jobs, it->job.id.value());
+  if (const auto* it = body.get_if<wire::RetryJobRequest>()) return row(jobs, it->job.value());
+  if (const auto* it = body.get_if<wire::SetSecretRequest>()) return row(secrets, it->name);
+  if (const auto* it = body.get_if<wire::ResealSecretRequest>()) return row(secrets, it->name);
+  if (const auto* it = body.get_if<wire::RemoveSecretRequest>()) return row(secrets, it->name);
+  if (const auto* it = body.get_if<wire::SetQuotaRequest>()) return row(roles, it->role);
+  if (const auto* it = body.get_if<wire::SetWeightRequest>()) return row(roles, it->role);
+  if (const auto* it = body.get_if<wire::ChangeAgentRequest>())
+    return row(agents, it->agent.value());
+  if (const auto* it = body.get_if<wire::ChangeReservationRequest>())
+    return row(agents, it->agent.value());
+  if (const auto* it = body.get_if<wire::SetGrantRequest>())
+    return row(grants, grant_id(it->grant));
+  if (const auto* it = body.get_if<wire::RemoveGrantRequest>()) return row(grants, it->grant);
+  return std::nullopt;
+}
+
+Bytes stored_response(const wire::AdminBody& response) {
+  if (response.is<wire::Done>()) return {};
+  wire::AdminMessage message{.body = response};
+  // The state never holds the secret of a token.
+  if (const auto* token = response.get_if<wire::TokenAnswer>()) {
+    message.body =
+        failure(Errc::already_exists,
+                "this idempotency key has created token " + token->id +
+                    ", whose secret is shown only once; remove the token, and use a new key");
+  }
+  return wire::encode(message);
+}
+
+}  // namespace
+
+Audited Guard::attach(Audited command, const wire::AdminBody& response) const {
+  command.expected = expected;
+  command.receipt = receipt;
+  if (command.receipt) command.receipt->response = stored_response(response);
+  return command;
+}
+
+std::optional<ChangeReceipt> receipt_of(const Request& request, const Caller& caller) {
+  const wire::ChangeGuard& guard = request.guard;
+  if (guard.key.empty() || request.is_dry_run || wire::is_read_only(request.body)) return {};
+  // A client that has lost the response needs a new token. Nobody knows the secret of the first.
+  if (request.body.is<wire::MakeTokenRequest>() && !guard.is_users_key) return {};
+  // The members share their keys, so that copies of one program can repeat each other's changes.
+  const std::string scope = caller.is_trusted ? "members" : "user " + caller.name;
+  return ChangeReceipt{.key = short_sha256(scope + '\0' + guard.key),
+                       .request = fingerprint_of(request.body)};
+}
+
+wire::AdminBody response_of(const ChangeReceipt& receipt) {
+  if (receipt.response.empty()) return wire::Done{};
+  auto message = wire::decode_admin_message(receipt.response.view());
+  if (!message) return wire::Failure{std::move(message).error()};
+  return std::move(message->body);
+}
+
+Result<Guard> guard_of(const Request& request, const ClusterState& state) {
+  const wire::ChangeGuard& wanted = request.guard;
+  if (wire::is_read_only(request.body)) return Guard();
+  if (state.format() < registry::format_of_guards) {
+    if (!wanted.is_users_key && !wanted.has_revision) return Guard();
+    return Error{Errc::unsupported, wire::format_is_too_old};
+  }
+  Guard guard{.receipt = receipt_of(request, request.caller)};
+  if (!wanted.has_revision) return guard;
+  guard.expected = changed_row(request.body, state);
+  if (!guard.expected) {
+    return Error{Errc::invalid_argument,
+                 "this change takes no expected revision: only services, schedules, jobs, secrets, "
+                 "roles and agents have one"};
+  }
+  guard.expected->revision = wanted.revision;
+  std::string conflict = registry::conflict_of(state, *guard.expected);
+  if (!conflict.empty()) return Error{Errc::conflict, std::move(conflict)};
+  return guard;
+}
+
+}  // namespace cluster::operators

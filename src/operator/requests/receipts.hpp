@@ -1,0 +1,41 @@
+// Recognizes repeated changes at the leader (ADR 0030). Those that were applied have a receipt in
+// the audit trail. Those that are being committed are known here, because a term begins only after
+// all earlier entries are applied. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "operator/request.hpp"
+#include "registry/state/cluster_state.hpp"
+
+namespace cluster::operators {
+
+class Receipts {
+ public:
+  explicit Receipts(const ClusterState& state) : state_(state) {}
+
+  // Returns true if the key is known. Then `reply` gets the first response, now or later.
+  bool replay(const ChangeReceipt&, const Reply& reply);
+  // Notes a new change. The result also responds to its repetitions; call it on the node thread.
+  Reply begin(const ChangeReceipt&, const Reply& reply);
+
+ private:
+  struct OpenChange {
+    std::uint64_t request = 0;
+    std::vector<Reply> replies{};
+  };
+  using OpenChanges = std::map<std::uint64_t, OpenChange>;
+
+  void index_new_rows();
+
+  const ClusterState& state_;
+  std::map<std::uint64_t, ChangeReceipt> applied_;  // By their keys.
+  std::uint64_t indexed_ = 0;                       // The position of the last row in `applied_`.
+  // The results of proposals may outlive this object.
+  const std::shared_ptr<OpenChanges> open_ = std::make_shared<OpenChanges>();
+};
+
+}  // namespace cluster::operators
