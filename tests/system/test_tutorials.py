@@ -1,22 +1,22 @@
 #!/usr/bin/env python3
-"""The tutorials work as printed.
-
-All `sh` blocks of a page run in one shell. A `text` block lists lines that the block before it must
-print, in this order; "..." matches anything.
-"""
+"""The tutorials work as printed. tests/install/test_install.py follows the one about embedding."""
 import os
 import re
 import shutil
-import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 
 from harness import PROGRAM, SLOWNESS, kill_all, processes_of, program, until
 from namespaces import INSIDE, command, run_in_namespaces, why_not
+from tutorial_pages import compare, follow, steps_of
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
-SEPARATOR = "=== end of block ==="
+sys.path.insert(0, str(DOCS.parent / "tools/acceptance.d"))
+
+from bare_machines import Network  # noqa: E402
+from manual_setup import Reader  # noqa: E402
 
 
 class TutorialTest(unittest.TestCase):
@@ -33,31 +33,32 @@ class TutorialTest(unittest.TestCase):
         finally:
             kill_all(processes_of(self.base))
 
-    def follow(self, page):
-        text = (DOCS / page).read_text(encoding="utf-8")
-        steps = re.findall(r"```sh\n(.*?)```(?:\s*```text\n(.*?)```)?", text, re.DOTALL)
-        self.assertEqual(text.count("```") // 2, sum(bool(block) for step in steps for block in step),
-                         "a block is neither run nor compared")
-        script = "".join(f"{commands}echo {SEPARATOR}\n" for commands, _ in steps)
-        done = subprocess.run(["timeout", str(180 * SLOWNESS), "bash", "-euo", "pipefail", "-c", script],
-                              cwd=self.base, env=os.environ | {"PATH": f"{self.base}:{os.environ['PATH']}"},
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              text=True, check=False)
-        print(done.stdout)
-        self.assertEqual(0, done.returncode)
-        for (commands, shown), output in zip(steps, done.stdout.split(SEPARATOR)[:-1], strict=True):
-            remaining = iter(output.splitlines())
-            for line in shown.splitlines():
-                pattern = ".*".join(map(re.escape, line.split("...")))
-                self.assertTrue(any(re.fullmatch(pattern, printed) for printed in remaining),
-                                f"{commands}did not print {line!r}")
-
     @unittest.skipUnless(shutil.which("curl"), "needs the package curl")
     def test_an_application_runs_on_a_laptop_and_leaves_only_its_job_files(self):
-        self.follow("tutorial-laptop.md")
+        follow(self, (DOCS / "tutorial-laptop.md").read_text(encoding="utf-8"), ["timeout", str(180 * SLOWNESS)],
+               cwd=self.base, env=os.environ | {"PATH": f"{self.base}:{os.environ['PATH']}"})
 
         self.assertCountEqual(["broken.toml", "web.toml"], os.listdir(f"{self.base}/cluster-tutorial"))
         until(lambda: not processes_of(self.base), 10, "all processes have ended")
+
+    @unittest.skipUnless(os.environ.get(INSIDE), "needs network namespaces")
+    def test_three_machines_form_a_cluster_and_leave_nothing(self):
+        """The first line of each block names the machines on which it runs."""
+        reader = Reader()
+        with Network(Path(self.base), Path(PROGRAM).resolve()) as network:
+            for block, shown in steps_of(self, (DOCS / "tutorial-machines.md").read_text(encoding="utf-8")):
+                where, commands = block.split("\n", 1)
+                names = re.findall(r"first|second|third|laptop", where)
+                self.assertTrue(names, block)
+                for machine in (network[name] for name in names):
+                    if "systemctl stop" in commands:  # These machines have no systemd.
+                        machine.stop()
+                    elif "systemctl start" in commands:
+                        machine.start("cluster join")
+                    else:
+                        compare(self, commands, shown, reader.type(machine, commands))
+
+            self.assertEqual([], list(Path(self.base).rglob("key.pem")))
 
 
 if __name__ == "__main__":
