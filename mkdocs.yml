@@ -51,6 +51,7 @@ nav:
       - Partitions and cloned agents: partitions.md
       - Running under systemd: systemd.md
       - Ansible and cloud-init: provisioning.md
+      - Firewalls and NAT: connectivity.md
       - Security: security.md
       - Gangs: gangs.md
       - Files of jobs: files.md

@@ -62,13 +62,14 @@ class Guest:
         self.process: subprocess.Popen[bytes] | None = None
         self.port = socket.socket(socket.AF_UNIX)
 
-    def install(self, cache: installation.Cache, files: pathlib.Path) -> None:
-        """Makes its disk, with `files` in /srv."""
+    def install(self, cache: installation.Cache, files: pathlib.Path, packages: tuple[str, ...] = (),
+                configure: str = "") -> None:
+        """Makes its disk, with `files` in /srv, further packages, and what the script `configure` changes."""
         root = debian_root.DebianRoot(cache, "trixie", self.directory / "root")
-        root.install(*PACKAGES)
+        root.install(*PACKAGES, *packages)
         (root.path / "usr/local/bin/scripts").write_text(SERVER)
         (root.path / "etc/systemd/system/scripts.service").write_text(UNIT)
-        root.run("configuring the guest", CONFIGURE)
+        root.run("configuring the guest", CONFIGURE + configure)
         shutil.copytree(files, root.path / "srv", dirs_exist_ok=True)
         shutil.copy(next(root.path.glob("boot/vmlinuz-*")), self.directory / "kernel")
         steps.run("making its disk", "mke2fs", "-q", "-t", "ext4", "-d", root.path, self.directory / "disk", "6G")
