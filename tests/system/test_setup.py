@@ -66,7 +66,7 @@ class Setup(unittest.TestCase):
     def test_an_agent_joins_keeps_its_options_and_leaves(self):
         directory, token = self.base / "worker", self.token()
         (self.base / "token").write_text(token + "\n")
-        node, first = self.start("worker", "join", self.base / "token", "--attribute", "rack=a7")
+        node, first = self.start("worker", "join", "--attribute", "rack=a7", self.base / "token")
         self.assertEqual(self.call("run", "--", "echo", "hello", check=True).stdout, "hello\n")
         self.assertEqual(self.json("join", token, "--dir", directory, "--foreground"), first | {"changed": False})
 
@@ -122,6 +122,8 @@ class Setup(unittest.TestCase):
                     ("--as master", self.tokens["master"]),
                     ("--resources", self.tokens["agent"], "--resources", "cpus:many"),
                     ("--port", self.tokens["master"], "--as", "master", "--port", taken.getsockname()[1]),
+                    ("leave --listen out", self.tokens["master"], "--as", "master", "--port", free_ports(1)[0],
+                     "--advertise", "127.0.0.2"),
                     ("undone", self.tokens["agent"], "--supervisor", self.base / "missing"),
                     ("undone", self.tokens["master"], "--as", "master", "--port", free_ports(1)[0],
                      "--supervisor", self.base / "missing")):

@@ -128,6 +128,9 @@ void CliCommand::explain_extra_argument(const std::string& text) const {
   node_->about_extra_argument = text;
 }
 void CliCommand::ignore_arguments() const { node_->allow_extras(); }
+void CliCommand::one_value_at_a_time() const {
+  for (CLI::Option* option : node_->get_options()) option->allow_extra_args(false);
+}
 void CliCommand::group(const std::string& heading, bool names_only) const {
   node_->group(heading);  // Commands inherit it.
   if (names_only) node_->names_only.insert(heading);

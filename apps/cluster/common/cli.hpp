@@ -95,6 +95,9 @@ class CliCommand {
   void explain_extra_argument(const std::string& text) const;
   void ignore_arguments() const;  // Accepts any options and arguments.
 
+  // Applies `CliOption::one_at_a_time` to the options that the command has so far.
+  void one_value_at_a_time() const;
+
   // The types are those that cli.cpp names at its end.
   template <class Text>  // std::string, or a list of them.
   CliOption option(const std::string& name, Text& value, const std::string& help) const;

@@ -24,6 +24,8 @@
 namespace cluster::app {
 namespace {
 
+constexpr Duration first_contact_timeout = std::chrono::seconds(6);
+
 struct SetupCommand {
   MachineSettings parsed;  // The stored options are missing here, so only `given` is used.
   std::vector<std::string> given;
@@ -35,6 +37,15 @@ struct SetupCommand {
   bool foreground = false;
   bool json = false;
 };
+
+bool is_any_address(const std::string& host) {
+  return host.empty() || host == "0.0.0.0" || host == "::";
+}
+
+bool hides_advertised_address(const MachineSettings& settings) {
+  return !is_any_address(settings.listen) && !settings.advertise.empty() &&
+         settings.advertise != settings.listen;
+}
 
 // Returns what a node lacks, or "" once it works.
 std::string lack_of_node(const Result<NodeStatus>& status) {
@@ -124,6 +135,12 @@ class MachineSetup {
     settings_ = *std::move(settings);
 
     is_new_ = !Credentials::exist_in(directory_.path());
+    if (is_new_ && is_master_ && !command_.enrollment.create &&
+        hides_advertised_address(settings_)) {
+      return Error{Errc::invalid_argument,
+                   "a joining master announces the address of --listen; leave --listen out to use "
+                   "another --advertise"};
+    }
     std::vector<Endpoint> former_masters;
     if (const auto former = Credentials::open(directory_.path())) {
       if ((former->identity().kind == IdentityKind::master) != is_master_) {
@@ -176,7 +193,7 @@ class MachineSetup {
     Enrollment wanted = command_.enrollment;
     if (!is_master_) return wanted;
     std::string host = settings_.advertise.empty() ? settings_.listen : settings_.advertise;
-    if (wanted.create && (host.empty() || host == "0.0.0.0" || host == "::")) host = own_address();
+    if (wanted.create && is_any_address(host)) host = own_address();
     wanted.advertise = {host, settings_.port};
     return wanted;
   }
@@ -213,18 +230,45 @@ class MachineSetup {
     return run_machine(directory_, settings_);
   }
 
+  // A firewall may let a new master call the leader, but not the leader call back.
+  Result<void> check_reached_by_leader() const {
+    const auto credentials = Credentials::open(directory_.path());
+    if (!credentials) return credentials.error();
+    std::vector<Endpoint> others = credentials->masters();
+    std::erase(others, endpoint_);
+    const auto client =
+        CliClient::open({.masters = std::move(others), .security = credentials->tls()},
+                        std::chrono::seconds(2), /*is_quiet=*/true);
+    if (!client) return {};
+    const auto known = (*client)->members().get();
+    if (!known || !known->leader) return {};
+    const auto self = std::ranges::find(known->members, endpoint_, &MemberInfo::endpoint);
+    if (self == known->members.end() || self->is_heard) return {};
+    return Error{Errc::unreachable,
+                 "the leader cannot reach this master at " + to_string(endpoint_) +
+                     "; open that port in the firewall, or name another address with --advertise"};
+  }
+
   Result<void> wait_until_serving(const Client& client) const {
     const auto deadline = std::chrono::steady_clock::now() + command_.timeout;
+    auto check_at = deadline;
     for (;;) {
       const auto status = client.with({.timeout = std::chrono::seconds(1)}).node_status().get();
       const std::string lack = lack_of_node(status);
       if (lack.empty()) return {};
+      const auto now = std::chrono::steady_clock::now();
+      if (is_new_ && is_master_ && status && status->voters == 0) {
+        check_at = std::min(check_at, now + first_contact_timeout);
+        if (now >= check_at) {
+          if (auto reached = check_reached_by_leader(); !reached) return reached;
+          check_at = deadline;
+        }
+      }
       if (is_stop_pending())
         return Error{Errc::cancelled, "interrupted while the node was starting"};
       if (!status && uses_unit_ && !is_unit_active())
         return Error{Errc::failed, "the node has exited"};
-      if ((status && status->state == NodeState::failed) ||
-          std::chrono::steady_clock::now() > deadline) {
+      if ((status && status->state == NodeState::failed) || now > deadline) {
         return Error{Errc::failed, "the node does not serve: " + lack};
       }
       std::this_thread::sleep_for(std::chrono::milliseconds(50));
@@ -304,6 +348,7 @@ int cmd_join(SetupCommand command) {
 
 void add_setup_options(CliCommand command, SetupCommand& options, const std::string& examples) {
   add_machine_settings(command, options.parsed);
+  command.one_value_at_a_time();  // The token may follow a list.
   command.note_words(options.given);
   add_machine_directory(command, options.directory);
   command

@@ -17,7 +17,7 @@ Result<GivenToken> read_join_token(const std::string& argument) {
   std::string text = argument.empty() ? environment_variable("CLUSTER_JOIN_TOKEN") : argument;
   if (text.empty()) {
     return Error{Errc::invalid_argument,
-                 "give a token or a file with one before the options, or set CLUSTER_JOIN_TOKEN; "
+                 "give a token or a file with one, or set CLUSTER_JOIN_TOKEN; "
                  "`cluster join-tokens create` prints one"};
   }
   if (text == "-" || text.starts_with('/') || path_exists(text)) {
