@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "master/agent_token.hpp"
 #include "services/changes.hpp"
 #include "services/instances.hpp"
 
@@ -66,7 +67,8 @@ ScalingManager::ScalingManager(runtime::Host& host, const ClusterState& state,
       state_(state),
       master_(master),
       logger_(host.logger().with_part("scaling")),
-      sources_(host, std::move(http), master.own_token(), {master.own_endpoint()}),
+      sources_(host, std::move(http), master::token_for_agents(host, master),
+               {master.own_endpoint()}),
       alarm_(host.make_alarm([this] { wake(); })) {
   for (const auto& [name, document] : state.documents()) {
     if (const auto service = service_of_document(name)) services_[*service];

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text/json_writer.hpp"
+#include "master/agent_token.hpp"
 #include "master/driver.hpp"
 #include "model/service.hpp"
 #include "registry/driver.hpp"
@@ -22,7 +23,8 @@ constexpr Duration traffic_age_max = std::chrono::seconds(5);
 
 ServiceTraffic::ServiceTraffic(const MasterParts& parts)
     : parts_(parts),
-      agents_(parts.host, {parts.master.own_endpoint()}, std::nullopt, parts.master.own_token()) {}
+      agents_(parts.host, {parts.master.own_endpoint()}, std::nullopt,
+              master::token_for_agents(parts.host, parts.master)) {}
 
 void ServiceTraffic::respond(const WebCall& call) {
   if (parts_.host.now() < fresh_until_) return call.respond(json_for(call.caller));

@@ -6,6 +6,7 @@
 
 #include "base/text/json_writer.hpp"
 #include "gateway/web/lists/objects.hpp"
+#include "master/agent_token.hpp"
 #include "master/driver.hpp"
 #include "operator/lists/text.hpp"
 #include "operator/queries/task_query.hpp"
@@ -98,7 +99,8 @@ std::string files_json(const std::string& path, const wire::FileRows& files) {
 TaskFiles::TaskFiles(const MasterParts& parts)
     : parts_(parts),
       // The token proves to agents that a master asks, where it shows no certificate.
-      agents_(parts.host, {parts.master.own_endpoint()}, std::nullopt, parts.master.own_token()),
+      agents_(parts.host, {parts.master.own_endpoint()}, std::nullopt,
+              master::token_for_agents(parts.host, parts.master)),
       downloads_(parts.host, agents_) {}
 
 std::optional<TaskFiles::Place> TaskFiles::find(const WebCall& call, Right right) const {

@@ -113,7 +113,9 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
   Caller shown = question.caller;
   shown.is_trusted = false;  // An agent does not ask about masters.
   const Delegations& delegations = *parts.options.delegations;
-  if (const auto found = delegations.find(shown.token); found != delegations.end()) {
+  // The key names the agent, so that one agent cannot use its token at another.
+  if (const auto found = delegations.find(shown.token + '@' + agent.value());
+      found != delegations.end()) {
     shown = found->second;
   }
   const auto record_command = [&](const Caller& who) {

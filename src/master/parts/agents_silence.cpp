@@ -3,7 +3,7 @@
 #include <chrono>
 #include <utility>
 
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "master/parts/absences.hpp"
 #include "master/parts/absent_tasks.hpp"
 #include "master/parts/activity.hpp"

@@ -284,6 +284,17 @@ TEST_CASE("an agent is told what others may do with its tasks", "[master][access
   CHECK_FALSE(ask({.name = "bob", .is_trusted = true}, Right::exec, "f", "t").empty());
 }
 
+TEST_CASE("a delegation token is valid only at the agent that it was sent to", "[master][access]") {
+  RightsWorld world;
+  world.options.delegations->emplace("token@a", Caller{.name = "root"});
+  for (const std::string id : {"a", "b"}) {
+    const SessionId agent = world.register_agent(shows({"cluster:agent:web-1"}), id);
+    world.agent_says(
+        agent, wire::AccessQuery{.id = 5, .right = Right::agents, .caller = {.token = "token"}});
+    CHECK(world.heard<wire::AccessVerdict>(agent).at(0).refusal.empty() == (id == "a"));
+  }
+}
+
 TEST_CASE("the agent of a task may copy what earlier stages have left for it, and nothing else",
           "[master][access]") {
   struct Case {

@@ -30,7 +30,10 @@ CallerBackend::CallerBackend(MasterParts parts, Caller sender, bool is_plain,
       is_plain_(is_plain),
       on_deposed_(std::move(on_deposed)) {}
 
-CallerBackend::~CallerBackend() { parts_.master.delegations().erase(delegation_); }
+CallerBackend::~CallerBackend() {
+  for (const auto& [agent, token] : delegations_)
+    parts_.master.delegations().erase(token + '@' + agent.value());
+}
 
 std::vector<Endpoint> CallerBackend::masters() const { return {parts_.master.own_endpoint()}; }
 
@@ -90,12 +93,14 @@ Op<wire::AdminBody> CallerBackend::send_to_agent(admin::Envelope envelope) {
     on_deposed_(deposed_error());
     return fail(deposed_error());
   }
-  if (delegation_.empty()) {
-    delegation_ = "delegation_";
-    for (int i = 0; i < 4; ++i) delegation_ += hex_of(parts_.host.random_seed());
-    parts_.master.delegations().emplace(delegation_, sender_);
+  const AgentId agent = envelope.agent->id;
+  std::string& token = delegations_[agent];
+  if (token.empty()) {
+    token = "delegation_";
+    for (int i = 0; i < 4; ++i) token += hex_of(parts_.host.random_seed());
+    parts_.master.delegations().emplace(token + '@' + agent.value(), sender_);
   }
-  envelope.token = delegation_;
+  envelope.token = token;
   return network().send(std::move(envelope));
 }
 

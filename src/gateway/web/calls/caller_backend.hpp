@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -36,7 +37,7 @@ class CallerBackend final : public calls::Backend {
   const Caller sender_;
   const bool is_plain_;
   const std::function<void(Error)> on_deposed_;
-  std::string delegation_;  // Empty until an agent is asked.
+  std::map<AgentId, std::string> delegations_;  // Each token is valid only at its agent.
   // Its connections are not shared, so that agents end its commands when it is destroyed.
   std::optional<admin::Client> network_;
 };
