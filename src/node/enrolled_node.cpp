@@ -44,6 +44,12 @@ Result<void> enroll_node(const NodeOptions& options, const Logger& logger) {
   }
   // A master that cannot listen must not become a member.
   if (is_master && !is_enrolled && !options.listen.host.empty()) {
+    const bool is_wildcard = options.listen.host == "0.0.0.0" || options.listen.host == "::";
+    if (!how.create && !is_wildcard && how.advertise.host != options.listen.host) {
+      return Error{Errc::invalid_argument,
+                   "a joining master announces the host of `listen`; listen on 0.0.0.0 to "
+                   "advertise another one"};
+    }
     if (const auto socket = net::open_listener(options.listen); !socket) return socket.error();
   }
   auto done = pki::enroll(options.directory, how);
@@ -59,7 +65,9 @@ void complete_options(NodeOptions& options, const pki::Holder& holder) {
   const auto state = holder.state();
   options.is_member = state->identity.kind == IdentityKind::master;
   if (!options.is_member && !options.agent) options.agent.emplace();
-  if (options.agent && !state->agent.empty()) options.agent->initial_id = AgentId(state->agent);
+  // A master's agent can take a new id after it was declared gone.
+  if (!options.is_member && !state->agent.empty())
+    options.agent->initial_id = AgentId(state->agent);
   if (!options.is_member) {
     for (const Endpoint& master : state->masters()) {
       if (std::ranges::count(options.agent->masters, master) == 0)

@@ -124,14 +124,16 @@ void revoke_identity(const Call& call, const wire::RevokeIdentityRequest& revoke
         Errc::invalid_argument,
         "a master is revoked by its removal: cluster members remove " + identity->info.name);
   }
-  call.change_document(pki::identity_document(revoke.id), "revoke " + pki::describe(identity->info),
-                       [first = *identity, now = call.at.wall](
-                           const DocumentRecord* known) -> Result<ChangedDocument> {
-                         auto next = pki::record_in<pki::IdentityRecord>(known).value_or(first);
-                         // A thief must not save a user's tokens by leaving first.
-                         if (next.info.kind == IdentityKind::user) next.has_left = false;
-                         return ChangedDocument{Bytes(pki::encode_record(pki::revoked(next, now)))};
-                       });
+  call.change_document(
+      pki::identity_document(revoke.id), "revoke " + pki::describe(identity->info),
+      [first = *identity,
+       now = call.at.wall](const DocumentRecord* known) -> Result<ChangedDocument> {
+        auto next = pki::record_in<pki::IdentityRecord>(known).value_or(first);
+        // A thief must not save a user's tokens by leaving first.
+        if (next.info.kind == IdentityKind::user && std::exchange(next.has_left, false))
+          next.revoked_at = now;
+        return ChangedDocument{Bytes(pki::encode_record(pki::revoked(next, now)))};
+      });
 }
 
 std::string authority_change_text(const wire::ChangeAuthorityRequest& change) {

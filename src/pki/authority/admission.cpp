@@ -146,6 +146,7 @@ struct Application {
 
   Admission leave() const {
     if (known == nullptr) return adopt();
+    if (known->info.is_revoked && known->info.kind == IdentityKind::user) return *known;
     for (const MemberInfo& member : members.members) {
       if (known->info.kind != IdentityKind::master || known->info.is_revoked ||
           std::to_string(member.id.value()) != known->info.name)

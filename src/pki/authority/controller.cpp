@@ -70,14 +70,32 @@ struct Round {
     return store(next);
   }
 
+  bool has_valid_identity(const std::string& agent) const {
+    return std::ranges::any_of(documents.identities, [&](const auto& entry) {
+      return !entry.second.info.is_revoked && std::ranges::count(entry.second.agents, agent) > 0;
+    });
+  }
+
+  // Agents that have not adopted their certificate yet may share this one.
+  bool may_have_unknown_users(const IdentityInfo& info) const {
+    if (!authority.is_imported || info.name == "agent-" + info.id) return false;
+    for (const auto& [id, agent] : state.agents()) {
+      if (agent.state != AgentRecord::State::gone && !has_valid_identity(id.value())) return true;
+    }
+    return false;
+  }
+
   bool is_obsolete(const IdentityRecord& identity) const {
     const IdentityInfo& info = identity.info;
     if (info.kind != IdentityKind::master) {
       return !identity.agents.empty() &&
-             std::ranges::all_of(identity.agents, [&](const std::string& id) {
-               const AgentRecord* agent = state.find(AgentId(id));
-               return agent != nullptr && agent->state == AgentRecord::State::gone;
-             });
+             std::ranges::all_of(identity.agents,
+                                 [&](const std::string& id) {
+                                   const AgentRecord* agent = state.find(AgentId(id));
+                                   return agent != nullptr &&
+                                          agent->state == AgentRecord::State::gone;
+                                 }) &&
+             !may_have_unknown_users(info);
     }
     if (input.members.empty()) return false;
     // Another key can take the place of a master that has never started.
@@ -119,6 +137,7 @@ struct Round {
       for (const std::string& name : identity.agents) {
         const AgentRecord* agent = state.find(AgentId(name));
         if (agent == nullptr || agent->state == AgentRecord::State::gone) continue;
+        if (has_valid_identity(name)) continue;  // An imported certificate can claim any agent.
         return by_masters("declare agent " + name + " gone", input.now,
                           DeclareGone{agent->id, "its certificate was revoked", input.now});
       }

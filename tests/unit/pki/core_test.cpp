@@ -233,6 +233,45 @@ TEST_CASE("a token that a user creates just after the revocation is removed", "[
   CHECK(world.documents.tokens.contains("new"));
 }
 
+TEST_CASE("an imported certificate takes no other agents with it", "[pki][core]") {
+  World world;
+  AuthorityRecord imported = *world.documents.authority;
+  imported.is_imported = true;
+  world.store(authority_document, imported);
+  for (const char* id : {"a", "b"}) {
+    AgentRecord agent;
+    agent.id = AgentId(id);
+    world.apply(RegisterAgent{agent});
+  }
+  const auto identity = [](const std::string& key, const std::string& agent) {
+    return IdentityRecord{.info = {.id = key, .kind = IdentityKind::agent, .name = "web"},
+                          .key = key,
+                          .agents = {agent}};
+  };
+
+  // b may share the certificate of a, until it has adopted one of its own.
+  world.store(identity_document("of-a"), identity("of-a", "a"));
+  world.apply(DeclareGone{AgentId("a"), "retired", world.now});
+  world.settle();
+  CHECK(world.documents.revoked.empty());
+  world.store(identity_document("of-b"), identity("of-b", "b"));
+  world.settle();
+  CHECK(world.documents.revoked == std::vector<std::string>{"of-a"});
+
+  world.store(identity_document("claims-b"), revoked(identity("claims-b", "b"), world.now));
+  world.settle();
+  CHECK(world.state.find(AgentId("b"))->state == AgentRecord::State::registered);
+}
+
+TEST_CASE("a revoked user cannot turn the revocation into a logout", "[pki][core]") {
+  World world;
+  const IdentityRecord user{.info = {.id = "key", .kind = IdentityKind::user, .name = "bob"},
+                            .key = "key"};
+  world.store(identity_document("key"), revoked(user, world.now));
+  CHECK_FALSE(
+      world.serve({.request = {.verb = Verb::leave}, .key = "key", .at = world.now})->has_left);
+}
+
 TEST_CASE("an agent chooses neither its hosts nor its id", "[pki][core]") {
   World world;
   world.add_token("a", IdentityKind::agent, 0);
