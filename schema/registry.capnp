@@ -253,6 +253,12 @@ struct OperationRecord {
   }
 }
 
+struct ChangeReceipt {            # Since format 10.
+  key @0 :UInt64;
+  request @1 :UInt64;
+  response @2 :Data;
+}
+
 struct AuditRecord {
   position @0 :UInt64;
   at @1 :Int64;
@@ -260,6 +266,7 @@ struct AuditRecord {
   what @3 :Text;
   from @4 :Text;                  # This and the next field: since format 8.
   refused @5 :Text;
+  receipt @6 :ChangeReceipt;
 }
 
 struct GrantRecord {              # Since format 8, like TokenRecord.
@@ -405,12 +412,20 @@ struct EndOperation {
   at @3 :Int64;
 }
 
+struct ExpectedRevision {         # Since format 10.
+  table @0 :UInt8;
+  name @1 :Text;
+  revision @2 :UInt64;
+}
+
 struct Audited {
   who @0 :Text;
   what @1 :Text;
   at @2 :Int64;
   command @3 :Command;            # Neither an Audited nor a command of the leader itself.
   from @4 :Text;                  # Since format 8.
+  receipt @5 :ChangeReceipt;
+  expected @6 :ExpectedRevision;
 }
 
 # The following commands: since format 8.
@@ -494,6 +509,7 @@ struct Command {
     retryJob @35 :RetryJob;
     failJob @36 :FailJob;
     resumeTasks @37 :ResumeTasks;
+    noChange @38 :Void;
   }
 }
 

@@ -142,6 +142,13 @@ struct AgentProblem {             # ours
   blocksLaunches @2 :Bool;
 }
 
+struct CertificateExpiry {        # ours
+  expiresAt @0 :Int64;
+  isCa @1 :Bool;
+  isManaged @2 :Bool;
+  isDue @3 :Bool;
+}
+
 struct AgentFeature {             # ours
   name @0 :Text;
   missing @1 :Text;               # Why the agent lacks it; absent: it has it.

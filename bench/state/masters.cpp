@@ -8,10 +8,10 @@
 #include <filesystem>
 
 #include "base/bytes/crc32c.hpp"
-#include "base/endpoint.hpp"
 #include "bench/log/measure.hpp"
 #include "bench/state/open_tasks.hpp"
 #include "cluster/node.hpp"
+#include "cluster/text.hpp"
 #include "replog/recovery/backup_restore.hpp"
 
 namespace bench {

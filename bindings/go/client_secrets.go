@@ -18,8 +18,8 @@ func (c *Client) Secret(ctx context.Context, name string) (SecretInfo, error) {
 	return invoke[SecretInfo](ctx, c, "secret", given)
 }
 
-// SetSecret stores a secret or replaces its value. Fails if the value would pass a network in plain
-// text.
+// SetSecret stores a secret or replaces its value. Fails if `connect` has named remote masters
+// without TLS.
 func (c *Client) SetSecret(
 	ctx context.Context,
 	name string,

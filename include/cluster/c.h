@@ -179,7 +179,8 @@ enum {
 
   CLUSTER_EVENT_STATE = 128, /* items: one cluster_state_changes; a: the log's position; flags:
                                CLUSTER_FLAG_FIRST, _MORE */
-  CLUSTER_EVENT_JSON = 129 /* items: text with item_count bytes and a 0; flags: CLUSTER_FLAG_ENDED */
+  CLUSTER_EVENT_JSON =
+      129 /* items: text with item_count bytes and a 0; flags: CLUSTER_FLAG_ENDED */
 };
 
 enum {
@@ -720,7 +721,11 @@ typedef struct cluster_web_options {
   const char* oidc_callback;
   const char* oidc_authorities;
 } cluster_web_options;
-#define CLUSTER_WEB_OPTIONS_INIT { sizeof(cluster_web_options), NULL, NULL, NULL, NULL, NULL, NULL, 0, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL }
+#define CLUSTER_WEB_OPTIONS_INIT                                                                   \
+  {                                                                                                \
+    sizeof(cluster_web_options), NULL, NULL, NULL, NULL, NULL, NULL, 0, 0, NULL, NULL, NULL, NULL, \
+        NULL, NULL, NULL, NULL                                                                     \
+  }
 
 /* Creates or joins a cluster that has its own CA: see cluster/enrollment.hpp. Set one of `create`,
  * `token` and `adopt`. The runtime must be `managed`. */
@@ -728,9 +733,9 @@ typedef struct cluster_enrollment {
   size_t size;
   int32_t create; /* 1: creates a CA and a cluster of one master that enforces permissions. */
   int32_t reserved;
-  const char* token;     /* From the method "create_join_token". It decides `is_no_member`. */
-  const char* adopt;     /* A folder with cert.pem, key.pem and ca.pem. */
-  const char* advertise; /* Where the others reach this master. NULL: the node's `listen`. */
+  const char* token;        /* From the method "create_join_token". It decides `is_no_member`. */
+  const char* adopt;        /* A folder with cert.pem, key.pem and ca.pem. */
+  const char* advertise;    /* Where the others reach this master. NULL: the node's `listen`. */
   const char* const* hosts; /* Further names and addresses for its HTTPS certificate. */
   size_t host_count;
   const char* secrets_key_file;    /* For `create` and `adopt`: the secrets key to copy. */
@@ -771,7 +776,11 @@ typedef struct cluster_node_options {
   /* Replaces the fields that form a cluster. An enrolled directory needs none. */
   const cluster_enrollment* enrollment;
 } cluster_node_options;
-#define CLUSTER_NODE_OPTIONS_INIT { sizeof(cluster_node_options), NULL, NULL, 0, 0, NULL, NULL, NULL, 0, 0, 0, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL }
+#define CLUSTER_NODE_OPTIONS_INIT                                                             \
+  {                                                                                           \
+    sizeof(cluster_node_options), NULL, NULL, 0, 0, NULL, NULL, NULL, 0, 0, 0, 0, NULL, NULL, \
+        NULL, NULL, NULL, NULL, NULL                                                          \
+  }
 
 enum {
   CLUSTER_NODE_FORMING =
@@ -902,7 +911,8 @@ typedef struct cluster_exec_output {
 /* The methods "write_exec" and "exec_output" without JSON, for much data. `session` is the id that
  * "start_exec" or "attach" has returned. Both yield CLUSTER_EVENT_DONE. That of a read has one
  * cluster_exec_output, and the last one has CLUSTER_FLAG_ENDED. */
-CLUSTER_API int32_t cluster_exec_write(cluster_client*, const char* session, cluster_slice data, uint64_t tag);
+CLUSTER_API int32_t cluster_exec_write(cluster_client*, const char* session, cluster_slice data,
+                                       uint64_t tag);
 CLUSTER_API int32_t cluster_exec_read(cluster_client*, const char* session, uint64_t tag);
 
 /* These four implement the methods of JobSpec (cluster/job_spec.hpp), and need no runtime. Specs
@@ -1302,9 +1312,9 @@ CLUSTER_API uint64_t cluster_sim_digest(cluster_sim*);
  *
  * It decides who gets which resources, by weighted dominant-resource fairness within the guarantees
  * and limits of roles; cluster/allocator.hpp has the rules. It needs no runtime, and every call
- * completes at once. Only one thread may use an allocator at a time. Returned rows are valid until it
- * returns rows again, and likewise texts. Resources are texts such as "cpus:4;mem:8192". Times are milliseconds
- * on a clock of your choice. Unknown ids are ignored. */
+ * completes at once. Only one thread may use an allocator at a time. Returned rows are valid until
+ * it returns rows again, and likewise texts. Resources are texts such as "cpus:4;mem:8192". Times
+ * are milliseconds on a clock of your choice. Unknown ids are ignored. */
 
 typedef struct cluster_allocator cluster_allocator;
 
@@ -1312,7 +1322,8 @@ typedef struct cluster_allocator_options {
   size_t size;
   const char* offer_min; /* An offer reaches this amount in at least one resource. NULL: any. */
 } cluster_allocator_options;
-#define CLUSTER_ALLOCATOR_OPTIONS_INIT { sizeof(cluster_allocator_options), NULL }
+#define CLUSTER_ALLOCATOR_OPTIONS_INIT \
+  { sizeof(cluster_allocator_options), NULL }
 
 typedef struct cluster_amount {
   const char* name;
@@ -1325,11 +1336,12 @@ typedef struct cluster_claim {
   const char* framework;
   const char* agent;
   const char* resources;
-  const char* role; /* NULL: the framework's own. */
+  const char* role;     /* NULL: the framework's own. */
   int32_t is_evictable; /* 1: it may use what other roles are guaranteed. */
   int32_t reserved;
 } cluster_claim;
-#define CLUSTER_CLAIM_INIT { sizeof(cluster_claim), NULL, NULL, NULL, NULL, 0, 0 }
+#define CLUSTER_CLAIM_INIT \
+  { sizeof(cluster_claim), NULL, NULL, NULL, NULL, 0, 0 }
 
 typedef struct cluster_rows {
   const void* items;
@@ -1349,57 +1361,82 @@ typedef struct cluster_role_use {
   double share; /* The dominant share, 0 to 1, unweighted. */
 } cluster_role_use;
 
-CLUSTER_API int32_t cluster_allocator_open(const cluster_allocator_options*, cluster_allocator** out);
+CLUSTER_API int32_t cluster_allocator_open(const cluster_allocator_options*,
+                                           cluster_allocator** out);
 CLUSTER_API void cluster_allocator_close(cluster_allocator*);
 /* A role's weight is 1 until it is set. */
-CLUSTER_API int32_t cluster_allocator_set_weight(cluster_allocator*, const char* role, double weight);
+CLUSTER_API int32_t cluster_allocator_set_weight(cluster_allocator*, const char* role,
+                                                 double weight);
 /* A resource that `limit` does not list has no limit. */
-CLUSTER_API int32_t cluster_allocator_set_quota(cluster_allocator*, const char* role, const cluster_amount* guarantee, size_t guarantee_count, const cluster_amount* limit, size_t limit_count);
+CLUSTER_API int32_t cluster_allocator_set_quota(cluster_allocator*, const char* role,
+                                                const cluster_amount* guarantee,
+                                                size_t guarantee_count, const cluster_amount* limit,
+                                                size_t limit_count);
 /* Adds an agent, or replaces a known one. Then charge what its tasks already hold. */
-CLUSTER_API int32_t cluster_allocator_add_agent(cluster_allocator*, const char* agent, const char* total);
+CLUSTER_API int32_t cluster_allocator_add_agent(cluster_allocator*, const char* agent,
+                                                const char* total);
 CLUSTER_API int32_t cluster_allocator_remove_agent(cluster_allocator*, const char* agent);
 /* Nothing of an inactive agent is offered or claimed. */
-CLUSTER_API int32_t cluster_allocator_set_agent_active(cluster_allocator*, const char* agent, int32_t active);
+CLUSTER_API int32_t cluster_allocator_set_agent_active(cluster_allocator*, const char* agent,
+                                                       int32_t active);
 /* A kept agent can be claimed, but is not offered. */
-CLUSTER_API int32_t cluster_allocator_set_kept(cluster_allocator*, const char* agent, int32_t is_kept);
+CLUSTER_API int32_t cluster_allocator_set_kept(cluster_allocator*, const char* agent,
+                                               int32_t is_kept);
 /* Offers the agent only within this role. "": to nobody. NULL: to everybody. */
-CLUSTER_API int32_t cluster_allocator_set_offered_to(cluster_allocator*, const char* agent, const char* role);
+CLUSTER_API int32_t cluster_allocator_set_offered_to(cluster_allocator*, const char* agent,
+                                                     const char* role);
 /* Adds a framework, or moves a known one to the role. */
-CLUSTER_API int32_t cluster_allocator_add_framework(cluster_allocator*, const char* framework, const char* role);
+CLUSTER_API int32_t cluster_allocator_add_framework(cluster_allocator*, const char* framework,
+                                                    const char* role);
 /* Its resources stay in use until they are recovered. */
 CLUSTER_API int32_t cluster_allocator_remove_framework(cluster_allocator*, const char* framework);
 /* An inactive framework keeps what it holds, gets no offers and loses its filters. */
-CLUSTER_API int32_t cluster_allocator_set_framework_active(cluster_allocator*, const char* framework, int32_t active);
+CLUSTER_API int32_t cluster_allocator_set_framework_active(cluster_allocator*,
+                                                           const char* framework, int32_t active);
 /* Makes no offers to the framework until it is revived, which also drops its filters. */
 CLUSTER_API int32_t cluster_allocator_suppress(cluster_allocator*, const char* framework);
 CLUSTER_API int32_t cluster_allocator_revive(cluster_allocator*, const char* framework);
 /* Bounds what the framework is offered of one agent. NULL: no bound. */
-CLUSTER_API int32_t cluster_allocator_set_offer_size(cluster_allocator*, const char* framework, const char* least, const char* most);
+CLUSTER_API int32_t cluster_allocator_set_offer_size(cluster_allocator*, const char* framework,
+                                                     const char* least, const char* most);
 /* Returns the offers that are due, as cluster_allocation. They count as used until recovered. */
-CLUSTER_API int32_t cluster_allocator_allocate(cluster_allocator*, int64_t now_ms, cluster_rows* out);
+CLUSTER_API int32_t cluster_allocator_allocate(cluster_allocator*, int64_t now_ms,
+                                               cluster_rows* out);
 /* Returns when the next filter ends, or INT64_MAX. Allocate again then. */
 CLUSTER_API int32_t cluster_allocator_deadline(cluster_allocator*, int64_t* out);
-/* Takes resources without an offer, or only checks that. CLUSTER_E_INSUFFICIENT means a refusal, with
- * the reason as the error's text; `is_of_agent`, which may be NULL, is then 1 if another agent may do. */
-CLUSTER_API int32_t cluster_allocator_claim(cluster_allocator*, const cluster_claim*, int32_t is_dry_run, int32_t* is_of_agent);
+/* Takes resources without an offer, or only checks that. CLUSTER_E_INSUFFICIENT means a refusal,
+ * with the reason as the error's text; `is_of_agent`, which may be NULL, is then 1 if another agent
+ * may do. */
+CLUSTER_API int32_t cluster_allocator_claim(cluster_allocator*, const cluster_claim*,
+                                            int32_t is_dry_run, int32_t* is_of_agent);
 /* Records resources that a framework already holds. */
 CLUSTER_API int32_t cluster_allocator_charge(cluster_allocator*, const cluster_claim*);
-/* Returns resources. They are not offered to this framework before `refuse_until_ms`; 0: at once. */
-CLUSTER_API int32_t cluster_allocator_recover(cluster_allocator*, const cluster_claim*, int64_t refuse_until_ms);
+/* Returns resources. They are not offered to this framework before `refuse_until_ms`; 0: at once.
+ */
+CLUSTER_API int32_t cluster_allocator_recover(cluster_allocator*, const cluster_claim*,
+                                              int64_t refuse_until_ms);
 /* Returns the agents whose free resources have changed since the last call, as cluster_allocation
  * without a framework. */
 CLUSTER_API int32_t cluster_allocator_take_changed_rooms(cluster_allocator*, cluster_rows* out);
 /* For preemption: whether `more` is within the unused guarantee of `role`, whether `role` keeps its
  * guarantee without `less`, and whether its share puts it before the other role. */
-CLUSTER_API int32_t cluster_allocator_is_guaranteed(cluster_allocator*, const char* role, const char* more, const char* against, int32_t* out);
-CLUSTER_API int32_t cluster_allocator_can_spare(cluster_allocator*, const char* role, const char* less, const char* to, int32_t* out);
-CLUSTER_API int32_t cluster_allocator_goes_before(cluster_allocator*, const char* role, const char* other, int32_t* out);
+CLUSTER_API int32_t cluster_allocator_is_guaranteed(cluster_allocator*, const char* role,
+                                                    const char* more, const char* against,
+                                                    int32_t* out);
+CLUSTER_API int32_t cluster_allocator_can_spare(cluster_allocator*, const char* role,
+                                                const char* less, const char* to, int32_t* out);
+CLUSTER_API int32_t cluster_allocator_goes_before(cluster_allocator*, const char* role,
+                                                  const char* other, int32_t* out);
 /* Says why the framework was offered nothing the last time. */
-CLUSTER_API int32_t cluster_allocator_explain(cluster_allocator*, const char* framework, const char** out);
+CLUSTER_API int32_t cluster_allocator_explain(cluster_allocator*, const char* framework,
+                                              const char** out);
 /* Return what is free on an agent, and what a framework holds on all agents. */
-CLUSTER_API int32_t cluster_allocator_available(cluster_allocator*, const char* agent, const char** out);
-CLUSTER_API int32_t cluster_allocator_allocated(cluster_allocator*, const char* framework, const char** out);
-CLUSTER_API int32_t cluster_allocator_dominant_share(cluster_allocator*, const char* framework, double* out);
+CLUSTER_API int32_t cluster_allocator_available(cluster_allocator*, const char* agent,
+                                                const char** out);
+CLUSTER_API int32_t cluster_allocator_allocated(cluster_allocator*, const char* framework,
+                                                const char** out);
+CLUSTER_API int32_t cluster_allocator_dominant_share(cluster_allocator*, const char* framework,
+                                                     double* out);
 /* Returns a cluster_role_use for each role that uses something, or has a weight or a quota. */
 CLUSTER_API int32_t cluster_allocator_role_uses(cluster_allocator*, cluster_rows* out);
 /* Returns the metrics in Prometheus' text format. */

@@ -29,6 +29,7 @@
 #include <vector>
 
 #include "cluster/agent.hpp"
+#include "cluster/enrollment.hpp"
 #include "cluster/formation.hpp"
 #include "cluster/log.hpp"
 #include "cluster/metrics.hpp"
@@ -41,7 +42,6 @@
 
 namespace cluster {
 
-class Client;
 class Gateway;
 class AgentGateway;
 
@@ -100,6 +100,10 @@ struct NodeOptions {
   Duration partition_timeout{};
   // The member also starts while `secrets_key_file` is missing, and reads it once it exists.
   bool is_secrets_key_optional = false;
+  // Creates or joins a cluster that has its own CA. It replaces `formation`, `secrets_key_file`,
+  // the agent's `masters` and the runtime's `security`, and the token decides `is_member`. The
+  // first `open` with a token waits for the masters, and fails like `Credentials::enroll`.
+  Enrollment enrollment{};
 };
 
 struct LeaveOptions {
@@ -126,7 +130,11 @@ class Node {
 
   // Returns a client of this node's cluster (cluster/client.hpp), with the node's permissions. Its
   // calls wait for the cluster to form, for at most a minute, and fail with `closed` after `close`.
-  Client client();
+  // It is a template so that programs with their own `Client` do not see ours in this header.
+  template <class Self = Node>
+  auto client() {
+    return client_of_node(static_cast<Self&>(*this));
+  }
 
   // Joins the distribution of the program's own work among its copies (cluster/work.hpp). If
   // `member` is empty, the node's address is used as the name. Destroy the result before this node.
@@ -172,6 +180,7 @@ class Node {
   Op<void> leave(const LeaveOptions& options = {});
 
  private:
+  friend struct NodeClient;
   struct Impl;
   explicit Node(std::shared_ptr<Impl> impl);
   std::shared_ptr<Impl> impl_;

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/fields.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 
@@ -207,6 +208,11 @@ enum class TaskClass : std::uint8_t {
   best_effort = 1,
   batch = 2,
   production = 3,
+};
+template <>
+struct Words<TaskClass> {
+  static constexpr std::array<std::string_view, 4> all{"standard", "best-effort", "batch",
+                                                       "production"};
 };
 
 // Which end of the stages that it comes after lets a stage of a batch begin.

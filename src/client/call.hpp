@@ -109,14 +109,19 @@ class Call {
   // Fails if `what` would pass a network in plain text.
   Result<void> check_privacy(const std::string& what) const;
   runtime::Host& host() const;  // For the time and random seeds. It delivers on the node thread.
+  // Holds the open commands of the client and its copies (tasks/exec.cpp). Node thread only.
+  std::shared_ptr<void>& exec_sessions() const;
 
  private:
   struct State;
+  struct Pending;
 
   Op<wire::AdminBody> ask_leader(wire::AdminBody, Duration timeout) const;
   Op<wire::AdminBody> send_change(wire::AdminBody, const ChangeOptions&) const;
   Op<wire::AdminBody> send_to(const Endpoint&, wire::AdminBody, Duration timeout) const;
   Op<wire::AdminBody> send_to(const admin::AgentTarget&, wire::AdminBody, Duration timeout) const;
+  Op<wire::AdminBody> send(admin::Envelope) const;
+  static Op<wire::AdminBody> send_when_supported(Call, admin::Envelope);
 
   std::shared_ptr<State> state_;
 };

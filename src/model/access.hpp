@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/client/access_records.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
@@ -55,23 +56,6 @@ class Rights {
 // Returns the rights with this name: that of one right, or "viewer", "developer", "operator" or
 // "admin". None for an unknown name.
 Rights rights_named(std::string_view name);
-
-// Gives rights to a principal. There is one grant for each principal, role and job.
-struct GrantRecord {
-  std::string id;         // As `grant_id` returns it.
-  std::string principal;  // "alice", "group:web-team", or "*" for everybody, also without a login.
-  // The rights apply to this role with its subroles, and to this job or framework. Both may end in
-  // "*". Empty: to all.
-  std::string role;
-  std::string job;
-  std::vector<std::string> rights;  // See `rights_named`.
-  std::vector<std::string> users;   // For `run_as`: these users. Empty: any.
-  WallTime set_at{};
-  std::string set_by;  // As `who` in the audit trail.
-
-  CLUSTER_FIELDS(id, principal, role, job, rights, users, set_at, set_by)
-  friend bool operator==(const GrantRecord&, const GrantRecord&) = default;
-};
 
 // "alice", or "alice role=web job=front-*".
 std::string grant_id(const GrantRecord&);

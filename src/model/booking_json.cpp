@@ -1,5 +1,5 @@
 #include "base/field_json.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "model/booking.hpp"
 
 namespace cluster {

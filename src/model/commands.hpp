@@ -240,6 +240,9 @@ struct ResumeTasks {
 // The event of a resumed task is `task_launched` with this message.
 inline constexpr const char* launch_is_resumed = "resumed";
 
+// Changes nothing. Inside `Audited`, it leaves a row with a receipt. Since format 10.
+struct NoChange {};
+
 struct AnyCommand;
 // A command that somebody requested. If it changes something, it is recorded in the audit trail.
 struct Audited {
@@ -249,6 +252,8 @@ struct Audited {
   // Must not be `Audited` itself, nor a command that only a leader issues.
   std::shared_ptr<const AnyCommand> command;
   std::string from{};  // See `AuditRecord::from`.
+  std::optional<ChangeReceipt> receipt{};
+  std::optional<ExpectedRevision> expected{};  // The command is refused at any other revision.
 };
 
 // All commands, with their names in schema/registry.capnp. A new one is added at the end. This is a
@@ -268,7 +273,7 @@ struct Audited {
       F("removeToken", RemoveToken), F("recordRefusal", RecordRefusal),                        \
       F("setDocument", SetDocument), F("removeDocument", RemoveDocument),                      \
       F("setInstances", SetInstances), F("retryJob", RetryJob), F("failJob", FailJob),         \
-      F("resumeTasks", ResumeTasks)
+      F("resumeTasks", ResumeTasks), F("noChange", NoChange)
 
 #define CLUSTER_NAMED(name, Type) Named<name, Type>
 using ClusterCommands = NamedTypes<CLUSTER_COMMANDS(CLUSTER_NAMED)>;

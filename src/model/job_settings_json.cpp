@@ -3,7 +3,7 @@
 #include "base/field_json.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_settings_fields.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "model/job_settings.hpp"
 
 namespace cluster {

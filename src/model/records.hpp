@@ -12,13 +12,15 @@
 
 #include "base/bytes/secret_box.hpp"
 #include "base/task/spec_rules.hpp"
-#include "base/task/task_class_words.hpp"
+#include "cluster/client/access_records.hpp"
+#include "cluster/client/agent_parts.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
 #include "model/access.hpp"
 #include "model/agent_holder.hpp"
+#include "model/change_guards.hpp"
 #include "model/job.hpp"
 #include "model/job_tasks.hpp"
 #include "model/lazily_allocated.hpp"
@@ -27,15 +29,6 @@
 #include "model/task_key.hpp"
 
 namespace cluster {
-
-// A period in which an agent is out of service: it is drained at the beginning and returns to
-// service at the end.
-struct MaintenanceWindow {
-  WallTime begins{};
-  WallTime ends{};
-
-  friend bool operator==(const MaintenanceWindow&, const MaintenanceWindow&) = default;
-};
 
 struct AgentRecord {
   enum class State : std::uint8_t {
@@ -260,8 +253,9 @@ struct AuditRecord {
   // These two exist since format 8.
   std::string from{};     // The address of whoever sent the request, if it is known.
   std::string refused{};  // Why it was refused; empty: it was done.
+  std::optional<ChangeReceipt> receipt{};  // Since format 10.
 
-  CLUSTER_FIELDS(position, at, who, what, from | added_later, refused)
+  CLUSTER_FIELDS(position, at, who, what, from | added_later, refused, receipt | added_later)
   friend bool operator==(const AuditRecord&, const AuditRecord&) = default;
 };
 

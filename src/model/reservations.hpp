@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/client/agent_parts.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/types.hpp"
@@ -21,28 +22,7 @@ namespace cluster {
 using VolumeId = Name<struct VolumeTag>;  // Unique on its agent.
 constexpr std::string_view subject_of(const VolumeId*) { return "volume"; }
 
-struct Holder {
-  std::string role;
-  // True: set by the agent's own configuration, for as long as that says so. False: made by a log
-  // entry.
-  bool is_static = false;
-  // These two distinguish reservations of one role. Since format 9.
-  std::string principal{};  // The name of its maker; empty: unknown.
-  std::map<std::string, std::string> labels{};
-
-  CLUSTER_FIELDS(role, is_static, principal | added_later, labels)
-  friend bool operator==(const Holder&, const Holder&) = default;
-  friend auto operator<=>(const Holder&, const Holder&) = default;
-};
 using Holders = std::vector<Holder>;  // Empty: not reserved.
-
-struct Reservation {
-  Holders holders;
-  Resources resources;
-
-  CLUSTER_FIELDS(holders, resources)
-  friend bool operator==(const Reservation&, const Reservation&) = default;
-};
 
 // Disk space that outlives the tasks that use it.
 struct Volume {

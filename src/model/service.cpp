@@ -8,9 +8,8 @@
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/duration_form.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "model/cron.hpp"
-#include "model/service_fields.hpp"
 #include "model/service_volumes.hpp"
 
 namespace cluster {

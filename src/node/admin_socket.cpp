@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "cluster/text.hpp"
 #include "base/metrics/metrics.hpp"
+#include "cluster/text.hpp"
 #include "wire/member_messages.hpp"
 
 namespace cluster::node {

@@ -20,6 +20,8 @@
 
 namespace cluster {
 
+class Client;
+
 // Shared with callbacks that are queued on other threads.
 struct Node::Impl : std::enable_shared_from_this<Impl> {
   Impl(Runtime& its_runtime, NodeOptions its_options)

@@ -26,6 +26,8 @@ struct Request {
   // Nothing is proposed, and the response is what it would have been. Only for requests whose
   // actions use nothing but `Call::propose` and `Call::change_document`.
   bool is_dry_run = false;
+  wire::ChangeGuard guard{};
+  AgentId at_agent{};  // See `wire::AdminMessage`.
 };
 
 struct RequestLimits {

@@ -86,7 +86,9 @@ void RequestListener::on_message(SessionId id, Bytes bytes) {
             .cancel = session->second.gone.get_token(),
             .at = std::move(message->at),
             .caller = std::move(caller),
-            .is_plain = session->second.is_plain},
+            .is_plain = session->second.is_plain,
+            .guard = std::move(message->guard).value_or(wire::ChangeGuard()),
+            .at_agent = std::move(message->at_agent)},
            std::move(reply));
 }
 

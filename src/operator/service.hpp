@@ -94,8 +94,15 @@ class Service {
   // A part that examines rights itself waits for this first: see `CatchUpGate::after_start`.
   void after_start(std::function<void()> then) { gate_.after_start(std::move(then)); }
 
+  // Counts and audits a request that a gateway has denied by itself. Its body is not used.
+  void record_refusal(const Request& request, const std::string& what, const std::string& why) {
+    ++denied_;
+    audit_.refused(request, why, what);
+  }
+
   // Tells the other masters where this one serves HTTP.
   void set_http(std::string endpoint) { http_ = std::move(endpoint); }
+  void set_https(bool is_https) { is_https_ = is_https; }
   // Returns where a master serves HTTP; "" if it does not, or is not connected to this one.
   std::string http_of(NodeId member);
   // Called when a result of `http_of` has changed. Null: nobody observes it.
@@ -137,6 +144,7 @@ class Service {
   Instances instances_;
   ImageResolver images_;
   std::string http_;
+  bool is_https_ = false;
   std::unique_ptr<Requests> requests_;  // Set while this master leads.
   std::vector<std::function<void(const View*)>> readers_;
   bool want_waiting_tasks_ = false;  // One of the readers does.

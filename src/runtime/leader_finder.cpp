@@ -11,6 +11,12 @@ LeaderFinder::LeaderFinder(LeaderFinderOptions options, std::uint64_t seed)
   if (options_.starts_anywhere && size > 0) turn_ = static_cast<std::size_t>(random_.below(size));
 }
 
+void LeaderFinder::add_candidate(const Endpoint& member) {
+  auto& candidates = options_.candidates;
+  const bool is_known = std::find(candidates.begin(), candidates.end(), member) != candidates.end();
+  if (!is_known && candidates.size() < options_.candidates_max) candidates.push_back(member);
+}
+
 void LeaderFinder::on_served(const Endpoint& by) {
   leader_ = by;
   redirects_ = 0;
@@ -21,10 +27,7 @@ Duration LeaderFinder::on_redirect(const Endpoint& by, const std::optional<Endpo
   // A member that names itself, or nobody, is waiting for the end of an election.
   const bool is_news = leader && !leader->host.empty() && *leader != by;
   if (!is_news || !options_.follows_redirects) return on_failure(by);
-  auto& candidates = options_.candidates;
-  const bool is_known =
-      std::find(candidates.begin(), candidates.end(), *leader) != candidates.end();
-  if (!is_known && candidates.size() < options_.candidates_max) candidates.push_back(*leader);
+  add_candidate(*leader);
   leader_ = leader;
   if (++redirects_ <= options_.prompt_redirects_max) return {};
   return on_failure(by);

@@ -51,6 +51,21 @@ struct AdminBodyTypes {
 };
 using AdminBody = CompiledVariant<AdminBodyTypes>;
 
+// Makes a change conditional and safe to repeat: see `ChangeOptions` and ADR 0030.
+struct ChangeGuard {
+  std::string key{};          // The idempotency key; empty: none.
+  bool is_users_key = false;  // False: a client has made it for its own retries.
+  bool has_revision = false;
+  std::uint64_t revision = 0;
+  CLUSTER_FIELDS(key, is_users_key, has_revision, revision)
+  friend bool operator==(const ChangeGuard&, const ChangeGuard&) = default;
+};
+
+// The text of the error `unsupported` for a request that needs a newer format of the state.
+inline constexpr const char* format_is_too_old =
+    "the cluster's state can't hold this yet: it can some seconds after all masters have been "
+    "started with this version";
+
 struct AdminMessage {
   std::uint64_t id = 0;
   AdminBody body;
@@ -58,7 +73,9 @@ struct AdminMessage {
   // this endpoint. None: it answers the request itself if it can, and otherwise asks the leader.
   std::optional<Endpoint> at = std::nullopt;
   std::string token{};  // See `Caller::token`.
-  CLUSTER_FIELDS(id, body, at, token)
+  std::optional<ChangeGuard> guard = std::nullopt;
+  AgentId at_agent{};  // If set, `at` is its endpoint, and the node may use the relay.
+  CLUSTER_FIELDS(id, body, at, token, guard, at_agent | may_be_empty)
   friend bool operator==(const AdminMessage&, const AdminMessage&) = default;
 };
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "cluster/fields.hpp"
+#include "cluster/client/agent_parts.hpp"
 
 namespace cluster::wire {
 
@@ -21,16 +21,6 @@ inline constexpr const char* problem_partition = "partition";  // It is silent, 
 inline constexpr const char* problem_returning = "returning";  // It waits for others to return.
 inline constexpr const char* problem_duplicate = "duplicate";  // A copy of it is being rejected.
 
-struct AgentProblem {
-  // "disk", "supervisor", "memory", "scope", "shutdown" or "launches". Readers must accept others.
-  std::string kind;
-  std::string message;  // A text for users: "2 MB are free in /var/lib/cluster".
-  // True if launches would fail; the master then offers none of the agent's resources. Otherwise
-  // the agent still runs tasks, but jobs prefer other agents.
-  bool blocks_launches = false;
-
-  CLUSTER_FIELDS(kind, message, blocks_launches)
-  friend bool operator==(const AgentProblem&, const AgentProblem&) = default;
-};
+using cluster::AgentProblem;
 
 }  // namespace cluster::wire

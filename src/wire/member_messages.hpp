@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/client/certificate_expiry.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/log.hpp"
 #include "cluster/members.hpp"
@@ -95,7 +96,8 @@ struct MasterRow {
   NodeId id;
   Endpoint endpoint;
   bool reachable = true;  // The responding master has recently heard from it.
-  CLUSTER_FIELDS(id, endpoint, reachable)
+  std::optional<CertificateExpiry> certificate{};  // As it has last reported it.
+  CLUSTER_FIELDS(id, endpoint, reachable, certificate)
   friend bool operator==(const MasterRow&, const MasterRow&) = default;
 };
 struct MasterStatus {
@@ -116,8 +118,10 @@ struct MasterStatus {
   std::string http{};  // Where it serves HTTP: "10.0.0.1:5050". Empty: nowhere.
   // The names of the keys that stored secrets need and this master does not have.
   std::vector<std::string> missing_keys{};
+  std::uint32_t format = 0;  // The format of its state. 0: this version does not say.
+  bool is_https = false;     // `http` uses TLS.
   CLUSTER_FIELDS(self, cluster, term, leader, log_end, applied, digest, agents, frameworks, tasks,
-                 jobs, members, version, process, http, missing_keys)
+                 jobs, members, version, process, http, missing_keys, format, is_https)
   friend bool operator==(const MasterStatus&, const MasterStatus&) = default;
 };
 struct MetricsAnswer {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/task/task_needs.hpp"
+#include "cluster/client/certificate_expiry.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/types.hpp"
@@ -91,8 +92,9 @@ struct GetBookings {
 struct ChangeBookingRequest {
   // The master chooses the agents, and a name if there is none. `from` may be 0: now.
   BookingRecord booking{};
-  bool is_removal = false;  // Removes the booking with this name.
-  CLUSTER_FIELDS(booking, is_removal)
+  bool is_removal = false;    // Removes the booking with this name.
+  bool wants_record = false;  // Asks for BookingRows with the new booking instead of Done.
+  CLUSTER_FIELDS(booking, is_removal, wants_record)
   friend bool operator==(const ChangeBookingRequest&, const ChangeBookingRequest&) = default;
 };
 struct BookingRows {
@@ -110,7 +112,9 @@ struct AgentRow {
   std::vector<AgentProblem> problems{};
   // Supported features, and missing ones with the reason. Empty for agents that know no settings.
   std::vector<AgentFeature> features{};
-  CLUSTER_FIELDS(record, connected, used, tasks, problems, features)
+  std::string version{};
+  std::optional<CertificateExpiry> certificate{};
+  CLUSTER_FIELDS(record, connected, used, tasks, problems, features, version, certificate)
   friend bool operator==(const AgentRow&, const AgentRow&) = default;
 };
 struct AgentRows {

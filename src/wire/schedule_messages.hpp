@@ -29,7 +29,9 @@ enum class ScheduleAction : std::uint8_t {
 struct ChangeScheduleRequest {
   std::string name{};
   ScheduleAction action = ScheduleAction::pause;
-  CLUSTER_FIELDS(name, action)
+  // For `run`, the response is ScheduleRows with only that run. Older masters send Done.
+  bool wants_run = false;
+  CLUSTER_FIELDS(name, action, wants_run)
   friend bool operator==(const ChangeScheduleRequest&, const ChangeScheduleRequest&) = default;
 };
 
@@ -38,7 +40,8 @@ struct ScheduleRow {
   WallTime next{};           // The next nominal time; 0: there is none.
   std::string last_state{};  // That of the latest run: "running". Empty: it is not known any more.
   std::vector<WallTime> coming{};  // `next` and those after it, as many as an answer has room for.
-  CLUSTER_FIELDS(record | named("schedule"), next, last_state, coming)
+  std::uint64_t revision = 0;
+  CLUSTER_FIELDS(record | named("schedule"), next, last_state, coming, revision)
   friend bool operator==(const ScheduleRow&, const ScheduleRow&) = default;
 };
 struct ScheduleRows {

@@ -1,6 +1,6 @@
 #include "base/field_json.hpp"
 #include "base/text/json_text.hpp"
-#include "model/service_fields.hpp"
+#include "model/service.hpp"
 #include "wire/resource_messages.hpp"
 #include "wire/schedule_messages.hpp"
 #include "wire/service_messages.hpp"

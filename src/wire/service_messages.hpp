@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/client/plans.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/result.hpp"
 #include "model/schedule.hpp"
@@ -95,14 +96,7 @@ struct ChangeServiceRequest {
   friend bool operator==(const ChangeServiceRequest&, const ChangeServiceRequest&) = default;
 };
 
-struct VersionCount {
-  std::uint32_t version = 0;
-  std::uint32_t wanted = 0;
-  std::uint32_t running = 0;
-  std::uint32_t ready = 0;
-  CLUSTER_FIELDS(version, wanted, running, ready)
-  friend bool operator==(const VersionCount&, const VersionCount&) = default;
-};
+using cluster::VersionCount;
 struct ServiceRow {
   ServiceRecord record{};
   std::uint64_t revision = 0;
@@ -200,15 +194,7 @@ struct GetExplanation {
   CLUSTER_FIELDS(name)
   friend bool operator==(const GetExplanation&, const GetExplanation&) = default;
 };
-struct Explanation {
-  std::string summary{};               // "2 of 3 instances of web run"
-  std::vector<std::string> reasons{};  // "4 agents have too little memory free: 200 MB are missing"
-  std::vector<std::string> changes{};  // "reactivate agent a-17"; each would be enough.
-  // Says how clients reach the service. Tools add it, because only agents know a part of it.
-  std::vector<std::string> reach{};
-  CLUSTER_FIELDS(summary, reasons, changes, reach)
-  friend bool operator==(const Explanation&, const Explanation&) = default;
-};
+using cluster::Explanation;
 
 // Says what a change would do, without doing it. The response is PlanAnswer.
 struct PlanRequest {
@@ -217,22 +203,8 @@ struct PlanRequest {
   CLUSTER_FIELDS(deploy, drain)
   friend bool operator==(const PlanRequest&, const PlanRequest&) = default;
 };
-struct PlannedStep {
-  std::string action{};  // "start", "stop", "move" or "wait".
-  std::string job{};
-  std::string task{};
-  std::string from{};  // Agents.
-  std::string to{};
-  std::string why{};
-  CLUSTER_FIELDS(action, job, task, from, to, why)
-  friend bool operator==(const PlannedStep&, const PlannedStep&) = default;
-};
-struct PlanAnswer {
-  std::string summary{};
-  std::vector<PlannedStep> steps{};
-  CLUSTER_FIELDS(summary, steps)
-  friend bool operator==(const PlanAnswer&, const PlanAnswer&) = default;
-};
+using cluster::PlannedStep;
+using PlanAnswer = ChangePlan;
 
 // Conversions of the messages above, except DeployRequest and PlanRequest, and of those about
 // schedules.

@@ -10,7 +10,7 @@
 #include "cluster/task.hpp"
 #include "cluster/usage.hpp"
 #include "model/commands.hpp"
-#include "model/service_fields.hpp"
+#include "model/service.hpp"
 
 namespace cluster {
 
@@ -23,26 +23,15 @@ CLUSTER_FIELDS_OF(Endpoint, host, port);
 CLUSTER_FIELDS_OF(JobRef, job, stage, index, attempt);
 CLUSTER_FIELDS_OF(TaskExit, code, signal);
 CLUSTER_FIELDS_OF(TaskKey, framework | may_be_empty, task | may_be_empty);
-CLUSTER_FIELDS_OF(MaintenanceWindow, begins, ends);
 CLUSTER_FIELDS_OF(TaskDetails::Step, state, at);
 CLUSTER_FIELDS_OF(SealedValue, key, data);
-CLUSTER_FIELDS_OF(Metric, name, help, kind, value);
 CLUSTER_FIELDS_OF(Entry, position, data);
 
 CLUSTER_FIELDS_OF(AddMember, endpoint, role);
 CLUSTER_FIELDS_OF(SetMemberRole, id, role);
 CLUSTER_FIELDS_OF(SetMemberEndpoint, id, endpoint);
 CLUSTER_FIELDS_OF(RemoveMember, id);
-CLUSTER_FIELDS_OF(MemberInfo, id, endpoint, role, has_joined, is_heard, chosen_end);
 CLUSTER_FIELDS_OF(Members, since, members);
-
-CLUSTER_FIELDS_OF(Leadership, term, leader, is_self | named("isLeader"),
-                  since | named("termSince"));
-CLUSTER_FIELDS_OF(LogRange, first | named("logFirst"), end | named("logEnd"));
-CLUSTER_FIELDS_OF(NodeStatus::Other, id, endpoint, role, is_up, problem);
-CLUSTER_FIELDS_OF(NodeStatus::AgentPart, id, endpoint, is_registered, problem, isolation);
-CLUSTER_FIELDS_OF(NodeStatus, state, reason, advice, cluster, self, endpoint, leadership,
-                  leads_tasks, log, voters, voters_up, others, agent);
 
 CLUSTER_FIELDS_OF(NetworkUsage, received_bytes, received_packets, received_errors, received_dropped,
                   sent_bytes, sent_packets, sent_errors, sent_dropped);

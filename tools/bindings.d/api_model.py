@@ -195,9 +195,9 @@ class Api:
         method = Method(found[3], found[3], declaration.section.split(".")[0], declaration.comment, [], [],
                         None if found[2] == "void" else self._type(found[2], place), found[1] == "Stream")
         for text in filter(None, re.split(r"(?<!<std::string), ", found[4].strip())):
-            parameter = re.fullmatch(r"(\w+Options) \w+ = \{\}|([^=]+) (\w+)", text)
+            parameter = re.fullmatch(r"(\w+Options) \w+ = defaults_of<\1>\(\)|([^=]+) (\w+)", text)
             if not parameter:
-                raise Unsupported(f"{place}: write `TYPE name` or `...Options name = {{}}`, not `{text}`")
+                raise Unsupported(f"{place}: write `TYPE name` or `...Options name = defaults_of<...>()`, not `{text}`")
             if parameter[1]:
                 method.options.append(self._type(parameter[1], place))
             else:

@@ -64,6 +64,11 @@ int cmd_top(const TopOptions& options) {
     const Duration pause = is_live ? options.interval : std::chrono::seconds(1);
     if (const int signal = signals.wait(pause)) return signal == SIGINT ? 0 : 128 + signal;
     auto now = measure(**client, options);
+    if (!now && is_live &&
+        (now.error().code == Errc::unreachable || now.error().code == Errc::timed_out)) {
+      complain(now.error().context);
+      continue;
+    }
     if (!now) return fail(now.error());
     const Listing table = usage_table(*before, *now, *order);
     if (!is_live) {

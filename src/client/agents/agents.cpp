@@ -9,6 +9,7 @@
 #include "client/agents/agent_finder.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/jobs/outputs.hpp"
+#include "client/jobs/waiting.hpp"
 #include "client/start.hpp"
 #include "client/volumes/moves.hpp"
 #include "runtime/transport.hpp"
@@ -92,7 +93,12 @@ Op<DrainStatus> get_drain_status(Call call, std::string name, bool is_exhaustive
 Op<DrainStatus> wait_for_drain(Call call, std::string name) {
   while (true) {
     auto status = co_await get_drain_status(call, name, false);
-    if (!status || status->is_complete) co_return status;
+    if (!status) {
+      const auto paused = co_await pause_after(call, status.error());
+      if (!paused) co_return paused.error();
+      continue;
+    }
+    if (status->is_complete) co_return status;
     name = status->agent.id.value();  // Another agent may appear on its host.
     const AgentMode mode = status->agent.mode;
     if (mode != AgentMode::draining && mode != AgentMode::drained) {
@@ -139,7 +145,11 @@ Op<std::vector<FrameworkInfo>> list_frameworks(Call call) {
 Op<void> await_idle_framework(Call call, FrameworkId id) {
   while (true) {
     const auto frameworks = co_await list_frameworks(call);
-    if (!frameworks) co_return frameworks.error();
+    if (!frameworks) {
+      const auto paused = co_await pause_after(call, frameworks.error());
+      if (!paused) co_return paused.error();
+      continue;
+    }
     const auto framework = std::ranges::find(*frameworks, id, &FrameworkInfo::id);
     if (framework == frameworks->end() || framework->tasks == 0) co_return Result<void>();
     auto slept = co_await call.sleep(drain_poll_interval);

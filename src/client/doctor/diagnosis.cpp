@@ -120,7 +120,8 @@ void look_at_members(const Evidence& seen, std::vector<Finding>& findings) {
   if (voters == 1) {
     findings.push_back({.severity = FindingSeverity::advice,
                         .what = "There is one voter: its disk is the only copy.",
-                        .todo = {"Add two members: `cluster members add HOST:PORT`."}});
+                        .todo = {"Add two members: `cluster members add HOST:PORT`, or after "
+                                 "`cluster create`: `cluster join --as master`."}});
   } else if (voters % 2 == 0) {
     findings.push_back(
         {.severity = FindingSeverity::advice,

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/text/hex.hpp"
+#include "client/jobs/waiting.hpp"
 #include "client/start.hpp"
 #include "net/tls/signing.hpp"
 #include "pki/records.hpp"
@@ -114,6 +115,11 @@ Op<std::vector<IdentityInfo>> revoke_identities(Call call, std::string name) {
 Op<AuthorityInfo> describe_authority(Call call, bool waits_for_rotation) {
   for (;;) {
     const auto answer = co_await read_authority(call);
+    if (!answer && waits_for_rotation) {
+      const auto paused = co_await pause_after(call, answer.error());
+      if (!paused) co_return paused.error();
+      continue;
+    }
     if (!answer) co_return answer.error();
     const AuthorityInfo& authority = answer->authority;
     if (!waits_for_rotation || authority.rotation == RotationStage::none) co_return authority;

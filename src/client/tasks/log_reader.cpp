@@ -266,7 +266,7 @@ void LogReader::on_failure(const JobRef& ref, Task& task, bool standard_error, c
   // If no master answers either, this machine may be cut off. That time does not count.
   if (are_masters_lost_) output.failing_since = now;
   const Duration failing = now - output.failing_since;
-  const bool may_restart = options_.follow && !task.has_ended && has_read_ && !is_refused;
+  const bool may_restart = options_.follow && !task.has_ended && !is_refused;
   const bool is_late =
       failing - (may_restart ? agent_restart_max : Duration()) > options_.agent_timeout;
   if (is_late || task.is_lost || (task.has_ended && error.code == Errc::not_found)) {

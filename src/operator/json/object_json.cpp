@@ -3,8 +3,8 @@
 #include "base/task/task_settings_fields.hpp"
 #include "base/task/task_settings_json.hpp"
 #include "base/text/json_text.hpp"
-#include "base/text/text_values.hpp"
-#include "model/service_fields.hpp"
+#include "cluster/text.hpp"
+#include "model/service.hpp"
 #include "operator/json/json_parts.hpp"
 #include "operator/lists/lists.hpp"
 #include "operator/lists/text.hpp"
@@ -12,16 +12,8 @@
 
 namespace cluster {
 
-template <>
-struct Words<JobTask::State> {
-  static constexpr std::array<std::string_view, 4> all{"waiting", "launched", "succeeded",
-                                                       "failed"};
-};
-
 namespace operators {
-namespace {
 
-// Returns one text for people.
 std::string command_text(const Command& command) {
   if (!command.shell.empty()) return command.shell;
   std::string text;
@@ -44,64 +36,14 @@ Json settings_json(const TaskSettings& settings) {
   return json_from<Json>(to_shown_json(settings));
 }
 
+namespace {
+
 Json spec_json(const TaskSpec& spec) {
   Json json;
   add_command(json, spec.command);
   json["labels"] = spec.labels;
   json["kill_grace"] = to_text(spec.kill_grace);
   json["settings"] = settings_json(spec.settings);
-  return json;
-}
-
-void add_result(Json& json, const JobTask& task) {
-  if (!task.output->result.empty()) json["result"] = std::string(task.output->result.view());
-}
-
-Json instance_json(const JobTask& instance) {
-  Json json = {{"state", word_of(instance.state)},
-               {"attempt", instance.attempt},
-               {"failures", instance.failures},
-               {"losses", instance.losses},
-               {"task", instance.task.value()}};
-  if (!is_wanted(instance)) json["retired_at"] = iso_text(instance.retired_at);
-  add_result(json, instance);
-  add_exit(json, instance.exit);
-  return json;
-}
-
-Json stage_json(const JobRecord& job, std::size_t number, const JobDetails& details) {
-  const StageSpec& stage = job.spec.stages[number];
-  const JobCount count = count_tasks(job, number);
-  const StageRecord progress = progress_of(job, number);
-  const std::uint64_t waiting = is_terminal(job.state) ? 0 : count.waiting;
-  Json json = {{"name", stage.name},
-               {"after", stage.after},
-               {"instances", stage.instances},
-               {"resources", stage.resources.to_string()},
-               {"attempts", stage.attempts_max},
-               {"kill_grace", to_text(stage.kill_grace)},
-               {"waiting", waiting},
-               {"launched", count.launched},
-               {"succeeded", count.succeeded},
-               {"failed", count.failed},
-               {"when", word_of(stage.settings.when)},
-               {"outcome", word_of(progress.outcome)},
-               {"began_at", iso_text(progress.began_at)},
-               {"ended_at", iso_text(progress.ended_at)},
-               {"tasks",
-                {{"waiting", waiting},
-                 {"running", count.launched},
-                 {"succeeded", count.succeeded},
-                 {"failed", count.failed}}}};
-  const bool is_known = number < job.tasks.size();
-  if (is_known && job.tasks[number].size() == 1) add_result(json, job.tasks[number][0]);
-  if (details.tasks) {
-    json["pieces"] = is_known ? list_json(job.tasks[number], instance_json) : Json::array();
-  }
-  if (details.settings) json["settings"] = settings_json(stage.settings);
-  if (!details.commands) return json;
-  add_command(json, stage.command);
-  if (!stage.commands.empty()) json["commands"] = list_json(stage.commands, command_text);
   return json;
 }
 
@@ -202,28 +144,6 @@ Json json_of(const wire::TaskAnswer& answer) {
   return json;
 }
 
-Json json_of(const JobRecord& job, JobDetails details) {
-  Json json = row_json(wire::JobRows{{job}});
-  json["submitted_at"] = iso_text(job.submitted_at);
-  json["ended_at"] = is_terminal(job.state) ? iso_text(job.ended_at) : "";
-  json["revision"] = job.revision;
-  if (!job.spec.service.empty()) {
-    json["service"] = job.spec.service;
-    json["version"] = job.spec.version;
-  }
-  if (job.spec.kind == JobKind::batch) {
-    json["retried_at"] = iso_text(job.retried_at);
-    json["waits_for"] = list_json(job.waits_for, [](const JobId& id) { return id.value(); });
-    json["settings"] = json_from<Json>(to_json(job.spec.settings));
-    if (!details.settings) json["settings"].erase("on_failure");  // May contain a password.
-  }
-  Json& stages = json["stages"] = Json::array();
-  for (std::size_t i = 0; i < job.spec.stages.size(); ++i) {
-    stages.push_back(stage_json(job, i, details));
-  }
-  return json;
-}
-
 Json json_of(const ServiceRecord& service) {
   Json json = row_json(wire::ServiceRows{{{.record = service}}});
   for (const char* of_others : {"running", "ready", "counts", "role", "class", "priority"}) {
@@ -247,22 +167,6 @@ Json json_of(const wire::ServiceRow& service) {
   Json json = row_json(wire::ServiceRows{{service}});
   json.update(json_of(service.record));
   return json;
-}
-
-std::string to_json(const wire::Explanation& explanation) {
-  Json json{{"summary", explanation.summary},
-            {"reasons", explanation.reasons},
-            {"changes", explanation.changes}};
-  if (!explanation.reach.empty()) json["reach"] = explanation.reach;
-  return text_of(json);
-}
-
-std::string to_json(const wire::PlanAnswer& plan) {
-  const Json steps = list_json(plan.steps, [](const wire::PlannedStep& step) {
-    return Json{{"action", step.action}, {"job", step.job}, {"task", step.task},
-                {"from", step.from},     {"to", step.to},   {"why", step.why}};
-  });
-  return text_of({{"summary", plan.summary}, {"steps", steps}});
 }
 
 }  // namespace operators

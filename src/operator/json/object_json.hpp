@@ -10,6 +10,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
+#include "cluster/client/listings.hpp"
 #include "model/records.hpp"
 #include "operator/lists/listing.hpp"
 #include "wire/admin_body.hpp"
@@ -31,8 +32,7 @@ Json json_of(const wire::AgentRow&);
 Json json_of(const wire::FrameworkRow&);
 Json json_of(const wire::TaskAnswer&);
 Json json_of(const wire::ServiceRow&);
-std::string to_json(const wire::Explanation&);
-std::string to_json(const wire::PlanAnswer&);
+using cluster::to_json;
 
 // The rows of the state. What only the leader knows is missing: connections, reports of agents, and
 // how much is used.

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/client/job_counts.hpp"
 #include "cluster/fields.hpp"
 #include "model/records.hpp"
 #include "operator/lists/listing.hpp"
@@ -22,7 +23,6 @@ namespace cluster::operators {
 
 // `now` is used for the ages in tables.
 Listing list_of(const wire::AgentRows&, WallTime now);
-Listing features_of(const wire::AgentRows&);  // Says what each agent supports for tasks.
 Listing list_of(const wire::FrameworkRows&, WallTime now);
 Listing list_of(const wire::TaskRows&, WallTime now);
 Listing list_of(const wire::JobRows&, WallTime now);  // The newest first.
@@ -30,27 +30,13 @@ Listing list_of(const wire::ServiceRows&, WallTime now);
 Listing versions_of(const ServiceRecord&, WallTime now);
 Listing list_of(const wire::ScheduleRows&, WallTime now);
 Listing list_of(const wire::RoleRows&);
-Listing quotas_of(const wire::RoleRows&);
 Listing list_of(const wire::BookingRows&);
-// Says of each reserved agent for whom it is, beside its problems.
-void add_bookings(wire::AgentRows&, const wire::BookingRows&);
 Listing list_of(const wire::SecretRows&, WallTime now);
 Listing list_of(const wire::AuditRows&);
 Listing grants_of(const wire::AccessRows&, WallTime now);
 Listing tokens_of(const wire::AccessRows&, WallTime now);
 
-struct JobCount {
-  std::uint64_t total = 0;
-  std::uint64_t waiting = 0;
-  std::uint64_t launched = 0;
-  std::uint64_t succeeded = 0;
-  std::uint64_t failed = 0;
-  std::uint64_t launches = 0;  // The attempts of all its tasks.
-  std::uint64_t failures = 0;
-  std::uint64_t losses = 0;
-
-  friend bool operator==(const JobCount&, const JobCount&) = default;
-};
+using cluster::JobCount;
 // Leaves out skipped stages. No task waits in a stage that has ended.
 JobCount count_tasks(const JobRecord&);
 JobCount count_tasks(const JobRecord&, std::size_t stage);

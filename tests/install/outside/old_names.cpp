@@ -45,6 +45,11 @@
 
 using namespace cluster;
 
+// Programs have their own types with names that only newer headers declare.
+struct Client {};
+struct Stream {};
+static_assert(sizeof(Client) == sizeof(Stream));
+
 // A program needs the complete types, not only their names.
 template <class... Types>
 constexpr std::size_t sizes = (sizeof(Types) + ...);

@@ -29,8 +29,8 @@ class SecretsCalls(Caller):
         force: bool = False,
         timeout: Seconds | None = None,
     ) -> api.SecretInfo:
-        """Stores a secret or replaces its value. Fails if the value would pass a network in plain
-        text.
+        """Stores a secret or replaces its value. Fails if `connect` has named remote masters
+        without TLS.
 
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.

@@ -19,8 +19,8 @@ static void add_secrets_calls(std::vector<Method>& table) {
   };
 
   method = &add_method(table, "set_secret", subject,
-      "Stores a secret or replaces its value. Fails if the value would pass a network in "
-      "plain text.");
+      "Stores a secret or replaces its value. Fails if `connect` has named remote masters "
+      "without TLS.");
   add_parameter<std::string>(*method, "name");
   add_parameter<Bytes>(*method, "value");
   add_parameter<ChangeOptions>(*method);

@@ -1,0 +1,266 @@
+#include "client/call.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "client/connection.hpp"
+#include "cluster/text.hpp"
+#include "registry/state/format.hpp"
+#include "runtime/transport.hpp"
+#include "wire/member_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr Duration waiting_notice_delay = std::chrono::seconds(1);
+constexpr Duration format_poll_interval = std::chrono::milliseconds(200);
+// Longer times could overflow the clock.
+constexpr Duration call_time_max = std::chrono::hours(24 * 3650);
+
+struct ForwardStop {
+  std::stop_source* to;
+  void operator()() const { to->request_stop(); }
+};
+
+template <class F>
+void on_node_thread(runtime::Host& host, F work) {
+  if (host.on_node_thread()) return work();
+  host.post(std::move(work));
+}
+
+}  // namespace
+
+struct Call::State {
+  State(std::shared_ptr<Connection> its_connection, std::stop_token first, std::stop_token second)
+      : connection(std::move(its_connection)),
+        on_first(std::move(first), ForwardStop{&stop}),
+        on_second(std::move(second), ForwardStop{&stop}) {}
+
+  std::shared_ptr<Connection> connection;
+  std::shared_ptr<State> parent;  // Keeps the stop callbacks of the parent call registered.
+  std::string token;
+  Time deadline = time_never;
+  std::stop_source stop;
+  std::stop_callback<ForwardStop> on_first;
+  std::stop_callback<ForwardStop> on_second;
+};
+
+// An operation that fails as soon as its call ends. It owns itself until `finish`, and is used on
+// the node thread.
+struct Call::Pending {
+  static std::shared_ptr<Pending> start(const Call& call, Promise<wire::AdminBody> promise,
+                                        Outcome outcome) {
+    auto pending = std::make_shared<Pending>();
+    pending->self = pending;
+    pending->promise = std::move(promise);
+    const auto abort = [call, outcome, weak = std::weak_ptr(pending)] {
+      call.host().post([call, outcome, weak] {
+        const auto open = weak.lock();
+        Error why = call.ended().value_or(Error{.code = Errc::timed_out, .context = {}});
+        why.outcome = outcome;
+        if (open) open->finish(std::move(why));
+      });
+    };
+    pending->on_stop.emplace(call.state_->stop.get_token(), abort);
+    if (call.state_->deadline != time_never) pending->at(call, call.state_->deadline, abort);
+    return pending;
+  }
+
+  void at(const Call& call, Time time, std::function<void()> wake) {
+    alarms.emplace_back(call.host().make_alarm(std::move(wake)))->set(time);
+  }
+
+  void finish(Result<wire::AdminBody> result) {
+    const auto kept = std::exchange(self, nullptr);
+    if (!kept) return;
+    on_stop.reset();
+    alarms.clear();
+    finished.request_stop();
+    promise.complete(std::move(result));
+  }
+
+  std::shared_ptr<Pending> self;
+  Promise<wire::AdminBody> promise = Promise<wire::AdminBody>::none();
+  std::optional<std::stop_callback<std::function<void()>>> on_stop;
+  std::vector<std::unique_ptr<runtime::Alarm>> alarms;
+  std::stop_source finished;
+};
+
+Call::Call(std::shared_ptr<Connection> connection, const CallOptions& options, std::string token) {
+  std::stop_token closing = connection->closing();
+  state_ = std::make_shared<State>(std::move(connection), std::move(closing), options.cancel);
+  state_->token = std::move(token);
+  if (options.timeout != Duration{} && options.timeout < call_time_max) {
+    state_->deadline = host().now() + options.timeout;
+  }
+}
+
+Call Call::detached() const { return {state_->connection, default_call, state_->token}; }
+
+Call Call::until(std::stop_token stop) const {
+  Call child = *this;
+  child.state_ =
+      std::make_shared<State>(state_->connection, state_->stop.get_token(), std::move(stop));
+  child.state_->parent = state_;
+  child.state_->token = state_->token;
+  child.state_->deadline = state_->deadline;
+  return child;
+}
+
+std::optional<Error> Call::ended() const {
+  if (state_->connection->closing().stop_requested())
+    return Error{Errc::closed, "the client was closed"};
+  if (state_->stop.stop_requested()) return Error{Errc::cancelled, "the call was cancelled"};
+  if (state_->deadline != time_never && host().now() >= state_->deadline) {
+    return Error{Errc::timed_out, "the call did not finish within its timeout"};
+  }
+  return std::nullopt;
+}
+
+Duration Call::timeout() const {
+  return std::min(state_->connection->options().timeout, call_time_max);
+}
+const std::string& Call::token() const { return state_->token; }
+std::shared_ptr<void>& Call::exec_sessions() const { return state_->connection->exec_sessions(); }
+runtime::Host& Call::host() const { return state_->connection->host(); }
+
+std::vector<Endpoint> Call::masters() const {
+  std::vector<Endpoint> masters;
+  runtime::run_on_node(host(), [&] {
+    if (const Backend* backend = state_->connection->backend()) masters = backend->masters();
+  });
+  return masters;
+}
+
+std::optional<Endpoint> Call::socket() const {
+  std::optional<Endpoint> socket;
+  runtime::run_on_node(host(), [&] {
+    if (const Backend* backend = state_->connection->backend()) socket = backend->socket();
+  });
+  return socket;
+}
+
+Result<void> Call::check_privacy(const std::string& what) const {
+  bool uses_tls = false;
+  runtime::run_on_node(host(), [&] { uses_tls = host().transport().uses_tls(); });
+  if (uses_tls) return {};
+  for (const Endpoint& master : state_->connection->options().masters) {
+    if (is_loopback(master)) continue;
+    return Error{Errc::invalid_argument,
+                 fmt::format("{} would go to {} in plain text; use masters with TLS, or run this "
+                             "on a master's machine with --socket DIR",
+                             what, to_string(master))};
+  }
+  return {};
+}
+
+Op<void> Call::sleep(Duration duration) const {
+  if (auto why = ended()) return Op<void>::ready(*std::move(why));
+  Promise<void> done;
+  Op<void> op = done.op();
+  Promise<wire::AdminBody> promise;
+  promise.op().then([done = std::move(done)](const Result<wire::AdminBody>& result) mutable {
+    done.complete(result ? Result<void>() : result.error());
+  });
+  on_node_thread(host(), [call = *this, duration, promise = std::move(promise)]() mutable {
+    const auto pending = Pending::start(call, std::move(promise), Outcome::not_applied);
+    // An alarm must not be destroyed inside its own callback.
+    pending->at(call, call.host().now() + std::min(duration, call_time_max), [call, pending] {
+      call.host().post([pending] { pending->finish(wire::AdminBody(wire::Done{})); });
+    });
+  });
+  return op;
+}
+
+Op<void> Call::blocking(std::function<Result<void>()> work) const {
+  Promise<void> promise;
+  Op<void> op = promise.op();
+  on_node_thread(host(),
+                 [call = *this, work = std::move(work), promise = std::move(promise)]() mutable {
+                   if (auto why = call.ended()) return promise.complete(*std::move(why));
+                   call.state_->connection->run_on_thread(std::move(work), std::move(promise));
+                 });
+  return op;
+}
+
+Op<wire::AdminBody> Call::ask_leader(wire::AdminBody request, Duration timeout) const {
+  return send({.body = std::move(request), .timeout = timeout});
+}
+
+Op<wire::AdminBody> Call::send_to(const Endpoint& at, wire::AdminBody request,
+                                  Duration timeout) const {
+  return send({.body = std::move(request), .timeout = timeout, .at = at});
+}
+
+Op<wire::AdminBody> Call::send_to(const admin::AgentTarget& agent, wire::AdminBody request,
+                                  Duration timeout) const {
+  return send({.body = std::move(request), .timeout = timeout, .agent = agent});
+}
+
+Op<wire::AdminBody> Call::send(admin::Envelope envelope) const {
+  Promise<wire::AdminBody> promise;
+  Op<wire::AdminBody> op = promise.op();
+  on_node_thread(host(), [call = *this, request = std::move(envelope),
+                          done = std::move(promise)]() mutable {
+    if (auto why = call.ended()) return done.complete(*std::move(why));
+    request.token = call.token();
+    if (!request.token.empty()) {
+      if (auto checked = call.check_privacy("the token"); !checked)
+        return done.complete(checked.error());
+    }
+    const Duration wait = std::min(admin::requested_wait(request.body), call_time_max);
+    if (request.timeout == Duration{}) request.timeout = call.timeout() + wait;
+    const Outcome outcome =
+        wire::is_read_only(request.body) ? Outcome::not_applied : Outcome::maybe;
+    const auto pending = Pending::start(call, std::move(done), outcome);
+    const std::shared_ptr<Connection>& connection = call.state_->connection;
+    if (connection->options().on_waiting && !request.at && !request.agent) {
+      pending->at(call, call.host().now() + wait + waiting_notice_delay, [connection] {
+        connection->outer().delivery()->execute(connection->options().on_waiting);
+      });
+    }
+    request.cancel = pending->finished.get_token();
+    connection->backend()->send(std::move(request)).then([pending](Result<wire::AdminBody> result) {
+      pending->finish(std::move(result));
+    });
+  });
+  return op;
+}
+
+Op<wire::AdminBody> Call::send_change(wire::AdminBody request, const ChangeOptions& options) const {
+  wire::ChangeGuard guard{.key = options.idempotency_key,
+                          .is_users_key = !options.idempotency_key.empty(),
+                          .has_revision = options.expected_revision.has_value(),
+                          .revision = options.expected_revision.value_or(0)};
+  if (guard.key.empty())
+    guard.key = fmt::format("{:x}-{:x}", host().random_seed(), host().random_seed());
+  return send_when_supported(*this, {.body = std::move(request), .guard = std::move(guard)});
+}
+
+// Released masters ignore a guard, so one that the user has asked for must not reach them.
+Op<wire::AdminBody> Call::send_when_supported(Call call, admin::Envelope envelope) {
+  Connection& connection = *call.state_->connection;
+  const bool needs_guards =
+      envelope.guard && (envelope.guard->is_users_key || envelope.guard->has_revision);
+  const wire::AdminBody get_status = wire::GetStatus{};
+  std::optional<Time> deadline;
+  for (;;) {
+    if (needs_guards && !connection.has_guards()) {
+      const auto status = co_await call.ask<wire::MasterStatus>(get_status);
+      if (!status) co_return status.error();
+      if (status->format >= registry::format_of_guards) connection.on_guards_supported();
+    }
+    if (!needs_guards || connection.has_guards()) {
+      Op<wire::AdminBody> sent = call.send(envelope);
+      auto response = co_await sent;
+      if (response || response.error().context != wire::format_is_too_old) co_return response;
+    }
+    if (!deadline) deadline = call.host().now() + call.timeout();
+    if (call.host().now() >= *deadline) co_return Error{Errc::unsupported, wire::format_is_too_old};
+    const auto slept = co_await call.sleep(format_poll_interval);
+    if (!slept) co_return slept.error();
+  }
+}
+
+}  // namespace cluster::calls

@@ -1,0 +1,81 @@
+// Creates and copies `Client`. Its calls are in the folders beside this file, by subject.
+#include "cluster/client.hpp"
+
+#include <filesystem>
+#include <utility>
+
+#include "client/network_backend.hpp"
+#include "client/start.hpp"
+#include "cluster/text.hpp"
+
+namespace cluster {
+namespace {
+
+Endpoint endpoint_of_socket(const std::string& where) {
+  // The path is made absolute, because the node that receives it runs in another directory.
+  std::error_code ignored;
+  const std::string path = std::filesystem::absolute(where, ignored).string();
+  return unix_endpoint(std::filesystem::is_directory(path, ignored) ? path + "/socket" : path);
+}
+
+}  // namespace
+
+struct Client::Impl {
+  explicit Impl(std::shared_ptr<calls::Connection> opened) : connection(std::move(opened)) {}
+  Impl(const Impl&) = delete;
+  Impl& operator=(const Impl&) = delete;
+  ~Impl() { connection->close(); }
+
+  std::shared_ptr<calls::Connection> connection;
+};
+
+Client::Client(std::shared_ptr<Impl> impl)
+    : impl_(std::move(impl)), token_(impl_->connection->options().token) {}
+
+Result<Client> Client::connect(Runtime& runtime, ClientOptions options) {
+  if (runtime.host().is_forked()) return runtime::forked_error();
+  if (options.masters.empty() && options.socket.empty()) {
+    return Error{Errc::invalid_argument,
+                 "a client needs the address of a master in `masters`, or the directory of a node "
+                 "in `socket`"};
+  }
+  std::optional<Endpoint> socket;
+  if (!options.socket.empty()) {
+    socket = endpoint_of_socket(options.socket);
+  } else if (unix_path(options.masters.front())) {
+    socket = options.masters.front();
+  }
+  if (socket) options.masters.clear();
+  return ClientAccess::make(
+      std::make_shared<calls::Connection>(runtime.host(), options, [&](runtime::Host& host) {
+        return std::make_unique<calls::NetworkBackend>(host, options.masters, socket);
+      }));
+}
+
+Client Client::with(CallOptions options) const {
+  Client copy = *this;
+  if (options.timeout != Duration{}) copy.options_.timeout = options.timeout;
+  if (options.cancel.stop_possible()) copy.options_.cancel = std::move(options.cancel);
+  return copy;
+}
+
+Client Client::with_token(std::string token) const {
+  Client copy = *this;
+  // No master accepts this token. An empty one would give the permissions of the certificate.
+  copy.token_ = token.empty() ? "empty" : std::move(token);
+  return copy;
+}
+
+Client ClientAccess::make(std::shared_ptr<calls::Connection> connection) {
+  return Client(std::make_shared<Client::Impl>(std::move(connection)));
+}
+
+calls::Call ClientAccess::call_of(const Client& client) {
+  return {client.impl_->connection, client.options_, client.token_};
+}
+
+runtime::Host& ClientAccess::host_of(const Client& client) {
+  return client.impl_->connection->outer();
+}
+
+}  // namespace cluster

@@ -1,0 +1,106 @@
+// Tests what all calls of `Client` share: failover, cancellation, closing and guards.
+#include <future>
+
+#include "tests/unit/client/embedded_cluster.hpp"
+
+namespace cluster::test {
+namespace {
+
+JobSpec idle_service() {
+  return value_of(JobSpec::parse("name = 'web'\nkind = 'service'\nshell = 'sleep 600'\n"));
+}
+
+Op<Deployment> deploy_and_scale(Client client, JobSpec spec) {
+  const auto deployed = co_await client.deploy(spec);
+  if (!deployed) co_return deployed;
+  co_return co_await client.scale("web", 5);
+}
+
+}  // namespace
+
+TEST_CASE("a coroutine can await calls with default options", "[client]") {
+  EmbeddedCluster cluster(1, 0);
+  CHECK(value_of(deploy_and_scale(cluster.connect(), idle_service())).instances == 5U);
+}
+
+TEST_CASE("a client that was given only the leader's address survives its end", "[client]") {
+  EmbeddedCluster cluster(3, 0);
+  const std::size_t leader = cluster.leader();
+  const Client client =
+      value_of(Client::connect(cluster.runtime, {.masters = {cluster.endpoints[leader]}}));
+  const Deployment first = value_of(client.deploy(idle_service(), {.idempotency_key = "first"}));
+  value_of(client.scale("web", 4));
+
+  cluster.nodes[leader].close();
+
+  CHECK(value_of(client.deploy(idle_service(), {.idempotency_key = "first"})) == first);
+  CHECK(value_of(client.service("web")).instances == 4);
+}
+
+TEST_CASE("an open call ends with its timeout, its cancellation or its client", "[client]") {
+  Runtime runtime = Runtime::threads({.security = Insecure{}});
+  const ClientOptions nobody{.masters = {{.host = "127.0.0.1", .port = free_port()}},
+                             .timeout = std::chrono::hours(1)};
+  auto client = std::make_unique<Client>(value_of(Client::connect(runtime, nobody)));
+
+  CHECK(error_of(client->with({.timeout = std::chrono::milliseconds(20)}).jobs()).code ==
+        Errc::timed_out);
+
+  const std::stop_source stop;
+  auto cancelled = client->with({.cancel = stop.get_token()}).scale("web", 1);
+  stop.request_stop();
+  CHECK(error_of(std::move(cancelled)).code == Errc::cancelled);
+
+  auto of_destroyed_stream = client->events().next();
+  CHECK(error_of(std::move(of_destroyed_stream)).code == Errc::cancelled);
+
+  auto closed = client->jobs();
+  client.reset();
+  CHECK(error_of(std::move(closed)).code == Errc::closed);
+}
+
+TEST_CASE("the client of a node ends with the node", "[client]") {
+  EmbeddedCluster cluster(1, 0);
+  const Client client = cluster.nodes[0].client();
+  auto without_agents = client.wait(value_of(client.deploy(idle_service())));
+
+  cluster.nodes[0].close();
+
+  CHECK(error_of(std::move(without_agents)).code == Errc::closed);
+  CHECK(error_of(client.jobs()).code == Errc::closed);
+}
+
+TEST_CASE("a blocking wait in a continuation of a client fails instead of hanging", "[client]") {
+  EmbeddedCluster cluster(1, 0);
+  const Client client = cluster.connect();
+  std::promise<Errc> inner;
+  client.deploy(idle_service()).then([&](const Result<Deployment>& deployment) {
+    inner.set_value(client.wait(*deployment).get().error().code);
+  });
+  CHECK(inner.get_future().get() == Errc::would_deadlock);
+}
+
+TEST_CASE("expected revisions also hold through a node's socket", "[client]") {
+  EmbeddedCluster cluster(1, 0);
+  const Client client =
+      value_of(Client::connect(cluster.runtime, {.socket = cluster.folder + "/0"}));
+  const ChangeOptions read{
+      .expected_revision =
+          value_of(client.set_secret("password", Bytes("1"), {.expected_revision = 0})).revision};
+
+  value_of(client.set_secret("password", Bytes("22"), read));
+
+  CHECK(error_of(client.set_secret("password", Bytes("333"), read)).code == Errc::conflict);
+  CHECK(error_of(client.remove_secret("password", read)).code == Errc::conflict);
+  CHECK(value_of(client.secret("password")).size == 2);
+}
+
+TEST_CASE("a client needs an address, and sends no token in plain text", "[client]") {
+  Runtime runtime = Runtime::threads({.security = Insecure{}});
+  CHECK(Client::connect(runtime, {}).error().code == Errc::invalid_argument);
+  const Client client =
+      value_of(Client::connect(runtime, {.masters = {{.host = "0.0.0.0", .port = free_port()}}}));
+  CHECK_THAT(error_of(client.with_token("secret").jobs()).context, Catch::Contains("plain text"));
+}
+
+}  // namespace cluster::test
