@@ -44,8 +44,10 @@ def patterns_of_texts(source):
 
 class Docs(unittest.TestCase):
     def test_the_example_in_the_readme_is_part_of_the_program_that_the_tests_run(self):
-        [code] = re.findall(r"```cpp\n(.*?)```", read("README.md"), re.DOTALL)
-        self.assertIn(textwrap.indent(code, "  "), read("examples/hello_log.cpp"))
+        blocks = re.findall(r"```cpp\n(.*?)```", read("README.md"), re.DOTALL)
+        for code, program in zip(blocks, ["examples/deploy.cpp", "examples/hello_log.cpp"], strict=True):
+            for part in re.split(r" *// \.\.\.\n", code):
+                self.assertIn(textwrap.indent(part, "  "), read(program))
 
     def test_the_lines_of_the_demo_in_the_readme_are_lines_that_it_prints(self):
         [shown] = re.findall(r"<!-- demo-output -->\n```\n(.*?)```", read("README.md"), re.DOTALL)
