@@ -1,4 +1,4 @@
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -6,7 +6,7 @@
 #include <charconv>
 
 #include "base/bytes/crc32c.hpp"
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster {
 namespace {

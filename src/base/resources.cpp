@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/check.hpp"
-#include "base/text/size_text.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster {
 namespace {

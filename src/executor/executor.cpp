@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/endpoint.hpp"
 #include "base/task/spec_rules.hpp"
+#include "cluster/text.hpp"
 #include "executor/core.hpp"
 #include "runtime/host.hpp"
 #include "runtime/transport.hpp"

@@ -16,9 +16,8 @@
 #include <fstream>
 #include <iterator>
 
-#include "base/endpoint.hpp"
-#include "base/text/text_encoding.hpp"
 #include "cluster/formation.hpp"
+#include "cluster/text.hpp"
 
 extern char** environ;
 

@@ -3,7 +3,7 @@
 #include <set>
 
 #include "base/task/task_ports.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "jobs/core.hpp"
 #include "jobs/gangs.hpp"
 #include "jobs/task.hpp"

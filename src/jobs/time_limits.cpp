@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "model/failure_hook.hpp"
 
 namespace cluster::jobs {

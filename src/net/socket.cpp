@@ -11,7 +11,7 @@
 #include <cstring>
 #include <system_error>
 
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::net {
 namespace {

@@ -6,7 +6,7 @@
 #include <array>
 #include <cerrno>
 
-#include "base/text/text_encoding.hpp"
+#include "cluster/text.hpp"
 #include "net/socket.hpp"
 
 namespace cluster::net {

@@ -4,7 +4,7 @@
 #include <charconv>
 
 #include "base/check.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "schedules/times.hpp"
 
 namespace cluster::notices {

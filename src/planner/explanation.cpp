@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "jobs/homes.hpp"
 #include "model/importance.hpp"
 #include "model/task_ends.hpp"

@@ -7,7 +7,7 @@
 
 #include "base/text/iso_time.hpp"
 #include "base/text/lower_case.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "schedules/time_zone.hpp"
 #include "schedules/times.hpp"
 

@@ -8,7 +8,7 @@
 
 #include "base/task/spec_rules.hpp"
 #include "base/text/iso_time.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::schedules {
 namespace {

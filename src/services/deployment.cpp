@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "services/rollout.hpp"
 #include "services/round.hpp"
 

@@ -10,7 +10,7 @@
 #include "agentlib/csi/grpc_call.hpp"
 #include "agentlib/csi/volume_record.hpp"
 #include "base/check.hpp"
-#include "base/text/text_encoding.hpp"
+#include "cluster/text.hpp"
 
 using namespace cluster;
 using namespace cluster::agentlib;

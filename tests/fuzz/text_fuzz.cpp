@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/check.hpp"
-#include "base/endpoint.hpp"
 #include "cluster/members.hpp"
 #include "cluster/resources.hpp"
+#include "cluster/text.hpp"
 
 namespace {
 

@@ -26,8 +26,8 @@
 #include <thread>
 #include <vector>
 
-#include "base/endpoint.hpp"
 #include "cluster/log.hpp"
+#include "cluster/text.hpp"
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include "base/task/spec_rules.hpp"
 #include "base/text/iso_time.hpp"
 #include "base/text/lower_case.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "schedules/times.hpp"
 
 namespace cluster::chronos {

@@ -9,7 +9,7 @@
 #include "adapters/import/formats.hpp"
 #include "adapters/import/nomad/hcl.hpp"
 #include "adapters/import/valid_job.hpp"
-#include "base/text/text_encoding.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::importing {
 namespace {

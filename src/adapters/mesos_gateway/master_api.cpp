@@ -15,7 +15,7 @@
 #include "adapters/scheduler_api/task_groups.hpp"
 #include "adapters/zookeeper/masters.hpp"
 #include "agentlib/limits/machine.hpp"
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
 #include "gateway/authentication.hpp"
 #include "gateway/on_server.hpp"
 #include "registry/driver.hpp"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/task/external_volumes.hpp"
-#include "base/text/text_encoding.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::agentlib {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "agentlib/process/record_fields.hpp"
-#include "base/text/text_encoding.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::agentlib {
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "agentlib/process/task_directory.hpp"
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::agentlib {
 

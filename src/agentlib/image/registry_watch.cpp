@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "agentlib/files/worker.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::agentlib {
 namespace {

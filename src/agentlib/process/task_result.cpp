@@ -7,7 +7,7 @@
 #include <cstring>
 
 #include "agentlib/files/owned_file.hpp"
-#include "base/text/text_encoding.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::agentlib {
 

@@ -17,7 +17,7 @@
 #include "agentlib/process/references.hpp"
 #include "agentlib/templates/service_files.hpp"
 #include "base/task/task_template.hpp"
-#include "base/text/text_encoding.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::agentlib {
 namespace {

@@ -9,7 +9,7 @@
 #include "base/task/task_settings_fields.hpp"
 #include "base/task/task_settings_json.hpp"
 #include "base/text/signal_name.hpp"
-#include "base/text/text_encoding.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster {
 

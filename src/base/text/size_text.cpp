@@ -1,4 +1,4 @@
-#include "base/text/size_text.hpp"
+#include "cluster/text.hpp"
 
 #include <charconv>
 #include <cmath>

@@ -1,4 +1,4 @@
-#include "base/text/text_encoding.hpp"
+#include "cluster/text.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 
 #include <algorithm>
 #include <array>

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/task/spec_rules.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "jobs/placement_rules.hpp"
 #include "jobs/time_limits.hpp"
 #include "model/importance.hpp"

@@ -1,7 +1,7 @@
 // Tests the parser of times and periods.
 #include "base/text/iso_time.hpp"
 
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster {

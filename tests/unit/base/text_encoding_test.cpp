@@ -1,5 +1,5 @@
 // Tests text files as the editors of different systems save them.
-#include "base/text/text_encoding.hpp"
+#include "cluster/text.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,7 +1,7 @@
 // Tests the basic values that all parts use: random numbers, endpoints, bytes, ids, results.
-#include "base/endpoint.hpp"
 #include "base/random.hpp"
 #include "cluster/result.hpp"
+#include "cluster/text.hpp"
 #include "cluster/types.hpp"
 #include "tests/catch.hpp"
 

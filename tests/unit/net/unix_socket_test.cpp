@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "base/endpoint.hpp"
+#include "cluster/text.hpp"
 #include "tests/unit/net/support.hpp"
 
 using namespace net_test;

@@ -13,8 +13,8 @@
 #include <thread>
 
 #include "admin/client.hpp"
-#include "base/endpoint.hpp"
 #include "cluster/recipes.hpp"
+#include "cluster/text.hpp"
 #include "node/admin_socket.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/sockets.hpp"

@@ -388,6 +388,10 @@ std::vector<ClusterCommand> commands_of_format_10() {
                    LoseAgent{.agent = held.id, .reason = "silent", .at = wall(11'002)},
                    ResumeTasks{.agent = held.id, .tasks = {TaskId("resumed")}},
                    BeginTerm{.term = 1u << 30, .leader = NodeId(1), .cluster = ClusterUid(5)}});
+  Audited guarded = audited("alice", "scale web to 1", wall(11'003), NoChange());
+  guarded.receipt = ChangeReceipt{.key = 7, .request = 8, .response = Bytes("response")};
+  guarded.expected = ExpectedRevision{.table = ExpectedRevision::Table::secrets, .name = "none"};
+  commands.emplace_back(guarded);
   return commands;
 }
 

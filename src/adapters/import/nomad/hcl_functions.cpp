@@ -10,7 +10,7 @@
 #include "adapters/import/nomad/hcl.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/text/base64.hpp"
-#include "base/text/text_encoding.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::importing {
 namespace {

@@ -11,7 +11,7 @@
 #include "adapters/import/slurm/slurm_fields.hpp"
 #include "adapters/import/slurm/slurm_values.hpp"
 #include "base/text/signal_name.hpp"
-#include "base/text/size_text.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::importing {
 namespace {

@@ -6,7 +6,7 @@
 #include "adapters/marathon/conversion/conversion_parts.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "base/task/spec_rules.hpp"
-#include "base/text/text_values.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::marathon {
 namespace {
