@@ -183,7 +183,7 @@ struct ServiceWorld {
         const bool is_launched = task.state == JobTask::State::launched;
         const bool is_active = job.state == JobState::active && is_wanted(task);
         if (!is_launched && is_active && wall - task.ended_at > std::chrono::milliseconds(300)) {
-          pieces.push_back({{id, 0, i, task.attempt + 1}, {}});
+          pieces.push_back({{id, 0, i, next_attempt(*state.find(id), task)}, {}});
         }
         const TaskRecord* record =
             is_launched ? state.find(TaskKey{jobs_framework(), task.task}) : nullptr;
