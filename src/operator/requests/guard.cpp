@@ -109,15 +109,20 @@ Audited Guard::attach(Audited command, const wire::AdminBody& response) const {
   return command;
 }
 
-std::optional<ChangeReceipt> receipt_of(const Request& request, const Caller& caller) {
+std::optional<std::uint64_t> receipt_key_of(const Request& request, const Caller& caller) {
   const wire::ChangeGuard& guard = request.guard;
   if (guard.key.empty() || request.is_dry_run || wire::is_read_only(request.body)) return {};
   // A client that has lost the response needs a new token. Nobody knows the secret of the first.
   if (request.body.is<wire::MakeTokenRequest>() && !guard.is_users_key) return {};
   // The members share their keys, so that copies of one program can repeat each other's changes.
   const std::string scope = caller.is_trusted ? "members" : "user " + caller.name;
-  return ChangeReceipt{.key = short_sha256(scope + '\0' + guard.key),
-                       .request = fingerprint_of(request.body)};
+  return short_sha256(scope + '\0' + guard.key);
+}
+
+std::optional<ChangeReceipt> receipt_of(const Request& request, const Caller& caller) {
+  const auto key = receipt_key_of(request, caller);
+  if (!key) return std::nullopt;
+  return ChangeReceipt{.key = *key, .request = fingerprint_of(request.body)};
 }
 
 wire::AdminBody response_of(const ChangeReceipt& receipt) {

@@ -16,7 +16,9 @@ struct Guard {
   std::optional<ExpectedRevision> expected{};
 };
 
-// Returns none if the request needs no receipt. `caller` must be authenticated.
+// Returns `ChangeReceipt::key`, which is cheap to compute, or none if the request needs no receipt.
+std::optional<std::uint64_t> receipt_key_of(const Request&, const Caller& caller);
+// Also encodes and hashes the whole request. `caller` must be authenticated.
 std::optional<ChangeReceipt> receipt_of(const Request&, const Caller& caller);
 // Returns what a repeated request gets.
 wire::AdminBody response_of(const ChangeReceipt&);

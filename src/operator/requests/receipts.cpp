@@ -5,13 +5,16 @@
 
 namespace cluster::operators {
 
-bool Receipts::replay(const ChangeReceipt& repeated, const Reply& reply) {
+bool Receipts::replay(const Request& request, const Caller& caller, const Reply& reply) {
+  const auto key = receipt_key_of(request, caller);
+  if (!key) return false;
   index_new_rows();
-  const auto applied = applied_.find(repeated.key);
-  const auto open = open_->find(repeated.key);
+  const auto applied = applied_.find(*key);
+  const auto open = open_->find(*key);
   const bool is_open = open != open_->end();
   if (!is_open && applied == applied_.end()) return false;
-  if (repeated.request != (is_open ? open->second.request : applied->second.request)) {
+  if (receipt_of(request, caller)->request !=
+      (is_open ? open->second.request : applied->second.request)) {
     reply(
         failure(Errc::invalid_argument,
                 "this idempotency key was used for a different change; each change needs its own"));

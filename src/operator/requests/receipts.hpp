@@ -18,7 +18,7 @@ class Receipts {
   explicit Receipts(const ClusterState& state) : state_(state) {}
 
   // Returns true if the key is known. Then `reply` gets the first response, now or later.
-  bool replay(const ChangeReceipt&, const Reply& reply);
+  bool replay(const Request&, const Caller& caller, const Reply& reply);
   // Notes a new change. The result also responds to its repetitions; call it on the node thread.
   Reply begin(const ChangeReceipt&, const Reply& reply);
 

@@ -52,8 +52,7 @@ void Requests::on(master::Timestamp at, master::Core& core, const Request& reque
 }
 
 bool Requests::replay(const Request& request, const Caller& caller, const Reply& reply) {
-  const auto receipt = receipt_of(request, caller);
-  return receipt && receipts_.replay(*receipt, reply);
+  return receipts_.replay(request, caller, reply);
 }
 
 void Requests::on_applied(const std::vector<ClusterEvent>& events) {
