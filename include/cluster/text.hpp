@@ -58,6 +58,8 @@ Result<Scalar> parse_space(std::string_view text, Scalar least = {},
 
 // 127.0.0.0/8, ::1 or "localhost": reachable from this machine only.
 bool is_loopback(const Endpoint&);
+// Returns true for 0.0.0.0 and ::, with which a listener accepts connections at every address.
+bool is_wildcard_host(std::string_view host);
 
 // Returns the endpoint of a Unix socket, for programs on this machine: its host is "unix:PATH", and
 // it has no port.

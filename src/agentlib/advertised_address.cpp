@@ -10,11 +10,6 @@
 #include "cluster/text.hpp"
 
 namespace cluster::agentlib {
-namespace {
-
-bool is_any_address(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
-
-}  // namespace
 
 HostKind kind_of_host(const std::string& host) {
   addrinfo hints{};
@@ -31,7 +26,7 @@ HostKind kind_of_host(const std::string& host) {
 
 Endpoint initial_address(const AddressOptions& options) {
   Endpoint address = options.bound;
-  if (is_any_address(address.host)) address.host = options.hostname;
+  if (is_wildcard_host(address.host)) address.host = options.hostname;
   if (!options.advertise.host.empty()) address.host = options.advertise.host;
   if (options.advertise.port != 0) address.port = options.advertise.port;
   return address;
@@ -46,7 +41,7 @@ Endpoint next_address(const AddressOptions& options, const Endpoint& current,
   // Where all runs on one machine, others can connect to the default, which is a loopback address.
   if (options.is_default)
     return route.local == route.master && is_loopback(current) ? current : local;
-  if (!is_any_address(options.bound.host)) {
+  if (!is_wildcard_host(options.bound.host)) {
     const bool is_gone = kind_of(options.bound.host) == HostKind::other_address;
     return is_gone ? local : initial_address(options);
   }

@@ -14,6 +14,7 @@
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/hex.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::agentlib {
 
@@ -124,7 +125,7 @@ Result<void> check_options(const AgentOptions& options) {
   if (options.directory.empty()) {
     return Error{Errc::invalid_argument, "an agent needs a directory to keep its tasks in"};
   }
-  if (options.advertise.host == "0.0.0.0" || options.advertise.host == "::") {
+  if (is_wildcard_host(options.advertise.host)) {
     return Error{Errc::invalid_argument, "an agent cannot advertise " + options.advertise.host +
                                              "; name an address that others reach"};
   }

@@ -93,6 +93,8 @@ Result<std::vector<Endpoint>> parse_endpoints(std::string_view text) {
   return endpoints;
 }
 
+bool is_wildcard_host(std::string_view host) { return host == "0.0.0.0" || host == "::"; }
+
 bool is_loopback(const Endpoint& endpoint) {
   const std::string& host = endpoint.host;
   // A host name may begin with digits too ("127.example.com") and point anywhere.

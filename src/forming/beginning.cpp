@@ -5,6 +5,7 @@
 #include "base/random.hpp"
 #include "base/text/hex.hpp"
 #include "cluster/members.hpp"
+#include "cluster/text.hpp"
 #include "forming/note_file.hpp"
 #include "replog/storage/directory.hpp"
 
@@ -15,9 +16,7 @@ constexpr std::size_t secret_size_min = 16;
 
 Error wrong(std::string what) { return Error{Errc::invalid_argument, std::move(what)}; }
 
-bool is_wildcard(const std::string& host) {
-  return host.empty() || host == "0.0.0.0" || host == "::";
-}
+bool is_wildcard(const std::string& host) { return host.empty() || is_wildcard_host(host); }
 
 ClusterUid cluster_of(const Note& note) {
   if (note.token.empty()) return note.plan.cluster;

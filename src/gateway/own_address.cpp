@@ -8,15 +8,14 @@ namespace cluster::gateway {
 
 Endpoint told_address(const GatewayOptions& options, const Endpoint& bound) {
   Endpoint address = bound;
-  if (address.host == "0.0.0.0" || address.host == "::") address.host = agentlib::system_hostname();
+  if (is_wildcard_host(address.host)) address.host = agentlib::system_hostname();
   if (!options.advertise.host.empty()) address.host = options.advertise.host;
   if (options.advertise.port != 0) address.port = options.advertise.port;
   return address;
 }
 
 bool has_open_host(const GatewayOptions& options) {
-  return options.advertise.host.empty() &&
-         (options.listen.host == "0.0.0.0" || options.listen.host == "::");
+  return options.advertise.host.empty() && is_wildcard_host(options.listen.host);
 }
 
 Result<std::optional<Tls>> server_tls(const GatewayOptions& options, runtime::Host& host) {

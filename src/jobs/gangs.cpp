@@ -5,6 +5,7 @@
 #include "base/check.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
+#include "cluster/text.hpp"
 #include "jobs/stage_agents.hpp"
 #include "registry/state/format.hpp"
 
@@ -17,7 +18,7 @@ constexpr std::size_t peers_size_max = 120u << 10;  // Linux allows 128 KiB for 
 
 const std::string& address_of_member(const AgentRecord& agent) {
   const std::string& host = agent.endpoint.host;
-  return host.empty() || host == "0.0.0.0" || host == "::" ? agent.hostname : host;
+  return host.empty() || is_wildcard_host(host) ? agent.hostname : host;
 }
 
 // Returns 0 if the member has no port.

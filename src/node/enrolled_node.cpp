@@ -5,6 +5,7 @@
 
 #include "cluster/credentials.hpp"
 #include "cluster/node_setup.hpp"
+#include "cluster/text.hpp"
 #include "model/caller.hpp"
 #include "net/socket.hpp"
 #include "pki/holder/enroll.hpp"
@@ -44,7 +45,7 @@ Result<void> enroll_node(const NodeOptions& options, const Logger& logger) {
   }
   // A master that cannot listen must not become a member.
   if (is_master && !is_enrolled && !options.listen.host.empty()) {
-    const bool is_wildcard = options.listen.host == "0.0.0.0" || options.listen.host == "::";
+    const bool is_wildcard = is_wildcard_host(options.listen.host);
     if (!how.create && !is_wildcard && how.advertise.host != options.listen.host) {
       return Error{Errc::invalid_argument,
                    "a joining master announces the host of `listen`; listen on 0.0.0.0 to "

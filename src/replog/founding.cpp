@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/text.hpp"
 #include "replog/storage/directory.hpp"
 #include "runtime/peer_links.hpp"
 
@@ -34,8 +35,6 @@ Result<void> check_founders(const LogOptions& options) {
                std::to_string(options.members.size()) + " members");
 }
 
-bool is_wildcard(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
-
 }  // namespace
 
 Result<void> complete_founding(LogOptions& options) {
@@ -65,7 +64,7 @@ Founding founding_of(const LogOptions& options) {
   for (std::size_t i = 0; i < token->members.size(); ++i) {
     founding.ask.push_back(id_before_forming(i));
   }
-  if (!is_wildcard(options.listen.host)) founding.endpoint = options.listen;
+  if (!is_wildcard_host(options.listen.host)) founding.endpoint = options.listen;
   return founding;
 }
 

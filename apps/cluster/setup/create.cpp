@@ -38,9 +38,7 @@ struct SetupCommand {
   bool json = false;
 };
 
-bool is_any_address(const std::string& host) {
-  return host.empty() || host == "0.0.0.0" || host == "::";
-}
+bool is_any_address(const std::string& host) { return host.empty() || is_wildcard_host(host); }
 
 bool hides_advertised_address(const MachineSettings& settings) {
   return !is_any_address(settings.listen) && !settings.advertise.empty() &&

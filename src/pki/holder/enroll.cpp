@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "cluster/runtime.hpp"
+#include "cluster/text.hpp"
 #include "net/socket.hpp"
 #include "net/text_file.hpp"
 #include "net/tls/certificates.hpp"
@@ -25,9 +26,7 @@ namespace {
 
 Error invalid(std::string why) { return {Errc::invalid_argument, std::move(why)}; }
 
-bool is_wildcard(const std::string& host) {
-  return host.empty() || host == "0.0.0.0" || host == "::";
-}
+bool is_wildcard(const std::string& host) { return host.empty() || is_wildcard_host(host); }
 
 std::string own_hostname() {
   std::array<char, 254> name{};
