@@ -23,11 +23,6 @@ WallTime wall_now() {
   return std::chrono::time_point_cast<std::chrono::milliseconds>(std::chrono::system_clock::now());
 }
 
-Duration age_of(WallTime since) {
-  auto age = std::chrono::system_clock::now() - since;
-  return std::max(Duration{}, std::chrono::duration_cast<Duration>(age));
-}
-
 std::string number(Position position) { return std::to_string(position.value()); }
 
 std::uint64_t random_number() {

@@ -15,8 +15,7 @@ using cluster::to_text;  // Commands add overloads.
 
 std::string lower_case(std::string_view text);  // Changes only ASCII letters.
 
-WallTime wall_now();              // This machine's clock.
-Duration age_of(WallTime since);  // Never negative.
+WallTime wall_now();  // This machine's clock.
 
 std::string number(Position);
 std::uint64_t random_number();  // From the operating system.
