@@ -110,7 +110,7 @@ type JobSpec struct {
 	Schedule ScheduleSettings `json:"schedule"`
 	// Relative sources of `TaskSettings::uploads` begin here. Default: the working directory.
 	UploadDirectory string `json:"upload_directory"`
-	// What is valid in the job file but probably not meant. Each begins with "FILE:LINE:COLUMN: ".
+	// These name likely mistakes in a valid job file. Each begins with "FILE:LINE:COLUMN: ".
 	Warnings []string `json:"warnings"`
 }
 

@@ -46,7 +46,7 @@ type JobTaskInfo struct {
 	Exit   *TaskExit `json:"exit"`
 	// Set if a service no longer wants this instance.
 	RetiredAt time.Time `json:"retired_at"`
-	// What it wrote to the file CLUSTER_RESULT.
+	// The task wrote this to the file CLUSTER_RESULT.
 	Result []byte `json:"result"`
 }
 
@@ -116,7 +116,7 @@ type StageOptions struct {
 	Stage string `json:"stage"`
 }
 
-// What a successful task wrote to the file CLUSTER_RESULT.
+// A successful task wrote this to the file CLUSTER_RESULT.
 type TaskResult struct {
 	Stage string `json:"stage"`
 	Index int    `json:"index"`

@@ -79,7 +79,7 @@ type AgentReservation struct {
 type AgentReservationSpec struct {
 	Role  string `json:"role"`
 	Count int    `json:"count"`
-	// What the agents must have together.
+	// The agents must have this much in total.
 	Resources Resources `json:"resources"`
 	// Only agents with these are chosen.
 	Attributes map[string]string `json:"attributes"`

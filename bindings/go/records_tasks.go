@@ -13,7 +13,7 @@ type TaskInfo struct {
 	Framework string    `json:"framework"`
 	Name      string    `json:"name"`
 	State     TaskState `json:"state"`
-	// What it waits for, if it has no agent yet.
+	// Says why it waits, if it has no agent yet.
 	Why  string    `json:"why"`
 	Exit *TaskExit `json:"exit"`
 	// One word: "agent_lost", "launch_failed", "memory_limit" ...

@@ -10,15 +10,15 @@ type BackupFile struct {
 	Size  uint64 `json:"size"`
 }
 
-// What an operation on volumes has done. In a stream, each value has only what is new.
+// Reports an operation on volumes. In a stream, each value has only what is new.
 type VolumeResult struct {
-	// Those that were created or restored.
+	// These were created or restored.
 	Volumes []VolumeRef `json:"volumes"`
-	// Those that were written.
+	// These were written.
 	Files    []BackupFile `json:"files"`
 	Notices  []string     `json:"notices"`
 	Warnings []string     `json:"warnings"`
-	// What agents and commands have printed; at most the last MiB of each stream.
+	// Agents and commands printed this. Each stream keeps its last MiB.
 	Output []byte `json:"output"`
 	Error  []byte `json:"error"`
 }

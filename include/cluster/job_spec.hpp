@@ -116,7 +116,7 @@ struct JobSpec {
   ScheduleSettings schedule{};         // For `set_schedule`.
   // Relative sources of `TaskSettings::uploads` begin here. Default: the working directory.
   std::string upload_directory{};
-  // What is valid in the job file but probably not meant. Each begins with "FILE:LINE:COLUMN: ".
+  // These name likely mistakes in a valid job file. Each begins with "FILE:LINE:COLUMN: ".
   std::vector<std::string> warnings{};
 
   // Parses a job file in TOML or JSON. Errors begin with "FILE:LINE:COLUMN: ".

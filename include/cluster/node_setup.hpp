@@ -21,7 +21,7 @@ struct OfferedResources {
   static Result<OfferedResources> parse(const std::string& text);
 };
 
-// What `NodeOptions::directory` contains.
+// Describes the contents of `NodeOptions::directory`.
 struct NodeDirectory {
   bool is_new =
       true;  // No node has joined or begun to form a cluster here, so it needs a `formation`.

@@ -443,7 +443,7 @@ class Client::Impl final : public runtime::SessionHandler {
   const std::string token_;
   relay::ClientContext agents_{host_, finder_, *this,
                                [this](SessionId session) { return has_requests(session); }};
-  std::map<AgentTarget, Link> links_;  // Those to other processes have no agent's id.
+  std::map<AgentTarget, Link> links_;  // Only links to agents have an id.
   std::map<std::uint64_t, Request> requests_;
   bool awaits_masters_ = false;
   std::uint64_t last_id_ = 0;

@@ -103,7 +103,7 @@ class Call {
   Call until(std::stop_token stop) const;
 
   Duration timeout() const;               // `ClientOptions::timeout`
-  std::vector<Endpoint> masters() const;  // Those that are known.
+  std::vector<Endpoint> masters() const;  // Returns the known masters.
   std::optional<Endpoint> socket() const;
   const std::string& token() const;
   // Fails if `what` would pass a network in plain text.

@@ -28,7 +28,7 @@ void Connection::close() {
 void Connection::run_on_thread(std::function<Result<void>()> work, Promise<void> promise) {
   const auto done = std::make_shared<Promise<void>>(std::move(promise));
   ++threads_;
-  // What `work` owns is released before its caller continues.
+  // The captures of `work` are released before its caller continues.
   const auto started = net::start_detached_thread(
       "cluster-client", [self = shared_from_this(), done, body = std::move(work)]() mutable {
         const Result<void> result = std::exchange(body, nullptr)();

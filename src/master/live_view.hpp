@@ -35,7 +35,7 @@ struct KeyOfLivingTask {
 };
 using LivingTasks = Table<LivingTask, KeyOfLivingTask>;
 
-// What an agent has last reported about its own process.
+// An agent last reported this about its own process.
 struct AgentProcess {
   std::string version{};
   std::optional<CertificateExpiry> certificate{};

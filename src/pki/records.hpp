@@ -93,7 +93,7 @@ struct IdentityRecord {
   CLUSTER_FIELDS(info, key, token, hosts, agents, step, valid_until, revoked_at, has_left)
 };
 
-// What each holder of a certificate copies from the masters.
+// Each holder of a certificate copies this from the masters.
 struct Trust {
   std::string authorities{};
   std::string signer{};

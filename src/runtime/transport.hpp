@@ -97,7 +97,7 @@ class Transport {
   virtual std::shared_ptr<CertificateSource> certificate_source() const { return nullptr; }
   // Chooses TLS. Returns false if a kind of security was chosen before.
   virtual bool use_certificates(const std::shared_ptr<CertificateSource>&) { return false; }
-  virtual std::vector<std::string> own_names() { return {}; }  // Those in our certificate.
+  virtual std::vector<std::string> own_names() { return {}; }  // Our certificate has these.
   // Returns the address of this end of an open session; "" if it is not known.
   virtual std::string local_host(SessionId) const { return {}; }
 

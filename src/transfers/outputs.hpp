@@ -16,7 +16,7 @@
 namespace cluster::transfers {
 
 struct OutputAgents {
-  std::map<AgentId, Endpoint> endpoints{};  // Those of all agents that are not gone.
+  std::map<AgentId, Endpoint> endpoints{};  // Lists all agents that are not gone.
   std::function<Op<wire::AdminBody>(admin::AgentTarget, wire::AdminBody)> ask{};
   Duration patience{};  // How long to retry without progress.
   std::stop_token cancel{};

@@ -17,7 +17,7 @@ from local_mesos import Failure, until
 from manual_setup import Reader
 from systemd_story import expect
 
-LIFETIME = 20  # Of certificates, in seconds.
+LIFETIME = 20  # Certificates last this many seconds.
 NODE = "/var/lib/cluster/node"
 SERVICE = """
 name = "web"

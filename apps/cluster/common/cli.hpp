@@ -63,7 +63,7 @@ struct DurationLimits {
   bool takes_time = false;  // A time in the past stands for the duration since then.
 };
 
-// What `--wait` and `--wait=DURATION` ask for.
+// Holds the value of `--wait` or `--wait=DURATION`.
 struct WaitOption {
   bool is_given = false;
   Duration limit{};  // 0: none, as in `CallOptions::timeout`.

@@ -25,7 +25,7 @@ class CliNode : public CLI::App {
   std::function<int()> run;
   std::string about_extra_argument;
   std::set<std::string> names_only;  // The help lists only the names of these groups' commands.
-  std::map<const CLI::Option*, OptionInfo> notes;  // What CLI11 does not store.
+  std::map<const CLI::Option*, OptionInfo> notes;  // CLI11 does not store these.
 };
 
 }  // namespace cluster::app

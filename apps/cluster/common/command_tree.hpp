@@ -8,7 +8,7 @@
 
 namespace cluster::app {
 
-// What shells offer as the value of an option or argument.
+// Shells offer these names as the value of an option or argument.
 enum class Names : std::uint8_t {
   files,
   directories,

@@ -12,7 +12,7 @@ namespace cluster::app {
 
 struct Candidates {
   std::string prefix{};                        // The last word, without a leading "--option=".
-  std::map<std::string, std::string> words{};  // Those that begin with it, with descriptions.
+  std::map<std::string, std::string> words{};  // Maps each match to its description.
   std::vector<Names> names{};                  // The caller looks these up.
   // The options before the last word, by their last names, with their values.
   std::map<std::string, std::string> given{};

@@ -1,4 +1,4 @@
-// What `cluster backup` and `cluster restore` both print.
+// `cluster backup` and `cluster restore` share this output.
 #pragma once
 
 #include "cluster/client/masters.hpp"

@@ -24,7 +24,7 @@ class LogPrinter {
 
  private:
   struct Line {
-    std::string text;  // What is not printed yet.
+    std::string text;  // This is not printed yet.
     bool has_begun = false;
   };
 

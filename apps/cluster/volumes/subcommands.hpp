@@ -1,4 +1,4 @@
-// What `cluster volumes` shares with its subcommands.
+// `cluster volumes` shares these parts with its subcommands.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// What a master or an agent reports about its own TLS certificate.
+// A master or an agent reports this about its own TLS certificate.
 #pragma once
 
 #include <chrono>

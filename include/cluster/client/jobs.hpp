@@ -34,7 +34,7 @@ struct JobTaskInfo {
   std::uint32_t losses = 0;    // Attempts that ended because of their agent.
   std::optional<TaskExit> exit{};
   WallTime retired_at{};  // Set if a service no longer wants this instance.
-  Bytes result{};         // What it wrote to the file CLUSTER_RESULT.
+  Bytes result{};         // The task wrote this to the file CLUSTER_RESULT.
   CLUSTER_FIELDS(state, task, attempt, failures, losses, exit, retired_at, result)
 };
 
@@ -108,7 +108,7 @@ struct StageOptions {
   CLUSTER_FIELDS(stage)
 };
 
-// What a successful task wrote to the file CLUSTER_RESULT.
+// A successful task wrote this to the file CLUSTER_RESULT.
 struct TaskResult {
   std::string stage{};
   std::uint32_t index = 0;

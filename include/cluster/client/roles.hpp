@@ -53,7 +53,7 @@ struct QuotaChange {
 struct AgentReservationSpec {
   std::string role{};
   std::uint32_t count = 0;
-  Resources resources{};                            // What the agents must have together.
+  Resources resources{};                            // The agents must have this much in total.
   std::map<std::string, std::string> attributes{};  // Only agents with these are chosen.
   std::optional<WallTime> begins{};                 // Default: now.
   std::optional<WallTime> ends{};                   // Default: when it is removed.

@@ -19,7 +19,7 @@ struct TaskInfo {
   std::string framework{};  // Ids are unique within a framework.
   std::string name{};
   TaskState state = TaskState::staging;
-  std::string why{};  // What it waits for, if it has no agent yet.
+  std::string why{};  // Says why it waits, if it has no agent yet.
   std::optional<TaskExit> exit{};
   std::string reason{};  // One word: "agent_lost", "launch_failed", "memory_limit" ...
   std::string message{};

@@ -52,13 +52,13 @@ struct BackupFile {
   CLUSTER_FIELDS(name, place, size)
 };
 
-// What an operation on volumes has done. In a stream, each value has only what is new.
+// Reports an operation on volumes. In a stream, each value has only what is new.
 struct VolumeResult {
-  std::vector<VolumeRef> volumes{};  // Those that were created or restored.
-  std::vector<BackupFile> files{};   // Those that were written.
+  std::vector<VolumeRef> volumes{};  // These were created or restored.
+  std::vector<BackupFile> files{};   // These were written.
   std::vector<std::string> notices{};
   std::vector<std::string> warnings{};
-  Bytes output{};  // What agents and commands have printed; at most the last MiB of each stream.
+  Bytes output{};  // Agents and commands printed this. Each stream keeps its last MiB.
   Bytes error{};
   CLUSTER_FIELDS(volumes, files, notices, warnings, output, error)
 };

@@ -18,7 +18,7 @@
 
 namespace cluster::relay {
 
-// What the connections of one client share. It must outlive them.
+// The connections of one client share this. It must outlive them.
 struct ClientContext {
   runtime::Host& host;
   runtime::LeaderFinder& finder;

@@ -37,7 +37,7 @@ class Channel {
   std::vector<Bytes> incoming_;  // The parts of an incomplete message.
   std::size_t incoming_size_ = 0;
   std::uint64_t received_ = 0;
-  std::optional<std::uint64_t> reported_;  // What the current session was told of `received_`.
+  std::optional<std::uint64_t> reported_;  // The session was last sent this `received_`.
 };
 
 }  // namespace cluster::relay

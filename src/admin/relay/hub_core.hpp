@@ -23,7 +23,7 @@ struct HubLimits {
   std::size_t of_caller_max = 1024;
   std::size_t of_agent_max = 256;
   Duration opening_max = std::chrono::seconds(4);  // For the first message, and for Attach.
-  Duration silence_max = std::chrono::minutes(2);  // Of a client.
+  Duration silence_max = std::chrono::minutes(2);  // A client may be silent this long.
 };
 
 // Performed in the order of the members.

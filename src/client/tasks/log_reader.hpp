@@ -20,7 +20,7 @@
 
 namespace cluster::calls {
 
-// What the masters know about the tasks whose output is wanted.
+// Holds the masters' view of the tasks whose output is wanted.
 struct LogTasks {
   std::vector<wire::TaskRow> rows{};
   bool is_service = false;     // At first, only running tasks are of interest.
@@ -83,11 +83,11 @@ class LogReader {
   LogEvent& emit(LogEventKind, const JobRef&, const Task&, std::string message = {});
 
   const LogsOptions options_;
-  std::map<JobRef, Task> tasks_;  // Those that were read completely are removed.
+  std::map<JobRef, Task> tasks_;  // A task is removed once it is fully read.
   // The highest attempt that is known for each task. The keys have attempt 0.
   std::map<JobRef, std::uint32_t> attempts_;
   std::set<AgentId> silent_agents_;  // Without `follow`, each agent is awaited only once.
-  std::set<std::string> reasons_;    // Those for waiting that were reported.
+  std::set<std::string> reasons_;    // These reasons for waiting were reported.
   std::deque<LogEvent> events_;
   std::size_t queued_bytes_ = 0;
   std::uint64_t launched_ = 0;

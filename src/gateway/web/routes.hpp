@@ -96,7 +96,7 @@ struct WebRoute {
 
   std::vector<RouteParameter> parameters{};  // In the query, besides those of a method or list.
   RouteGuards guards{};
-  const Shape* body = nullptr;          // What `read_fields` reads.
+  const Shape* body = nullptr;          // `read_fields` reads this type.
   std::string_view required{};          // Members of `body` or `spread`.
   std::string_view body_type{};         // For a body without a shape.
   std::string_view response = "Empty";  // A type. A `method` has that of its result.

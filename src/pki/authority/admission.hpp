@@ -19,7 +19,7 @@ struct Applicant {
   std::string token{};  // The hash of the request's secret.
   std::string from{};
   WallTime at{};
-  // What its certificate says, if that is valid and from a trusted CA.
+  // Its certificate names this identity, if that is valid and from a trusted CA.
   std::optional<IdentityRecord> certified{};
 };
 

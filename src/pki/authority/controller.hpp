@@ -12,7 +12,7 @@
 
 namespace cluster::pki {
 
-// What the master that has created or restored the cluster brings along.
+// The master that created or restored the cluster supplies these records.
 struct Founder {
   AuthorityRecord authority{};  // Used only if the state has none.
   IdentityRecord identity{};

@@ -1,4 +1,4 @@
-// What the holder of a certificate stores, and the decisions that follow from it. Without IO.
+// Defines the stored state of a certificate's holder, and its decisions. It does no IO.
 #pragma once
 
 #include <string>

@@ -87,7 +87,7 @@ class EmbeddedCluster {
 
   std::string folder = std::filesystem::temp_directory_path() / "cluster-client-XXXXXX";
   Runtime runtime = Runtime::threads({.security = Insecure{}});
-  std::vector<Endpoint> endpoints;  // Those of the members.
+  std::vector<Endpoint> endpoints;  // The members listen here.
   std::vector<Node> nodes;          // The members, and then the agents "host-0", "host-1"...
 
  private:

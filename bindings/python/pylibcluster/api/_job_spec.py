@@ -110,7 +110,7 @@ class JobSpec(JobFile):
     schedule: ScheduleSettings = field(default_factory=ScheduleSettings)
     #: Relative sources of `TaskSettings::uploads` begin here. Default: the working directory.
     upload_directory: str = ""
-    #: What is valid in the job file but probably not meant. Each begins with "FILE:LINE:COLUMN: ".
+    #: These name likely mistakes in a valid job file. Each begins with "FILE:LINE:COLUMN: ".
     warnings: list[str] = field(default_factory=list)
 
 

@@ -48,7 +48,7 @@ class JobTaskInfo:
     exit: TaskExit | None = None
     #: Set if a service no longer wants this instance.
     retired_at: datetime | None = None
-    #: What it wrote to the file CLUSTER_RESULT.
+    #: The task wrote this to the file CLUSTER_RESULT.
     result: bytes = b""
 
 
@@ -113,7 +113,7 @@ class JobInfo:
 
 @dataclass(slots=True, kw_only=True)
 class TaskResult:
-    """What a successful task wrote to the file CLUSTER_RESULT."""
+    """A successful task wrote this to the file CLUSTER_RESULT."""
     stage: str = ""
     index: int = 0
     #: Its CLUSTER_INPUT, if the stage is an array.

@@ -78,7 +78,7 @@ class AgentReservationSpec:
     """Asks for whole agents. Either `count` or `resources` is required."""
     role: str = ""
     count: int = 0
-    #: What the agents must have together.
+    #: The agents must have this much in total.
     resources: Resources = field(default_factory=dict)
     #: Only agents with these are chosen.
     attributes: dict[str, str] = field(default_factory=dict)

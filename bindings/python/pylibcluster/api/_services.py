@@ -20,7 +20,7 @@ class DeploymentGoal(OpenEnum):
 
 @dataclass(slots=True, kw_only=True)
 class Deployment:
-    """What a change of a service has begun. `Client::wait` takes it, also in another process."""
+    """Identifies a change of a service. `Client::wait` takes it, also in another process."""
     service: str = ""
     goal: DeploymentGoal = DeploymentGoal.INSTANCES
     #: The version that is being deployed, or else the one that serves.

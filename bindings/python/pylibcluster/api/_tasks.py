@@ -17,7 +17,7 @@ class TaskInfo:
     framework: str = ""
     name: str = ""
     state: TaskState = TaskState.STAGING
-    #: What it waits for, if it has no agent yet.
+    #: Says why it waits, if it has no agent yet.
     why: str = ""
     exit: TaskExit | None = None
     #: One word: "agent_lost", "launch_failed", "memory_limit" ...

@@ -17,13 +17,13 @@ class BackupFile:
 
 @dataclass(slots=True, kw_only=True)
 class VolumeResult:
-    """What an operation on volumes has done. In a stream, each value has only what is new."""
-    #: Those that were created or restored.
+    """Reports an operation on volumes. In a stream, each value has only what is new."""
+    #: These were created or restored.
     volumes: list[VolumeRef] = field(default_factory=list)
-    #: Those that were written.
+    #: These were written.
     files: list[BackupFile] = field(default_factory=list)
     notices: list[str] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
-    #: What agents and commands have printed; at most the last MiB of each stream.
+    #: Agents and commands printed this. Each stream keeps its last MiB.
     output: bytes = b""
     error: bytes = b""

@@ -92,8 +92,7 @@ static void describe(Type& type, const JobSpec& plain) {
       "Relative sources of `TaskSettings::uploads` begin here. Default: the working "
       "directory.");
   add(type, plain.warnings, "warnings",
-      "What is valid in the job file but probably not meant. Each begins with "
-      "\"FILE:LINE:COLUMN: \".");
+      "These name likely mistakes in a valid job file. Each begins with \"FILE:LINE:COLUMN: \".");
 }
 
 static void describe(Type& type, const JobState&) {

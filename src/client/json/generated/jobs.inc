@@ -27,7 +27,7 @@ static void describe(Type& type, const JobTaskInfo& plain) {
   add(type, plain.losses, "losses", "Attempts that ended because of their agent.");
   add(type, plain.exit, "exit", "");
   add(type, plain.retired_at, "retired_at", "Set if a service no longer wants this instance.");
-  add(type, plain.result, "result", "What it wrote to the file CLUSTER_RESULT.");
+  add(type, plain.result, "result", "The task wrote this to the file CLUSTER_RESULT.");
 }
 
 static void describe(Type& type, const StageInfo& plain) {
@@ -91,7 +91,7 @@ static void describe(Type& type, const StageOptions& plain) {
 }
 
 static void describe(Type& type, const TaskResult& plain) {
-  set_record(type, "TaskResult", "What a successful task wrote to the file CLUSTER_RESULT.");
+  set_record(type, "TaskResult", "A successful task wrote this to the file CLUSTER_RESULT.");
   add(type, plain.stage, "stage", "");
   add(type, plain.index, "index", "");
   add(type, plain.input, "input", "Its CLUSTER_INPUT, if the stage is an array.");

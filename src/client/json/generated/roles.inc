@@ -60,7 +60,7 @@ static void describe(Type& type, const AgentReservationSpec& plain) {
       "Asks for whole agents. Either `count` or `resources` is required.");
   add(type, plain.role, "role", "");
   add(type, plain.count, "count", "");
-  add(type, plain.resources, "resources", "What the agents must have together.");
+  add(type, plain.resources, "resources", "The agents must have this much in total.");
   add(type, plain.attributes, "attributes", "Only agents with these are chosen.");
   add(type, plain.begins, "begins", "Default: now.");
   add(type, plain.ends, "ends", "Default: when it is removed.");

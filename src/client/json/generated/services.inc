@@ -10,8 +10,7 @@ static void describe(Type& type, const DeploymentGoal&) {
 
 static void describe(Type& type, const Deployment& plain) {
   set_record(type, "Deployment",
-      "What a change of a service has begun. `Client::wait` takes it, also in another "
-      "process.");
+      "Identifies a change of a service. `Client::wait` takes it, also in another process.");
   add(type, plain.service, "service", "");
   add(type, plain.goal, "goal", "");
   add(type, plain.version, "version",

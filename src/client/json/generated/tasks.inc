@@ -6,7 +6,7 @@ static void describe(Type& type, const TaskInfo& plain) {
   add(type, plain.framework, "framework", "Ids are unique within a framework.");
   add(type, plain.name, "name", "");
   add(type, plain.state, "state", "");
-  add(type, plain.why, "why", "What it waits for, if it has no agent yet.");
+  add(type, plain.why, "why", "Says why it waits, if it has no agent yet.");
   add(type, plain.exit, "exit", "");
   add(type, plain.reason, "reason",
       "One word: \"agent_lost\", \"launch_failed\", \"memory_limit\" ...");

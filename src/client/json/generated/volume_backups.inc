@@ -10,13 +10,13 @@ static void describe(Type& type, const BackupFile& plain) {
 
 static void describe(Type& type, const VolumeResult& plain) {
   set_record(type, "VolumeResult",
-      "What an operation on volumes has done. In a stream, each value has only what is new.");
-  add(type, plain.volumes, "volumes", "Those that were created or restored.");
-  add(type, plain.files, "files", "Those that were written.");
+      "Reports an operation on volumes. In a stream, each value has only what is new.");
+  add(type, plain.volumes, "volumes", "These were created or restored.");
+  add(type, plain.files, "files", "These were written.");
   add(type, plain.notices, "notices", "");
   add(type, plain.warnings, "warnings", "");
   add(type, plain.output, "output",
-      "What agents and commands have printed; at most the last MiB of each stream.");
+      "Agents and commands printed this. Each stream keeps its last MiB.");
   add(type, plain.error, "error", "");
 }
 
