@@ -27,10 +27,10 @@ template <class T>
 struct Fields;  // See CLUSTER_FIELDS_OF.
 
 // Lists the members of a struct that cannot do it itself, in the form of CLUSTER_FIELDS.
-#define CLUSTER_FIELDS_OF(Type, ...) \
-  template <>                        \
-  struct Fields<Type> : Type {       \
-    CLUSTER_FIELDS(__VA_ARGS__)      \
+#define CLUSTER_FIELDS_OF(T, ...) \
+  template <>                     \
+  struct Fields<T> : T {          \
+    CLUSTER_FIELDS(__VA_ARGS__)   \
   }
 
 // A list of fields says this about one member beyond its type: `job | may_be_empty`.

@@ -7,7 +7,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-METHOD = "  // Paints a wall.\n  Op<void> paint(std::string from, PaintOptions options = {}) const;\n"
+METHOD = "  // Paints a wall.\n  Op<void> paint(std::string from, PaintOptions options = defaults_of<PaintOptions>()) const;\n"
 
 
 def generate(root, *arguments):

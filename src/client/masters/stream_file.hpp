@@ -2,6 +2,7 @@
 #pragma once
 
 #include <fstream>
+#include <ios>
 #include <memory>
 #include <string>
 

@@ -91,7 +91,7 @@ TEST_CASE("every change that takes time has the same --wait", "[app][grammar]") 
   }
 }
 
-TEST_CASE("--wait needs no duration, and a mistyped one does not become an argument",
+TEST_CASE("the option --wait needs no duration, and a mistyped one does not become an argument",
           "[app][grammar]") {
   const auto is_unlimited = [](const std::string& line) {
     std::istringstream text(line);

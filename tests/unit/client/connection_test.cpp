@@ -49,14 +49,17 @@ TEST_CASE("an open call ends with its timeout, its cancellation or its client", 
   const std::stop_source stop;
   auto cancelled = client->with({.cancel = stop.get_token()}).scale("web", 1);
   stop.request_stop();
-  CHECK(error_of(std::move(cancelled)).code == Errc::cancelled);
+  const auto cancelled_result = error_of(std::move(cancelled));
+  CHECK(cancelled_result.code == Errc::cancelled);
 
   auto of_destroyed_stream = client->events().next();
-  CHECK(error_of(std::move(of_destroyed_stream)).code == Errc::cancelled);
+  const auto of_destroyed_stream_result = error_of(std::move(of_destroyed_stream));
+  CHECK(of_destroyed_stream_result.code == Errc::cancelled);
 
   auto closed = client->jobs();
   client.reset();
-  CHECK(error_of(std::move(closed)).code == Errc::closed);
+  const auto closed_result = error_of(std::move(closed));
+  CHECK(closed_result.code == Errc::closed);
 }
 
 TEST_CASE("the client of a node ends with the node", "[client]") {
@@ -66,7 +69,8 @@ TEST_CASE("the client of a node ends with the node", "[client]") {
 
   cluster.nodes[0].close();
 
-  CHECK(error_of(std::move(without_agents)).code == Errc::closed);
+  const auto without_agents_result = error_of(std::move(without_agents));
+  CHECK(without_agents_result.code == Errc::closed);
   CHECK(error_of(client.jobs()).code == Errc::closed);
 }
 

@@ -60,8 +60,10 @@ TEST_CASE("waits continue when the leader is lost", "[client][services]") {
   value_of(client.deploy(spec));
   value_of(client.stop_job(job.id));
 
-  CHECK(value_of(std::move(deployed)).service.version == 1);
-  CHECK(value_of(std::move(ended)).state == JobState::stopped);
+  const auto deployed_result = value_of(std::move(deployed));
+  CHECK(deployed_result.service.version == 1);
+  const auto ended_result = value_of(std::move(ended));
+  CHECK(ended_result.state == JobState::stopped);
 }
 
 }  // namespace

@@ -45,7 +45,8 @@ void check_cancelled_exec(const Client& client) {
                      .exec("box", {"sh", "-c", "echo $$ >pid; exec sleep 999"});
   value_of(client.exec("box", {"sh", "-c", "until test -s pid; do sleep 0.02; done"}));
   stop.request_stop();
-  CHECK(error_of(std::move(hanging)).code == Errc::cancelled);
+  const auto hanging_result = error_of(std::move(hanging));
+  CHECK(hanging_result.code == Errc::cancelled);
   value_of(client.exec("box", {"sh", "-c", "while kill -0 $(cat pid); do sleep 0.02; done"}));
 }
 
@@ -120,7 +121,8 @@ TEST_CASE("logs follow a schedule's run through a failover and a retry", "[tasks
   nodes.nodes[nodes.leader()].close();
   static_cast<void>(client.exec(first.task, {"touch", "go"}).get());  // It may end with the task.
 
-  CHECK(remaining_output(std::move(logs)) == "late\n2\n");
+  const auto logs_result = remaining_output(std::move(logs));
+  CHECK(logs_result == "late\n2\n");
   CHECK(remaining_output(client.logs("report")) == "2\n");
   CHECK(remaining_output(client.logs("report", {.all_attempts = true})) == "1\nlate\n2\n");
 }
@@ -142,7 +144,8 @@ TEST_CASE("logs follow all instances of a service until it is removed", "[tasks]
   }
 
   value_of(client.remove_service("web"));
-  CHECK(remaining_output(std::move(logs)).empty());
+  const auto logs_result = remaining_output(std::move(logs));
+  CHECK(logs_result.empty());
 }
 
 }  // namespace

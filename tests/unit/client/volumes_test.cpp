@@ -19,7 +19,8 @@ void check_cancelled_backup(const Client& client, const std::string& directory) 
                            {.command = {"sh", "-c", "echo half; echo $$ >pid; exec sleep 999"}});
   run_in_database(client, "until test -s pid; do sleep 0.02; done");
   stop.request_stop();
-  CHECK(error_of(std::move(backup)).code == Errc::cancelled);
+  const auto backup_result = error_of(std::move(backup));
+  CHECK(backup_result.code == Errc::cancelled);
   CHECK(std::filesystem::is_empty(directory));
   run_in_database(client, "while kill -0 $(cat pid); do sleep 0.02; done");
 }

@@ -66,10 +66,12 @@ constexpr const char* document_head = R"({
   }
 })";
 
-Schema component_reference(const std::string& path) { return {{"$ref", "#/components/" + path}}; }
+JsonSchema component_reference(const std::string& path) {
+  return {{"$ref", "#/components/" + path}};
+}
 
-Schema media_content(const char* media_type, Schema schema) {
-  Schema content;
+JsonSchema media_content(const char* media_type, JsonSchema schema) {
+  JsonSchema content;
   content[media_type]["schema"] = std::move(schema);
   return content;
 }
@@ -80,9 +82,9 @@ class OperationWriter {
   OperationWriter(const WebRoute& route, Schemas& schemas)
       : route_(route), method_(method_of(route)), inputs_(inputs_of(route)), schemas_(schemas) {}
 
-  Schema write() && {
+  JsonSchema write() && {
     out_ = {{"operationId", route_.id},
-            {"tags", Schema::array({route_.subject})},
+            {"tags", JsonSchema::array({route_.subject})},
             {"summary", route_.summary}};
     if (method_ != nullptr) out_["description"] = method_->description;
     if (!route_.description.empty()) out_["description"] = route_.description;
@@ -101,11 +103,11 @@ class OperationWriter {
   }
 
  private:
-  void add_parameter(const char* place, const RouteParameter& one, Schema schema) {
-    Schema parameter{{"name", one.name},
-                     {"in", place},
-                     {"required", one.is_required},
-                     {"schema", std::move(schema)}};
+  void add_parameter(const char* place, const RouteParameter& one, JsonSchema schema) {
+    JsonSchema parameter{{"name", one.name},
+                         {"in", place},
+                         {"required", one.is_required},
+                         {"schema", std::move(schema)}};
     if (!one.description.empty()) parameter["description"] = one.description;
     out_["parameters"].push_back(std::move(parameter));
   }
@@ -115,7 +117,7 @@ class OperationWriter {
       if (!segment.starts_with('{')) continue;
       const std::string name = segment.substr(1, segment.size() - 2);
       const auto input = std::ranges::find(inputs_, name, &RouteInput::name);
-      Schema schema =
+      JsonSchema schema =
           input == inputs_.end() ? schemas_.of_type("string") : schemas_.of_client(input->schema);
       if (schema["type"] == "string") schema["minLength"] = 1;
       add_parameter("path", {.name = name, .is_required = true}, std::move(schema));
@@ -125,13 +127,13 @@ class OperationWriter {
   void add_query_parameters() {
     for (const RouteInput& input : inputs_) {
       if (input.segment || route_.method != "GET") continue;
-      const Schema schema = schemas_.of_client(input.schema);
+      const JsonSchema schema = schemas_.of_client(input.schema);
       // A query has no null.
       add_parameter("query", {input.name, {}, input.description, input.is_required},
                     schema.contains("anyOf") ? schema["anyOf"][0] : schema);
     }
     for (RouteParameter one : route_.parameters) {
-      Schema schema = schemas_.of_type(one.type);
+      JsonSchema schema = schemas_.of_type(one.type);
       if (one.name.ends_with('.')) {
         // Each member of an object is sent as a parameter of its own.
         one.name.remove_suffix(1);
@@ -143,10 +145,10 @@ class OperationWriter {
   }
 
   void add_list_parameters() {
-    const auto add = [&](std::string_view name, std::string_view description, Schema schema) {
+    const auto add = [&](std::string_view name, std::string_view description, JsonSchema schema) {
       add_parameter("query", {.name = name, .description = description}, std::move(schema));
     };
-    const Schema text = schemas_.of_type("string");
+    const JsonSchema text = schemas_.of_type("string");
     const std::vector<std::string> columns = comparable_columns();
     out_["x-list"] = true;
     add("search", "Only rows with this text in any field.", text);
@@ -178,7 +180,7 @@ class OperationWriter {
   }
 
   void add_headers() {
-    Schema& all = out_["parameters"];
+    JsonSchema& all = out_["parameters"];
     all.push_back(component_reference("parameters/X-Cluster-Request"));
     if (route_.guards.key) all.push_back(component_reference("parameters/Idempotency-Key"));
     if (route_.guards.revision) all.push_back(component_reference("parameters/If-Match"));
@@ -186,17 +188,17 @@ class OperationWriter {
 
   void add_body() {
     if (!route_.body_type.empty()) {
-      Schema content = content_of(route_.body_type);
+      JsonSchema content = content_of(route_.body_type);
       if (route_.read_file != nullptr) content.update(content_of("binary"));  // This is for TOML.
       out_["requestBody"] = {{"required", route_.read_file != planned_change},
                              {"content", std::move(content)}};
       return;
     }
-    Schema object{{"type", "object"}, {"additionalProperties", false}};
+    JsonSchema object{{"type", "object"}, {"additionalProperties", false}};
     if (route_.body != nullptr) object = schemas_.of_body(*route_.body, route_.required);
     for (const RouteInput& input : inputs_) {
       if (input.segment) continue;
-      Schema field = schemas_.of_client(input.schema);
+      JsonSchema field = schemas_.of_client(input.schema);
       if (!input.description.empty()) field["description"] = input.description;
       object["properties"][input.name] = std::move(field);
       if (input.is_required) object["required"].push_back(input.name);
@@ -207,7 +209,7 @@ class OperationWriter {
   }
 
   void add_responses() {
-    Schema& responses = out_["responses"];
+    JsonSchema& responses = out_["responses"];
     if (route_.response == "redirect") {
       responses["303"]["description"] = "The browser continues at `Location`.";
     } else {
@@ -227,17 +229,17 @@ class OperationWriter {
     }
   }
 
-  Schema success_content() {
+  JsonSchema success_content() {
     if (route_.is_list) return media_content("application/json", schemas_.of_page(route_.response));
     if (method_ == nullptr || method_->result.empty()) return content_of(route_.response);
-    Schema result = schemas_.of_client(method_->result);
+    JsonSchema result = schemas_.of_client(method_->result);
     if (!method_->is_stream) return media_content("application/json", std::move(result));
     // OpenAPI 3.1 has no keyword for the items of a stream.
     return media_content("application/x-ndjson",
                          {{"type", "string"}, {"x-item-schema", std::move(result)}});
   }
 
-  Schema content_of(std::string_view type) {
+  JsonSchema content_of(std::string_view type) {
     if (type == "events") return media_content("text/event-stream", schemas_.of_type("string"));
     return media_content(type == "binary" ? "application/octet-stream" : "application/json",
                          schemas_.of_type(type));
@@ -247,11 +249,11 @@ class OperationWriter {
   const ApiMethod* const method_;
   const std::vector<RouteInput> inputs_;
   Schemas& schemas_;
-  Schema out_;
+  JsonSchema out_;
 };
 
 std::string make_openapi_document() {
-  auto document = json_from<Schema>(document_head);
+  auto document = json_from<JsonSchema>(document_head);
   Schemas schemas;
   std::string_view subject;
   for (const WebRoute& route : web_routes()) {
@@ -260,7 +262,7 @@ std::string make_openapi_document() {
     document["paths"]["/" + std::string(route.path)][lower_case(std::string(route.method))] =
         OperationWriter(route, schemas).write();
   }
-  Schema& components = document["components"];
+  JsonSchema& components = document["components"];
   components["securitySchemes"]["session"]["name"] = session_cookie;
   for (const auto& [status, meaning] : error_statuses) {
     components["responses"][status] = {

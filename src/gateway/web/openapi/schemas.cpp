@@ -20,14 +20,14 @@ const ObjectType* find_object_type(std::string_view name) {
 
 }  // namespace
 
-Schema Schemas::of_type(std::string_view type) {
+JsonSchema Schemas::of_type(std::string_view type) {
   const std::string_view inner = type.substr(1, type.size() - 2);
   if (type.starts_with('[')) return {{"type", "array"}, {"items", of_type(inner)}};
   if (type.starts_with('{')) return {{"type", "object"}, {"additionalProperties", of_type(inner)}};
   if (type.starts_with('='))
     return {{"type", "string"}, {"enum", route_words(type.substr(1), ',')}};
   if (const auto choices = route_words(type, '|'); choices.size() > 1) {
-    Schema either;
+    JsonSchema either;
     for (const std::string& choice : choices) either["anyOf"].push_back(of_type(choice));
     return either;
   }
@@ -39,13 +39,13 @@ Schema Schemas::of_type(std::string_view type) {
   return reference_to(std::string(type));
 }
 
-Schema Schemas::of_client(const std::string& schema) {
-  auto parsed = json_from<Schema>(schema);
+JsonSchema Schemas::of_client(const std::string& schema) {
+  auto parsed = json_from<JsonSchema>(schema);
   add_references(parsed);
   return parsed;
 }
 
-Schema Schemas::of_body(const Shape& shape, std::string_view required) {
+JsonSchema Schemas::of_body(const Shape& shape, std::string_view required) {
   using Kind = Shape::Kind;
   switch (shape.kind) {
     case Kind::boolean: return of_type("boolean");
@@ -60,44 +60,44 @@ Schema Schemas::of_body(const Shape& shape, std::string_view required) {
     default: break;
   }
   CLUSTER_CHECK(shape.kind == Kind::record, "the members of a body have plain types");
-  Schema object{{"type", "object"}, {"additionalProperties", false}};
+  JsonSchema object{{"type", "object"}, {"additionalProperties", false}};
   for (const ShapeMember& member : shape.members)
     object["properties"][std::string(member.key())] = of_body(*member.shape, {});
   if (!required.empty()) object["required"] = route_words(required);
   return object;
 }
 
-Schema Schemas::of_page(std::string_view row) {
+JsonSchema Schemas::of_page(std::string_view row) {
   const std::string name = std::string(row) + "s";
   const std::string fields =
       "total:integer matched:integer position:integer rows:[" + std::string(row) + "]";
-  Schema page = object_of(
+  JsonSchema page = object_of(
       {name, "One page of a list. `matched` counts the rows that pass the filters.", fields});
   components_[name] = std::move(page);
   components_[std::string(row)].erase("required");
   return reference_to(name);
 }
 
-Schema Schemas::reference_to(const std::string& name) {
+JsonSchema Schemas::reference_to(const std::string& name) {
   if (!components_.contains(name)) {
     const auto& records = api_description().schemas;
     const ObjectType* type = find_object_type(name);
     CLUSTER_CHECK((type != nullptr) != records.contains(name), "a name has one schema", name);
-    Schema schema = type != nullptr ? object_of(*type) : of_client(records.at(name));
+    JsonSchema schema = type != nullptr ? object_of(*type) : of_client(records.at(name));
     components_[name] = std::move(schema);
   }
   return {{"$ref", std::string(schemas_path) + name}};
 }
 
-Schema Schemas::object_of(const ObjectType& type) {
-  Schema object{
-      {"type", "object"}, {"description", type.description}, {"properties", Schema::object()}};
+JsonSchema Schemas::object_of(const ObjectType& type) {
+  JsonSchema object{
+      {"type", "object"}, {"description", type.description}, {"properties", JsonSchema::object()}};
   add_fields(type.fields, object);
   return object;
 }
 
 // The first mention of a field decides its type.
-void Schemas::add_fields(std::string_view fields, Schema& object) {
+void Schemas::add_fields(std::string_view fields, JsonSchema& object) {
   for (const std::string& field : route_words(fields)) {
     if (field.starts_with("...")) {
       const ObjectType* other = find_object_type(field.substr(3));
@@ -114,11 +114,11 @@ void Schemas::add_fields(std::string_view fields, Schema& object) {
   }
 }
 
-void Schemas::add_references(const Schema& schema) {
+void Schemas::add_references(const JsonSchema& schema) {
   if (!schema.is_structured()) return;
   if (schema.contains("$ref"))
     reference_to(schema["$ref"].get<std::string>().substr(schemas_path.size()));
-  for (const Schema& part : schema) add_references(part);
+  for (const JsonSchema& part : schema) add_references(part);
 }
 
 }  // namespace cluster::gateway

@@ -16,7 +16,7 @@
 
 namespace cluster::gateway {
 
-using Schema = nlohmann::ordered_json;
+using JsonSchema = nlohmann::ordered_json;
 
 struct ObjectType {
   std::string_view name;
@@ -28,22 +28,22 @@ std::span<const ObjectType> object_types();
 // Each function adds the components that its result refers to.
 class Schemas {
  public:
-  Schema of_type(std::string_view type);
-  Schema of_client(const std::string& schema);  // For a schema of `api_description`.
+  JsonSchema of_type(std::string_view type);
+  JsonSchema of_client(const std::string& schema);  // For a schema of `api_description`.
   // For a flat struct that `fields::Reader` reads.
-  Schema of_body(const Shape&, std::string_view required);
+  JsonSchema of_body(const Shape&, std::string_view required);
   // The parameter `fields` makes all fields of the rows optional.
-  Schema of_page(std::string_view row);
+  JsonSchema of_page(std::string_view row);
 
-  const Schema& components() const { return components_; }
+  const JsonSchema& components() const { return components_; }
 
  private:
-  Schema reference_to(const std::string& name);
-  Schema object_of(const ObjectType&);
-  void add_fields(std::string_view fields, Schema& object);
-  void add_references(const Schema&);
+  JsonSchema reference_to(const std::string& name);
+  JsonSchema object_of(const ObjectType&);
+  void add_fields(std::string_view fields, JsonSchema& object);
+  void add_references(const JsonSchema&);
 
-  Schema components_ = Schema::object();
+  JsonSchema components_ = JsonSchema::object();
 };
 
 }  // namespace cluster::gateway
