@@ -1,12 +1,46 @@
 """A removed master has no permissions, and a master without the key of secrets says so."""
+import contextlib
 import http.client
 import os
+import select
+import socket
+import socketserver
 import ssl
 import subprocess
+import threading
 import unittest
 
 from harness import PROGRAM, Cluster, program, until
-from test_web import address_of
+from test_web import Browser, address_of
+
+
+def tls_of(protocol, folder):
+    tls = ssl.SSLContext(protocol)
+    tls.load_verify_locations(folder + "/ca.pem")
+    tls.load_cert_chain(folder + "/cert.pem", folder + "/key.pem")
+    return tls
+
+
+class AgentProxy(socketserver.BaseRequestHandler):
+    """Records what agent-1 receives from a master, after decryption."""
+
+    def handle(self):
+        cluster = self.server.cluster
+        daemon = cluster.daemons()["agent-1"]
+        host, port = daemon["endpoint"].split(":")
+        as_agent = tls_of(ssl.PROTOCOL_TLS_SERVER, daemon["arguments"][daemon["arguments"].index("--certs") + 1])
+        as_master = tls_of(ssl.PROTOCOL_TLS_CLIENT, cluster.directory + "/certs/member-1")
+        with (contextlib.suppress(OSError), as_agent.wrap_socket(self.request, server_side=True) as master,
+              as_master.wrap_socket(socket.create_connection((host, port)), server_hostname=host) as agent):
+            agent.setblocking(False)
+            while True:
+                source = select.select([master, agent], [], [])[0][0]
+                with contextlib.suppress(ssl.SSLWantReadError):
+                    if not (data := source.recv(65536)):
+                        return
+                    if source is master:
+                        self.server.received += data
+                    (agent if source is master else master).sendall(data)
 
 
 class MasterTrustTest(unittest.TestCase):
@@ -75,6 +109,24 @@ class MasterTrustTest(unittest.TestCase):
         member = self.connect("agent-1", 1)
         until(lambda: self.status(member) == 200, 20, "the agent serves a member")
         self.assertEqual(self.status(self.connect("agent-1", 3)), 403)
+
+    def test_agents_never_receive_the_masters_own_token(self):
+        cluster = self.start("1")
+        proxy = socketserver.ThreadingTCPServer(("127.0.0.1", 0), AgentProxy)
+        proxy.daemon_threads, proxy.cluster, proxy.received = True, cluster, b""
+        threading.Thread(target=proxy.serve_forever).start()
+        self.addCleanup(proxy.server_close)
+        self.addCleanup(proxy.shutdown)
+        cluster.kill("agent-1")
+        self.own(cluster.start("agent-1", "--advertise", f"127.0.0.1:{proxy.server_address[1]}"))
+        cluster("run", "--", "mkdir", "a-folder", check=True)
+        [task] = cluster.json("tasks")
+        browser = Browser(address_of(cluster))
+
+        browser.get(f"tasks/{task['framework']}/{task['id']}/files?path=a-folder")
+
+        self.assertIn(b"a-folder", proxy.received)
+        self.assertNotRegex(proxy.received, rb"own(-\d+){4}")
 
     def test_a_missing_key_is_reported_and_read_once_it_is_there(self):
         cluster = self.start("1")

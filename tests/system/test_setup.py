@@ -105,6 +105,25 @@ class Setup(unittest.TestCase):
         self.assertEqual({row["name"]: row["current"] for row in self.json("context")},
                          {"local": True, "default": False})
 
+    def test_a_master_whose_agent_was_declared_gone_can_start_a_new_agent(self):
+        self.addCleanup(self.call, "context", "use", "default")
+        node, report = self.start("both", "create")
+        self.call("login", report["tokens"]["user"], "--context", "both", check=True)
+        self.addCleanup(self.call, "context", "remove", "both")
+        [agent] = self.json("agents")
+
+        self.call("agents", "remove", agent["id"], check=True)
+        node.terminate()
+        self.assertEqual(node.wait(30 * SLOWNESS), 0)
+        shutil.rmtree(self.base / "both/agent")
+        again = subprocess.Popen([PROGRAM, "node", "--dir", self.base / "both"], stderr=subprocess.DEVNULL,
+                                 env=self.environment)
+        self.addCleanup(again.wait)
+        self.addCleanup(again.terminate)
+
+        until(lambda: sorted(row["state"] for row in self.json("agents")) == ["gone", "registered"], 30,
+              "a new agent has registered")
+
     def test_a_second_create_changes_nothing(self):
         again = self.json("create", "--dir", self.base / "first", "--foreground")
         self.assertEqual((again["changed"], again["tokens"]), (False, {}))
