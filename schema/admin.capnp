@@ -443,6 +443,7 @@ struct SetQuota {
 struct SetSecret {
   name @0 :Text;
   value @1 :Data;
+  keepsEqual @2 :Bool;
 }
 
 struct MakeToken {
@@ -544,6 +545,7 @@ struct AdminMessage {
   token @66 :Text;                # Proves who the sender is, instead of its certificate.
   at @41 :Spec.Endpoint;          # For a node's own socket: the process to ask. Absent: the node.
   atAgent @115 :Text;              # Not empty: `at` is the endpoint of the agent with this id.
+  knowsProjects @152 :Bool;       # The sender can decode qualified ids.
   union {
     none @1 :Void;                # An empty message; never valid.
     getStatus @2 :Void;
@@ -667,6 +669,31 @@ struct AdminMessage {
     setBackupSchedule @124 :SetBackupSchedule;
     removeBackupSchedule @125 :Void;
     backupSchedule @126 :BackupSchedule;
+    getEventHistory @127 :Text;
+    eventHistory @128 :Text;
+    getVersionDiff @129 :Text;
+    versionDiff @130 :Text;
+    getVolumeBackups @131 :Void;
+    recordVolumeBackups @132 :RecordVolumeBackups;
+    volumeBackups @133 :VolumeBackupRows;
+    getAcmeSecret @134 :GetAcmeSecret;
+    acmeSecret @135 :AcmeSecret;
+    locateImages @136 :List(Text);
+    imageLocations @137 :List(ImageLocation);
+    putImageBlob @138 :PutImageBlob;
+    readImageBlob @139 :ReadImageBlob;
+    keepImage @140 :Text;
+    getHostPaths @141 :Void;
+    hostPaths @142 :HostPaths;
+    getUsageHistory @143 :GetUsageHistory;
+    usageHistory @144 :List(UsageHistoryRow);
+    listLoggedTasks @145 :ListLoggedTasks;
+    loggedTasks @146 :List(LoggedTask);
+    searchLogs @147 :SearchLogs;
+    logMatches @148 :List(LogMatches);
+    getProjects @149 :Text;       # JSON: src/wire/project_messages.hpp, like the next two
+    changeProject @150 :Text;
+    projects @151 :Text;
   }
 }
 
@@ -806,4 +833,131 @@ struct BackupSchedule {
   bytes @7 :UInt64;
   master @8 :UInt64;
   secretsKeys @9 :List(Text);
+}
+
+struct VolumeBackupInfo {
+  name @0 :Text;
+  service @1 :Text;
+  place @2 :Text;
+  machine @3 :Text;
+  size @4 :UInt64;
+  isDump @5 :Bool;
+  createdAt @6 :Int64;
+  createdBy @7 :Text;
+  role @8 :Text;
+}
+
+struct VolumeBackupRows {
+  rows @0 :List(VolumeBackupInfo);
+}
+
+struct RecordVolumeBackups {
+  added @0 :List(VolumeBackupInfo);
+  removed @1 :List(VolumeBackupInfo);
+}
+
+struct GetAcmeSecret {
+  name @0 :Text;
+}
+
+struct AcmeSecret {
+  value @0 :Data;
+}
+
+struct ImagePeer {
+  id @0 :Text;
+  endpoint @1 :Spec.Endpoint;
+}
+
+struct ImageLocation {
+  isUsed @0 :Bool;
+  agents @1 :List(ImagePeer);
+}
+
+struct PutImageBlob {
+  digest @0 :Text;
+  offset @1 :UInt64;
+  data @2 :Data;
+  isLast @3 :Bool;
+}
+
+struct ReadImageBlob {
+  digest @0 :Text;
+  offset @1 :UInt64;
+}
+
+struct HostPaths {
+  directory @0 :Text;
+  paths @1 :List(Text);
+}
+
+struct JobSelector {
+  job @0 :Text;
+  project @1 :Text;
+}
+
+struct GetUsageHistory {
+  jobs @0 :JobSelector;
+  since @1 :Int64;
+  until @2 :Int64;
+  step @3 :Int64;
+}
+
+struct UsagePoint {
+  at @0 :Int64;
+  tasks @1 :Float64;
+  cpus @2 :Float64;
+  cpusReserved @3 :Float64;
+  memoryBytes @4 :UInt64;
+  memoryReservedBytes @5 :UInt64;
+  taskCpusPeak @6 :Float64;
+  taskMemoryPeakBytes @7 :UInt64;
+}
+
+struct UsageHistoryRow {
+  job @0 :Text;
+  observed @1 :Int64;
+  point @2 :UsagePoint;
+}
+
+struct ListLoggedTasks {
+  jobs @0 :JobSelector;
+}
+
+struct LoggedTask {
+  framework @0 :Text;
+  task @1 :Text;
+  role @2 :Text;
+}
+
+struct LogCursor {
+  source @0 :LoggedTask;
+  standardError @1 :Bool;
+  offset @2 :UInt64;
+  seeksTail @3 :Bool;
+}
+
+struct SearchLogs {
+  cursors @0 :List(LogCursor);
+  pattern @1 :Text;
+  ignoreCase @2 :Bool;
+  since @3 :Int64;
+  until @4 :Int64;
+  tail @5 :UInt32;
+  wholeLines @6 :Bool;
+  container @7 :Text;
+  cursorSizeMax @8 :UInt32;
+  sizeMax @9 :UInt32;
+}
+
+struct LogMatches {
+  lines @0 :Data;
+  times @1 :List(LogTime);
+  offset @2 :UInt64;
+  nextAt @3 :Int64;
+  size @4 :UInt64;
+  atEnd @5 :Bool;
+  isOpen @6 :Bool;
+  isRefused @7 :Bool;
+  problem @8 :Text;
 }

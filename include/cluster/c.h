@@ -870,9 +870,11 @@ typedef struct cluster_method_options {
   size_t size;
   int64_t timeout_ms; /* Limits the whole call, or each read of a stream. 0: no limit. */
   const char* token;  /* The call has only this access token's permissions. NULL: the client's. */
+  /* Plain names and lists concern this project. NULL: lists have all projects. */
+  const char* project;
 } cluster_method_options;
 #define CLUSTER_METHOD_OPTIONS_INIT \
-  { sizeof(cluster_method_options), 0, NULL }
+  { sizeof(cluster_method_options), 0, NULL, NULL }
 
 /* Returns without waiting for the network. */
 CLUSTER_API int32_t cluster_client_connect(cluster_runtime*, const cluster_client_options*,

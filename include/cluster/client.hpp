@@ -20,27 +20,35 @@
 
 #include "cluster/client/access.hpp"
 #include "cluster/client/agents.hpp"
+#include "cluster/client/applications.hpp"
 #include "cluster/client/backup_schedule.hpp"
+#include "cluster/client/event_history.hpp"
 #include "cluster/client/exec.hpp"
 #include "cluster/client/files.hpp"
 #include "cluster/client/identities.hpp"
+#include "cluster/client/images.hpp"
 #include "cluster/client/jobs.hpp"
+#include "cluster/client/log_search.hpp"
 #include "cluster/client/login_link.hpp"
 #include "cluster/client/logs.hpp"
 #include "cluster/client/masters.hpp"
 #include "cluster/client/monitoring.hpp"
 #include "cluster/client/options.hpp"
 #include "cluster/client/plans.hpp"
+#include "cluster/client/projects.hpp"
 #include "cluster/client/roles.hpp"
+#include "cluster/client/routes.hpp"
 #include "cluster/client/scaling.hpp"
 #include "cluster/client/schedules.hpp"
 #include "cluster/client/services.hpp"
 #include "cluster/client/stream.hpp"
 #include "cluster/client/tasks.hpp"
+#include "cluster/client/usage_history.hpp"
 #include "cluster/client/volume_backups.hpp"
 #include "cluster/client/volumes.hpp"
 #include "cluster/job_spec.hpp"
 #include "cluster/op.hpp"
+#include "cluster/project_names.hpp"
 #include "cluster/result.hpp"
 #include "cluster/runtime.hpp"
 
@@ -62,11 +70,43 @@ class Client {
   Client with(CallOptions) const;
   // Returns a copy that has only the permissions of this access token.
   Client with_token(std::string token) const;
+  // Returns a copy for which names and specs without a project mean this one, and whose lists have
+  // only its objects. Other clients list all projects, and their plain names mean the default one.
+  // Results always have qualified names such as "shop~web", which every client accepts.
+  Client with_project(std::string project) const;
+
+  // Projects.
+
+  // Creates a project, or activates a removed one of the same role again with the data that it has
+  // kept. Fails with `already_exists` otherwise.
+  Op<ProjectInfo> create_project(std::string name,
+                                 ProjectOptions settings = defaults_of<ProjectOptions>(),
+                                 ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Lists the projects by name, including "default" and removed ones that have kept data.
+  Op<std::vector<ProjectInfo>> projects() const;
+  // Yields one of the `projects`, or fails with `not_found`.
+  Op<ProjectInfo> project(std::string name) const;
+  // Changes which projects may connect to this one, or its notes.
+  Op<ProjectInfo> change_project(std::string name, ProjectChange change,
+                                 ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Removes the project's schedules and services, stops its jobs, and waits for their end. Its
+  // volumes and secrets stay by default. An interrupted call can be repeated.
+  Op<void> remove_project(std::string name,
+                          RemoveProjectOptions removal = defaults_of<RemoveProjectOptions>(),
+                          ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Yields the qualified name of the service, job, schedule or task that a person means by `name`:
+  // that in this client's project. A client without one prefers the default project, and else takes
+  // the only project that has one; it fails if several have. Never use it to choose what to change.
+  Op<std::string> resolve_name(std::string name) const;
 
   // Jobs and schedules.
 
   // Sends the spec's uploads and starts a job. Without `spec.id`, each call starts a new one.
   Op<JobHandle> submit(JobSpec spec, ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Builds an image on this machine with buildah, and stores it on three agents, from which the
+  // others get it. While buildah keeps its cache, an unchanged context yields the same image.
+  Op<BuiltImage> build_image(ImageBuild build,
+                             ImageBuildOptions options = defaults_of<ImageBuildOptions>()) const;
   // Lists the jobs that the masters store, the oldest first.
   Op<std::vector<JobInfo>> jobs() const;
   // Lists the job with this id, or else those with this name, the oldest first. Fails with
@@ -133,6 +173,13 @@ class Client {
   Op<DeploymentProgress> wait(Deployment deployment) const;
   // Yields each step of that wait. The last one has an outcome other than `open`.
   Stream<DeploymentProgress> watch_deployment(Deployment deployment) const;
+  // Creates the project, stores the secrets, and deploys the jobs in the order of their
+  // dependencies, while the stream is read. It changes only what differs, so an interrupted call
+  // can be repeated. If a job fails, the others continue, and the stream finally fails with
+  // `failed`.
+  Stream<ApplicationEvent> deploy_application(
+      ApplicationSpec application,
+      ApplicationOptions options = defaults_of<ApplicationOptions>()) const;
   // Lists the services by name.
   Op<std::vector<ServiceInfo>> services() const;
   // Yields a service with its versions, or fails with `not_found`.
@@ -140,6 +187,9 @@ class Client {
   // Yields the spec of the version that serves or is being deployed, with the present number of
   // instances, so that it can be changed and deployed.
   Op<JobSpec> service_spec(std::string name) const;
+  // Lists the fields that differ between two versions of a service.
+  Op<VersionDiff> diff_versions(
+      std::string name, VersionDiffOptions versions = defaults_of<VersionDiffOptions>()) const;
   // Sets the number of instances. `force` lets an ordered service lose its majority at once.
   Op<Deployment> scale(std::string name, std::uint32_t instances,
                        ChangeOptions options = defaults_of<ChangeOptions>()) const;
@@ -170,6 +220,9 @@ class Client {
   // Yields that list now and after each change, without end.
   Stream<std::vector<InstanceInfo>> watch_instances(
       InstancesOptions options = defaults_of<InstancesOptions>()) const;
+  // Lists the hosts, paths and TCP ports at which ingresses publish services.
+  Op<std::vector<IngressRouteInfo>> routes(
+      IngressRoutesOptions options = defaults_of<IngressRoutesOptions>()) const;
   // Yields the scaling rules of a service with their latest values and decisions.
   Op<ScalingInfo> scaling(std::string name) const;
   // Says which tasks lack room and which agents are idle, for programs that add or remove machines.
@@ -189,11 +242,18 @@ class Client {
   Op<TaskInfo> wait(TaskInfo task) const;
   // Measures what running tasks use. Fails if agents are connected and none of them responds.
   Op<UsageReport> usage(UsageOptions options = defaults_of<UsageOptions>()) const;
+  // Yields what tasks have used and reserved over time, for up to a week. Agents that do not
+  // respond within 3 seconds are left out and named.
+  Op<UsageHistory> usage_history(
+      UsageHistoryOptions options = defaults_of<UsageHistoryOptions>()) const;
 
   // Reads the output of a task, of all tasks of a job or service, or of a schedule's latest run.
   // With `follow` it waits for the first run, and continues after failovers, retries and
   // deployments. If output of a last attempt cannot be read, it delivers the rest and then fails.
   Stream<LogEvent> logs(std::string name, LogsOptions options = defaults_of<LogsOptions>()) const;
+  // Searches the output of running and ended tasks on their agents, and merges the lines by time.
+  // Agents that do not respond within 3 seconds are left out and named.
+  Stream<LogBatch> search_logs(LogSearchOptions options = defaults_of<LogSearchOptions>()) const;
 
   // Runs a command in a running task, and waits for its end. A nonzero exit code is no error, but a
   // command that cannot start is. Cancelling the call ends the command.
@@ -276,7 +336,7 @@ class Client {
   Op<VolumeResult> snapshot_volumes(
       std::string source,
       SnapshotVolumeOptions options = defaults_of<SnapshotVolumeOptions>()) const;
-  // Copies a volume to another name or agent.
+  // Copies a volume to another name or agent. A plain name means the volume's own project.
   Op<VolumeResult> copy_volume(std::string volume, std::string copy,
                                CopyVolumeOptions options = defaults_of<CopyVolumeOptions>()) const;
   // Backs up a volume, or all of a service or instance. `place` is a new file or a directory on
@@ -285,6 +345,12 @@ class Client {
   Op<VolumeResult> back_up_volumes(
       std::string name, std::string place,
       VolumeBackupOptions options = defaults_of<VolumeBackupOptions>()) const;
+  // Lists the latest files that `back_up_volumes` has written, the newest first. The masters record
+  // them, but cannot check that they still exist.
+  Op<std::vector<VolumeBackupInfo>> volume_backups(
+      VolumeBackupListOptions options = defaults_of<VolumeBackupListOptions>()) const;
+  // Removes one of the `volume_backups` from that list. Its file stays.
+  Op<void> forget_volume_backup(std::string name, std::string place) const;
   // Restores a backup of `back_up_volumes`; "-" is the standard input. All files are verified
   // before a task is stopped. An error's outcome is `maybe` if data may have changed.
   Op<VolumeResult> restore_volumes(
@@ -391,7 +457,7 @@ class Client {
   // Lists the grants. A caller without the right "permissions" sees only its own.
   Op<std::vector<GrantRecord>> grants() const;
   // Adds rights to those that the principal has in this scope. The first grant turns permissions
-  // on, and must make the caller "admin".
+  // on, and must make the caller "admin". A client's project limits the scope to that project.
   Op<GrantRecord> grant(std::string principal, std::vector<std::string> rights,
                         GrantOptions scope = defaults_of<GrantOptions>(),
                         ChangeOptions options = defaults_of<ChangeOptions>()) const;
@@ -495,6 +561,12 @@ class Client {
   // Follows the cluster's state, as cluster/events.hpp describes. The first batch comes at once,
   // even if it is empty; after it, the stream waits while there is no leader.
   Stream<EventBatch> events(EventOptions query = defaults_of<EventOptions>()) const;
+  // Lists past deployments, failures, preemptions, drains, absences of agents and elections.
+  Op<EventHistory> event_history(
+      EventHistoryOptions filter = defaults_of<EventHistoryOptions>()) const;
+  // Yields that list, and then the events that are new or have repeated, without end.
+  Stream<EventHistory> watch_event_history(
+      EventHistoryOptions filter = defaults_of<EventHistoryOptions>()) const;
   // Finds problems and says how to fix them, the most urgent first. An outage is a finding, not an
   // error.
   Op<std::vector<Finding>> diagnose(DiagnoseOptions query = defaults_of<DiagnoseOptions>()) const;
@@ -507,6 +579,7 @@ class Client {
   std::shared_ptr<Impl> impl_;
   CallOptions options_;
   std::string token_;
+  std::string project_;
 };
 
 class Node;

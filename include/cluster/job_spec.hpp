@@ -118,6 +118,11 @@ struct JobSpec {
   std::string upload_directory{};
   // These name likely mistakes in a valid job file. Each begins with "FILE:LINE:COLUMN: ".
   std::vector<std::string> warnings{};
+  // The project of the job and of all plain names in it. Default: that of the client.
+  std::string project{};
+  // In a project, only the stages with these names keep the network mode `host`. For the others it
+  // means the project's network. A job file lists those for which it sets `host` explicitly.
+  std::vector<std::string> host_network_stages{};
 
   // Parses a job file in TOML or JSON. Errors begin with "FILE:LINE:COLUMN: ".
   static Result<JobSpec> parse(std::string_view text, const JobFileOptions& options = {});
@@ -130,7 +135,8 @@ struct JobSpec {
   std::string to_toml() const;  // Returns a job file without the values that are defaults.
 
   CLUSTER_FIELDS(id | may_be_empty, name, kind, stages, service, version, settings,
-                 service_settings, schedule, upload_directory, warnings)
+                 service_settings, schedule, upload_directory, warnings, project,
+                 host_network_stages)
   friend bool operator==(const JobSpec&, const JobSpec&) = default;
 };
 

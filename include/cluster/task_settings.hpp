@@ -21,10 +21,11 @@ namespace cluster {
 enum class LinuxNamespace : std::uint8_t { pid, mount, ipc, uts, network, user, cgroup };
 
 enum class NetworkMode : std::uint8_t {
-  host = 0,    // The machine's network.
-  none = 1,    // Only a loopback interface.
-  bridge = 2,  // A private network with a way out; `ports` are reachable from outside.
-  cni = 3,     // The CNI network that `NetworkSettings::name` names.
+  host = 0,     // The machine's network.
+  none = 1,     // Only a loopback interface.
+  bridge = 2,   // A private network with a way out; `ports` are reachable from outside.
+  cni = 3,      // The CNI network that `NetworkSettings::name` names.
+  cluster = 4,  // An address of its own, which its project reaches from all machines.
 };
 
 // Makes a port of the task reachable at a port of its machine.
@@ -35,6 +36,33 @@ struct PortMapping {
   // Clients use this port at the address of the task's service. 0: `port`.
   std::uint16_t service_port = 0;
   friend bool operator==(const PortMapping&, const PortMapping&) = default;
+};
+
+// Opens a port of a service on the machines of all agents, like `ports` in a Compose file.
+struct PublishedPort {
+  std::string address{};  // An IPv4 address of a machine. Empty: all addresses.
+  // The machine's port. 0: one from 20000 to 29999 that is derived from the service's name.
+  std::uint16_t port = 0;
+  std::uint16_t target = 0;      // The port that the task listens on.
+  std::string protocol = "tcp";  // Or "udp".
+  friend bool operator==(const PublishedPort&, const PublishedPort&) = default;
+};
+
+// A port that clients use with an alias.
+struct ServiceAliasPort {
+  std::uint16_t port = 0;
+  std::uint16_t target = 0;      // The port that the task listens on. 0: `port`.
+  std::string protocol = "tcp";  // Or "udp".
+  std::string name{};            // For SRV queries; optional.
+  friend bool operator==(const ServiceAliasPort&, const ServiceAliasPort&) = default;
+};
+
+// Another DNS name of a service in its project, like a Service of Kubernetes.
+struct ServiceAlias {
+  std::string name{};
+  std::vector<ServiceAliasPort> ports{};  // All other ports are those of the service's own name.
+  bool headless = false;  // The name resolves to the instances instead of a virtual IP address.
+  friend bool operator==(const ServiceAlias&, const ServiceAlias&) = default;
 };
 
 struct NetworkSettings {
@@ -49,6 +77,15 @@ struct NetworkSettings {
   // Clients of the service are led to instances on their own machine if one is ready there, and
   // otherwise to those whose agent has the same attribute `rack` or `zone`.
   bool near = false;
+  std::vector<ServiceAlias> aliases{};   // Only for services.
+  std::vector<PublishedPort> publish{};  // Only for services.
+  std::vector<std::string> search{};     // DNS search domains. Empty: those of the machine.
+  // While no instance is ready, the service's names and published ports route to running ones.
+  bool route_unready = false;
+  // For the mode `cluster`: tasks of a project reach each other only if they share one of these.
+  // Empty: the segment "default".
+  std::vector<std::string> segments{};
+  bool internal = false;  // For the mode `cluster`: it cannot connect to addresses outside.
   friend bool operator==(const NetworkSettings&, const NetworkSettings&) = default;
 };
 
@@ -84,6 +121,9 @@ struct VolumeMount {
   // service starts only after the instances of the old one have ended.
   bool shared = false;
   ExternalVolume csi{};  // For `persistent`.
+  // For `host`: files have the same owners in the task's image as on the machine, as in Docker.
+  bool map_ids = false;
+  bool create = false;  // For `host`: a missing source is created as a directory.
   friend bool operator==(const VolumeMount&, const VolumeMount&) = default;
 };
 
@@ -121,6 +161,8 @@ struct HealthCheck {
   Duration interval = std::chrono::seconds(10);
   Duration timeout = std::chrono::seconds(5);
   std::uint32_t failures_max = 3;  // Consecutive failures after which the task is unhealthy.
+  // Replaces `interval` within `grace`, until the check has passed once. 0: `interval`.
+  Duration start_interval{};
   friend bool operator==(const HealthCheck&, const HealthCheck&) = default;
 };
 
@@ -140,6 +182,7 @@ struct SecretUse {
   std::string name{};      // "web/db-password"
   std::string variable{};  // The environment variable that gets the value; empty: none.
   std::string file{};      // The path at which the task finds the value; empty: none.
+  std::string mode{};      // The file's permissions, in octal: "0444". Empty: "0400".
 
   friend bool operator==(const SecretUse&, const SecretUse&) = default;
 };
@@ -257,6 +300,9 @@ struct Upload {
   friend bool operator==(const Upload&, const Upload&) = default;
 };
 
+// Stands for the highest limit that the agent can set. Job files call it "unlimited".
+inline constexpr std::uint64_t unlimited_process_limit = INT64_MAX;
+
 // The limits of setrlimit(2), by name without "RLIMIT_": "nofile", "core" ...
 struct ProcessLimit {
   std::uint64_t soft = 0;
@@ -346,9 +392,15 @@ struct TaskSettings {
   std::vector<std::string> allow_from{};
   std::vector<Upload> uploads{};  // Only for tasks of jobs.
   std::vector<StageResults> results_from{};
+  // All tasks of the project with this group name run on one agent, and stay there, so that they
+  // can share persistent volumes. Only the job scheduler uses it.
+  std::string colocate{};
   // Settings that only newer versions know, by name, with their values as JSON. This version passes
   // them on, and never runs a task that has one.
   std::map<std::string, std::string> newer{};
+  // The client sets it from `JobSpec::project`. Empty: the default project. Only for tasks of jobs.
+  std::string project{};
+  bool cpu_burst = false;  // The task may use idle processors beyond its `cpus`.
 
   friend bool operator==(const TaskSettings&, const TaskSettings&) = default;
 };

@@ -276,7 +276,7 @@ class Client::Impl final : public runtime::SessionHandler {
     const Time quiet_at = link->heard_at + silence_of(request.body);
     if (link->awaited_since == time_never && quiet_at <= host_.now()) {
       link->awaited_since = host_.now();
-      const wire::AdminMessage ping{.id = 0, .body = wire::GetStatus{}};
+      const wire::AdminMessage ping{.id = 0, .body = wire::GetStatus{}, .knows_projects = true};
       host_.transport().send(link->session, wire::encode(ping));
     }
     const bool is_awaited = link->awaited_since != time_never;
@@ -293,8 +293,11 @@ class Client::Impl final : public runtime::SessionHandler {
   void send(std::uint64_t id, Request& request, const Link& link) {
     if (request.cancel.stop_requested()) return;
     // If the session is just closing, `on_close` reports it.
-    wire::AdminMessage message{
-        .id = id, .body = request.body, .token = request.token, .guard = request.guard};
+    wire::AdminMessage message{.id = id,
+                               .body = request.body,
+                               .token = request.token,
+                               .guard = request.guard,
+                               .knows_projects = true};
     if (gate_) {
       message.at = request.only;
       message.at_agent = request.agent;

@@ -10,7 +10,10 @@
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/volumes/operations/volume_operations.hpp"
 #include "base/task/setting_checks.hpp"
+#include "model/caller.hpp"
+#include "wire/image_messages.hpp"
 #include "wire/member_messages.hpp"
+#include "wire/without_projects.hpp"
 
 namespace cluster::agentlib {
 
@@ -25,6 +28,7 @@ constexpr Duration look_interval = std::chrono::milliseconds(100);
 
 AdminService::AdminService(runtime::Host& host, AccessGate& gate, Launcher& launcher,
                            TaskCommands& commands, TaskMonitor& monitor, VolumeCopies& copies,
+                           ImageService& images, std::vector<std::string> host_paths,
                            std::string agent_directory, std::function<bool(const TaskKey&)> is_open,
                            std::function<TaskId(const TaskKey&)> executor_of,
                            std::function<void(bool)> on_stop_requested,
@@ -35,6 +39,8 @@ AdminService::AdminService(runtime::Host& host, AccessGate& gate, Launcher& laun
       commands_(commands),
       monitor_(monitor),
       copies_(copies),
+      images_(images),
+      host_paths_(std::move(host_paths)),
       directory_(std::move(agent_directory)),
       is_open_(std::move(is_open)),
       executor_of_(std::move(executor_of)),
@@ -56,8 +62,13 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
     return on_close(session, decoded.error());
   }
   const Need need = need_of(session, decoded->body);
+  if (!decoded->knows_projects) without_projects_.insert(session);
   Caller caller = sessions_[session];
   if (!decoded->token.empty()) caller.token = decoded->token;
+  if (HistoryService::serves(decoded->body)) {
+    questions_ += 1;
+    return history_.serve(caller, decoded->body, answerer(session, decoded->id));
+  }
   // The later messages about this command need the same.
   if (const auto* start = decoded->body.get_if<wire::StartExec>()) {
     started_[session].emplace(start->session, need);
@@ -92,7 +103,7 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
   }
   if (const auto* start = body.get_if<wire::StartExec>()) {
     if (start->kind == wire::ExecKind::read_outputs) {
-      const bool has_reader = !start->arguments.empty() && rules::is_id(start->arguments[0]);
+      const bool has_reader = !start->arguments.empty() && rules::is_scoped_id(start->arguments[0]);
       return {.right = Right::output,
               .task = {start->framework, start->task},
               .reader = has_reader ? TaskId(start->arguments[0]) : TaskId()};
@@ -117,6 +128,13 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
   }
   // A session can only step an operation that it was allowed to start.
   if (body.is<wire::StepVolumeOperation>()) return {.task = {}, .is_met = true};
+  if (ImageService::serves(body)) {
+    const auto caller = sessions_.find(session);
+    return {.right = body.is<wire::ReadImageBlob>() ? Right::agents : Right::run,
+            .task = {},
+            .is_met = caller != sessions_.end() && is_agent(caller->second)};
+  }
+  if (body.is<wire::GetHostPaths>()) return {Right::run, {}};
   const bool only_shows =
       body.is<wire::GetMetrics, wire::GetUsage, wire::GetVolumes, wire::GetNames>();
   return {only_shows ? Right::view : Right::agents, {}};
@@ -144,6 +162,9 @@ void AdminService::serve(runtime::SessionId session, std::uint64_t id,
   }
   if (copies_.operations().serve(session, body, answerer(session, id))) return;
   if (serve_exec(session, id, body)) return;
+  if (ImageService::serves(body)) return images_.serve(body, answerer(session, id));
+  if (body.is<wire::GetHostPaths>())
+    return answer(session, id, wire::HostPaths{.directory = directory_, .paths = host_paths_});
   if (const auto* resolve = body.get_if<wire::ResolveImage>()) {
     return launcher_.resolve_image(
         resolve->image, TaskId(resolve->task), resolve->credentials,
@@ -210,17 +231,19 @@ void AdminService::start_exec(runtime::SessionId session, std::uint64_t id,
   }
   static constexpr const char* ways[] = {exec_command,     exec_terminal,     exec_read_files,
                                          exec_write_files, exec_read_outputs, exec_input};
+  const char* way = start.kind == wire::ExecKind::connect
+                        ? exec_connect
+                        : ways[static_cast<std::size_t>(start.kind)];
   started_[session].emplace(start.session,
                             Need{.right = Right::exec, .task = key, .outlives_session = is_input});
-  commands_.start(
-      {.session = start.session,
-       .task = key,
-       .way = reads_ended ? exec_read_sandbox : ways[static_cast<std::size_t>(start.kind)],
-       .arguments = start.arguments,
-       .variables = start.variables,
-       .size = start.size,
-       .container = start.container},
-      answerer(session, id));
+  commands_.start({.session = start.session,
+                   .task = key,
+                   .way = reads_ended ? exec_read_sandbox : way,
+                   .arguments = start.arguments,
+                   .variables = start.variables,
+                   .size = start.size,
+                   .container = start.container},
+                  answerer(session, id));
 }
 
 bool AdminService::trust_copy(runtime::SessionId session, std::uint64_t id, std::uint64_t copy) {
@@ -270,6 +293,7 @@ TaskCommands::Answer AdminService::answerer(runtime::SessionId session, std::uin
 
 void AdminService::on_close(runtime::SessionId session, const Error&) {
   sessions_.erase(session);
+  without_projects_.erase(session);
   copies_.operations().on_close(session);
   if (const auto started = started_.extract(session)) {
     for (const auto& [command, need] : started.mapped()) {
@@ -292,6 +316,7 @@ void AdminService::answer(runtime::SessionId session, std::uint64_t id, wire::Ad
     if (const auto asked = asked_.extract(id)) asked.mapped()(std::move(body));
     return;
   }
+  if (without_projects_.contains(session)) body = wire::without_projects(std::move(body));
   connections_.send(session, wire::encode(wire::AdminMessage{id, std::move(body)}));
 }
 

@@ -8,11 +8,15 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "admin/relay/acceptor.hpp"
 #include "agentlib/access/task_commands.hpp"
 #include "agentlib/access_gate.hpp"
+#include "agentlib/built_images/image_service.hpp"
+#include "agentlib/history/history_service.hpp"
 #include "agentlib/launcher.hpp"
 #include "agentlib/monitor/task_monitor.hpp"
 #include "agentlib/volumes/volume_copies.hpp"
@@ -32,7 +36,8 @@ class AdminService final : public relay::ClientHandler {
   // runs the task; empty: the task has a process of its own. What is passed by reference
   // must outlive this.
   AdminService(runtime::Host& host, AccessGate& gate, Launcher& launcher, TaskCommands& commands,
-               TaskMonitor& monitor, VolumeCopies& copies, std::string agent_directory,
+               TaskMonitor& monitor, VolumeCopies& copies, ImageService& images,
+               std::vector<std::string> host_paths, std::string agent_directory,
                std::function<bool(const TaskKey&)> is_open,
                std::function<TaskId(const TaskKey&)> executor_of,
                std::function<void(bool kill_tasks)> on_stop_requested,
@@ -40,6 +45,7 @@ class AdminService final : public relay::ClientHandler {
   ~AdminService() override;
 
   relay::Acceptor& connections() { return connections_; }
+  HistoryService& history() { return history_; }
 
   void on_open(runtime::SessionId session, Caller caller) override;
   void on_message(runtime::SessionId session, Bytes message) override;
@@ -100,7 +106,10 @@ class AdminService final : public relay::ClientHandler {
   TaskCommands& commands_;
   TaskMonitor& monitor_;
   VolumeCopies& copies_;
+  ImageService& images_;
+  const std::vector<std::string> host_paths_;
   std::map<runtime::SessionId, Caller> sessions_;
+  std::set<runtime::SessionId> without_projects_;  // Their clients know no projects.
   // The commands that each session has started, and what they need. Most end with it.
   std::map<runtime::SessionId, std::map<std::uint64_t, Need>> started_;
   std::string directory_;
@@ -114,6 +123,7 @@ class AdminService final : public relay::ClientHandler {
   std::uint64_t last_asked_ = 0;
   std::uint64_t questions_ = 0;
   std::uint64_t garbage_ = 0;
+  HistoryService history_{host_, gate_, monitor_, directory_, is_open_};
   relay::Acceptor connections_{host_, *this};
   runtime::Lifeline lifeline_;
 };

@@ -10,6 +10,7 @@
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/guard/guard_setup.hpp"
 #include "agentlib/limits/machine_watch.hpp"
+#include "agentlib/network/network_setup.hpp"
 #include "base/random.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
@@ -47,16 +48,18 @@ bool is_for_masters(std::string_view need) {
 // such tasks.
 bool is_of_scheduler(std::string_view need) {
   constexpr std::string_view all[] = {
-      "placement",   "stop_delay",      "ordered",       "when",       "run_if",
-      "array",       "inputs",          "running_max",   "keep_going", "retry_on",
-      "retry_delay", "retry_delay_max", "stage_time_max"};
+      "placement",   "stop_delay",      "ordered",        "when",       "run_if",
+      "array",       "inputs",          "running_max",    "keep_going", "retry_on",
+      "retry_delay", "retry_delay_max", "stage_time_max", "colocate"};
   return std::ranges::find(all, need) != std::end(all);
 }
 
 // Returns the reason why a need that does not depend on the supervisor is not met.
 std::string why_missing(const std::string& need, const AgentOptions& options,
                         const HostSupport& host) {
-  if (need == "image") return why_no_images(options, host);
+  if (need == need_of_built_images && options.images)
+    return "the agent has an image store of its own";
+  if (need == "image" || need == need_of_built_images) return why_no_images(options, host);
   if (need == "network.names") return why_no_service_names(host);
   if (need == need_of_plugins) return "the agent was started without --csi-plugin";
   if (is_of_scheduler(need)) {
@@ -64,13 +67,27 @@ std::string why_missing(const std::string& need, const AgentOptions& options,
   }
   if (need.starts_with("downloads") || need == "checks.https") return why_no_downloads();
   const bool is_of_agent =
-      need.starts_with("volumes") || need == "checks" || need == "restart" || need == "time_max" ||
-      need == "is_executor" || need == "executor" || need == "unreachable_max" ||
-      need == "stop_signal" || need.starts_with("outputs") || need == "uploads" ||
-      need == "results_from" || need == "files_from" || need == "standard_input" ||
-      need == "templates" || need == "containers.image_entrypoint" ||
+      need.starts_with("volumes") || need.starts_with("checks") || need == "cpu_burst" ||
+      need == "restart" || need == "time_max" || need == "is_executor" || need == "executor" ||
+      need == "unreachable_max" || need == "project" || need == "stop_signal" ||
+      need.starts_with("outputs") || need == "uploads" || need == "results_from" ||
+      need == "files_from" || need == "standard_input" || need == "templates" ||
+      need == "secrets.mode" || need == "containers.image_entrypoint" ||
       need == "network.service_port" || need == "network.near" || is_for_masters(need);
   return is_of_agent ? "" : "this version of the agent does not support it";
+}
+
+AgentNetwork add_network_features(const AgentOptions& options, const AgentId& agent,
+                                  HostSupport& host) {
+  const auto why_no = [&](const char* name) {
+    return std::ranges::find(host.features, name, &AgentFeature::name)->missing;
+  };
+  NetworkSupport found{.missing = why_no("network.none")};
+  if (found.missing.empty()) found = find_network_support(options, agent);
+  host.features.push_back(
+      {"network.cluster", found.maps_ports ? why_no("network.bridge") : found.missing});
+  host.features.push_back({need_of_task_address, found.missing});
+  return found.network;
 }
 
 AgentSupport support_of_launcher(const TaskLauncher& launcher) {
@@ -128,6 +145,9 @@ Result<void> check_options(const AgentOptions& options) {
   if (is_wildcard_host(options.advertise.host)) {
     return Error{Errc::invalid_argument, "an agent cannot advertise " + options.advertise.host +
                                              "; name an address that others reach"};
+  }
+  if (auto problem = problem_of_network_options(options.network); !problem.empty()) {
+    return Error{Errc::invalid_argument, std::move(problem)};
   }
   if (!rules::is_id(options.cgroup_root) || options.cgroup_root.size() > 100) {
     return Error{Errc::invalid_argument,
@@ -222,15 +242,17 @@ Resources resources_of(const AgentOptions& options, const Gpus& gpus) {
   return resources;
 }
 
-AgentSupport find_support(const AgentOptions& options, const std::string& supervisor,
-                          const AgentIsolation& isolation) {
+AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
+                          const std::string& supervisor, const AgentIsolation& isolation) {
   const Cgroups* cgroups = isolation.cgroups.get();
   if (options.launcher) return support_of_launcher(*options.launcher);
   HostSupport host = find_host_support(
       {.directory = options.directory, .supervisor = supervisor, .cgroups = cgroups});
-  host.features.push_back({"allow_from", open_guard(options.directory, options.cgroup_root,
-                                                    isolation.slice, cgroups != nullptr)});
+  host.features.push_back(
+      {"allow_from", open_guard(options.directory, options.cgroup_root, isolation.slice,
+                                cgroups != nullptr, options.network.bridge_range)});
   AgentSupport support;
+  support.network = add_network_features(options, agent, host);
   for (const std::string& need : all_needs()) {
     const auto known = std::find_if(host.features.begin(), host.features.end(),
                                     [&](const AgentFeature& one) { return one.name == need; });
@@ -256,6 +278,10 @@ AgentSupport find_support(const AgentOptions& options, const std::string& superv
                    .volumes = {.host_paths = options.host_paths, .has_mounts = has_mounts},
                    .own_images = options.images,
                    .has_overlay = host.no_overlay.empty()};
+  support.files.network = {.directory = network_directory(options.directory),
+                           .bridge_range = options.network.bridge_range,
+                           .mtu = options.network.mtu,
+                           .host_address = mapped_ports_address(options)};
   return support;
 }
 

@@ -28,7 +28,7 @@ std::string problem_of(const wire::ExecutorUpdate& update) {
     return "the data of an update has " + std::to_string(update.status.data.size()) +
            " bytes; at most " + std::to_string(update_data_max) + " are allowed";
   }
-  return rules::problem_of_id("the task's id", update.status.task.value());
+  return rules::problem_of_scoped_id("the task's id", update.status.task.value());
 }
 
 Error unknown_executor(const TaskKey& key) {

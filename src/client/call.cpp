@@ -5,10 +5,16 @@
 #include <algorithm>
 
 #include "client/connection.hpp"
+#include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
+#include "model/project.hpp"
+#include "model/project_scope.hpp"
 #include "registry/state/format.hpp"
 #include "runtime/transport.hpp"
 #include "wire/member_messages.hpp"
+#include "wire/project_messages.hpp"
+#include "wire/service_messages.hpp"
+#include "wire/task_messages.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -17,6 +23,22 @@ constexpr Duration waiting_notice_delay = std::chrono::seconds(1);
 constexpr Duration format_poll_interval = std::chrono::milliseconds(200);
 // Longer times could overflow the clock.
 constexpr Duration call_time_max = std::chrono::hours(24 * 3650);
+
+// Masters that know no guards close the connection on these requests.
+bool needs_current_masters(const wire::AdminBody& body) {
+  const auto is_new = [](const wire::DeployRequest& request) {
+    const ServiceSettings& settings = request.settings;
+    return !project_of(request.job).empty() || !settings.more_routes.empty() ||
+           (settings.expose && !is_basic_route(*settings.expose));
+  };
+  if (const auto* submit = body.get_if<wire::SubmitJobRequest>())
+    return !project_of(submit->job).empty();
+  if (const auto* deploy = body.get_if<wire::DeployRequest>()) return is_new(*deploy);
+  if (const auto* plan = body.get_if<wire::PlanRequest>())
+    return plan->deploy && is_new(*plan->deploy);
+  return body.is<wire::ChangeProjectRequest>();
+}
+static_assert(registry::format_of_projects == registry::format_of_guards);
 
 struct ForwardStop {
   std::stop_source* to;
@@ -40,6 +62,7 @@ struct Call::State {
   std::shared_ptr<Connection> connection;
   std::shared_ptr<State> parent;  // Keeps the stop callbacks of the parent call registered.
   std::string token;
+  std::string project;
   Time deadline = time_never;
   std::stop_source stop;
   std::stop_callback<ForwardStop> on_first;
@@ -87,16 +110,20 @@ struct Call::Pending {
   std::stop_source finished;
 };
 
-Call::Call(std::shared_ptr<Connection> connection, const CallOptions& options, std::string token) {
+Call::Call(std::shared_ptr<Connection> connection, const CallOptions& options, std::string token,
+           std::string project) {
   std::stop_token closing = connection->closing();
   state_ = std::make_shared<State>(std::move(connection), std::move(closing), options.cancel);
   state_->token = std::move(token);
+  state_->project = std::move(project);
   if (options.timeout != Duration{} && options.timeout < call_time_max) {
     state_->deadline = host().now() + options.timeout;
   }
 }
 
-Call Call::detached() const { return {state_->connection, default_call, state_->token}; }
+Call Call::detached() const {
+  return {state_->connection, default_call, state_->token, state_->project};
+}
 
 Call Call::until(std::stop_token stop) const {
   Call child = *this;
@@ -104,8 +131,21 @@ Call Call::until(std::stop_token stop) const {
       std::make_shared<State>(state_->connection, state_->stop.get_token(), std::move(stop));
   child.state_->parent = state_;
   child.state_->token = state_->token;
+  child.state_->project = state_->project;
   child.state_->deadline = state_->deadline;
   return child;
+}
+
+Call Call::with_project(std::string project) const {
+  Call child = until({});
+  child.state_->project = std::move(project);
+  return child;
+}
+
+const std::string& Call::project() const { return state_->project; }
+
+bool Call::shows(std::string_view name) const {
+  return project().empty() || is_in_project(project(), name);
 }
 
 std::optional<Error> Call::ended() const {
@@ -204,6 +244,8 @@ Op<wire::AdminBody> Call::send(admin::Envelope envelope) const {
   on_node_thread(host(), [call = *this, request = std::move(envelope),
                           done = std::move(promise)]() mutable {
     if (auto why = call.ended()) return done.complete(*std::move(why));
+    if (!call.project().empty() && !is_project_name(call.project()))
+      return done.complete(Error{Errc::invalid_argument, problem_of_project_name(call.project())});
     request.token = call.token();
     if (!request.token.empty()) {
       if (auto checked = call.check_privacy("the token"); !checked)
@@ -242,7 +284,8 @@ Op<wire::AdminBody> Call::send_change(wire::AdminBody request, const ChangeOptio
 Op<wire::AdminBody> Call::send_when_supported(Call call, admin::Envelope envelope) {
   Connection& connection = *call.state_->connection;
   const bool needs_guards =
-      envelope.guard && (envelope.guard->is_users_key || envelope.guard->has_revision);
+      needs_current_masters(envelope.body) ||
+      (envelope.guard && (envelope.guard->is_users_key || envelope.guard->has_revision));
   const wire::AdminBody get_status = wire::GetStatus{};
   std::optional<Time> deadline;
   for (;;) {

@@ -18,6 +18,7 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -65,7 +66,8 @@ class Connection;
 // thread. A `timeout` of 0 means `timeout()` plus the `wait` of the request.
 class Call {
  public:
-  Call(std::shared_ptr<Connection>, const CallOptions&, std::string token);
+  Call(std::shared_ptr<Connection>, const CallOptions&, std::string token,
+       std::string project = {});
 
   // Asks the leader, and repeats the request after a failover.
   template <class Answer>
@@ -101,11 +103,16 @@ class Call {
   Call detached() const;
   // Returns a call with the same deadline that `stop` also cancels.
   Call until(std::stop_token stop) const;
+  // Returns the same call with another scope.
+  Call with_project(std::string project) const;
 
   Duration timeout() const;               // `ClientOptions::timeout`
   std::vector<Endpoint> masters() const;  // Returns the known masters.
   std::optional<Endpoint> socket() const;
   const std::string& token() const;
+  // The scope of `Client::with_project`: "shop", "default", or empty for all projects.
+  const std::string& project() const;
+  bool shows(std::string_view name) const;  // True if lists include this qualified name.
   // Fails if `what` would pass a network in plain text.
   Result<void> check_privacy(const std::string& what) const;
   runtime::Host& host() const;  // For the time and random seeds. It delivers on the node thread.

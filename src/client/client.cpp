@@ -24,9 +24,12 @@ struct Client::Impl {
   explicit Impl(std::shared_ptr<calls::Connection> opened) : connection(std::move(opened)) {}
   Impl(const Impl&) = delete;
   Impl& operator=(const Impl&) = delete;
-  ~Impl() { connection->close(); }
+  ~Impl() {
+    if (is_owner) connection->close();
+  }
 
   std::shared_ptr<calls::Connection> connection;
+  bool is_owner = true;
 };
 
 Client::Client(std::shared_ptr<Impl> impl)
@@ -66,12 +69,27 @@ Client Client::with_token(std::string token) const {
   return copy;
 }
 
+Client Client::with_project(std::string project) const {
+  Client copy = *this;
+  copy.project_ = std::move(project);
+  return copy;
+}
+
 Client ClientAccess::make(std::shared_ptr<calls::Connection> connection) {
   return Client(std::make_shared<Client::Impl>(std::move(connection)));
 }
 
+Client ClientAccess::borrow(const Client& client, std::stop_token stop) {
+  Client copy = client;
+  copy.impl_ = std::make_shared<Client::Impl>(client.impl_->connection);
+  copy.impl_->is_owner = false;
+  copy.options_.timeout = {};
+  copy.options_.cancel = std::move(stop);
+  return copy;
+}
+
 calls::Call ClientAccess::call_of(const Client& client) {
-  return {client.impl_->connection, client.options_, client.token_};
+  return {client.impl_->connection, client.options_, client.token_, client.project_};
 }
 
 runtime::Host& ClientAccess::host_of(const Client& client) {

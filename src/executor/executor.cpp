@@ -161,7 +161,7 @@ Result<std::unique_ptr<TaskExecutor>> TaskExecutor::start(Runtime& runtime,
   if (!options.framework) options.framework = FrameworkId(variable("CLUSTER_FRAMEWORK"));
   if (!options.executor) options.executor = TaskId(variable("CLUSTER_TASK"));
   if (options.sandbox.empty() || !rules::is_id(options.framework.value()) ||
-      !rules::is_id(options.executor.value())) {
+      !rules::is_scoped_id(options.executor.value())) {
     return Error{Errc::invalid_argument,
                  "CLUSTER_SANDBOX, CLUSTER_FRAMEWORK and CLUSTER_TASK do not name an executor; let "
                  "a framework launch this program as a task with is_executor"};
@@ -185,7 +185,7 @@ TaskExecutor::~TaskExecutor() {
 }
 
 Result<void> TaskExecutor::update(TaskStatus status) {
-  std::string problem = rules::problem_of_id("the task's id", status.task.value());
+  std::string problem = rules::problem_of_scoped_id("the task's id", status.task.value());
   if (status.state == TaskState::staging) problem = "a task of an executor is never staging";
   if (status.data.size() > data_max) {
     problem = "the data of a status has at most " + std::to_string(data_max) + " bytes, not " +

@@ -13,6 +13,7 @@
 #include "base/task/task_settings_json.hpp"
 #include "base/text/json_text.hpp"
 #include "base/text/lower_case.hpp"
+#include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 #include "jobfile/batch_settings.hpp"
 #include "jobfile/job_defaults.hpp"
@@ -20,6 +21,7 @@
 #include "jobfile/json_job.hpp"
 #include "jobfile/toml_reader.hpp"
 #include "jobfile/volume_targets.hpp"
+#include "model/project.hpp"
 #include "schedules/times.hpp"
 
 namespace cluster::jobfile {
@@ -27,7 +29,7 @@ namespace {
 
 const std::vector<std::string>& job_keys() {
   static const auto all = [] {
-    std::vector<std::string> keys{"name", "kind", "stage", "parameters"};
+    std::vector<std::string> keys{"name", "kind", "stage", "parameters", "project"};
     keys.insert(keys.end(), service_setting_names().begin(), service_setting_names().end());
     keys.insert(keys.end(), schedule_setting_names().begin(), schedule_setting_names().end());
     keys.insert(keys.end(), job_setting_names().begin(), job_setting_names().end());
@@ -92,6 +94,10 @@ class JobReader : public TomlReader {
     JobFile file;
     JobSpec& job = file.job;
     job.name = text(root, "name");
+    job.project = text(root, "project");
+    if (root.contains("project") && !is_project_name(job.project))
+      refuse(*root.get("project"), problem_of_project_name(job.project));
+    is_in_project_ = !job.project.empty() && job.project != default_project;
     const std::string kind = text(root, "kind", "batch");
     const std::string known_kind = lower_case(without_spaces(kind));
     if (known_kind == "service") {
@@ -117,6 +123,11 @@ class JobReader : public TomlReader {
       keys.insert(keys.end(), job_keys().begin(), job_keys().end());
       allow(root, keys, "");
       job.stages.push_back(stage(root, "main"));
+    }
+    for (std::size_t i = 0; i < stages_.size(); ++i) {
+      if ((*stages_[i].table)["network"]["mode"] &&
+          job.stages[i].settings.network.mode == NetworkMode::host)
+        file.host_network_stages.push_back(stages_[i].name);
     }
     file.service = service(root, job.kind);
     file.schedule = schedule(root, job);
@@ -271,6 +282,9 @@ class JobReader : public TomlReader {
     StageSpec stage;
     if (name.empty()) {
       allow(table, stage_keys(), "");
+      if (table.contains("project"))
+        refuse(*table.get("project"),
+               "project is for the whole job; write it before the first [[stage]]");
       name = text(table, "name");
       if (name.empty()) refuse(table, "the stage has no name; write name = \"...\"");
     }
@@ -437,12 +451,17 @@ class JobReader : public TomlReader {
     for (const std::string& name : setting_names()) {
       const toml::node* node = table.get(name);
       if (node == nullptr && root_ != nullptr && is_common(name)) node = root_->get(name);
-      if (node != nullptr) object[name] = json_of_toml(*node);
+      if (node != nullptr && name != "project") object[name] = json_of_toml(*node);
     }
     if (object.empty()) return {};
     ReadSettings read = read_settings(printed(object));
     const auto network = object.find("network");
-    if (network == object.end() || !network->contains("mode")) choose_network(read.settings);
+    if (network == object.end() || !network->contains("mode")) {
+      choose_network(read.settings);
+      // In other modes, the checks below would demand ports.
+      if (is_in_project_ && !read.settings.allow_from.empty())
+        read.settings.network.mode = NetworkMode::cluster;
+    }
     for (const std::string& warning : resolve_volume_targets(read.settings)) {
       warnings_.push_back(error_at(table.get("volumes")->source().begin, warning).context);
     }
@@ -522,6 +541,7 @@ class JobReader : public TomlReader {
   }
 
   const JobUse use_;
+  bool is_in_project_ = false;
   const toml::table* root_ = nullptr;             // Set if the job has [[stage]].
   std::map<std::string, std::string> variables_;  // Every task gets them: one for each parameter.
   std::vector<std::string> warnings_;

@@ -25,6 +25,7 @@ struct JobFile {
   // As the file has them; the deadline of `job` is a point in time unless it has a schedule.
   std::string deadline{};
   std::string time_zone{};
+  std::vector<std::string> host_network_stages{};  // See `JobSpec`.
 };
 
 enum class JobUse : std::uint8_t {

@@ -6,11 +6,13 @@
 
 #include "base/bytes/sha256.hpp"
 #include "base/random.hpp"
+#include "cluster/project_names.hpp"
 
 namespace cluster::jobfile {
 namespace {
 
-std::string id_prefix(std::string_view name) {
+std::string id_prefix(std::string_view name, std::string_view project) {
+  if (!project.empty()) name = unqualified_name(name);
   std::string id;
   for (char c : name.substr(0, 100)) {
     bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
@@ -21,17 +23,17 @@ std::string id_prefix(std::string_view name) {
     }
   }
   while (id.ends_with('-')) id.pop_back();
-  return id.empty() ? "job" : id;
+  return qualified_name(project, id.empty() ? "job" : id);
 }
 
 }  // namespace
 
-JobId new_job_id(std::string_view name) {
-  return JobId(fmt::format("{}-{:08x}", id_prefix(name), system_random() >> 32));
+JobId new_job_id(std::string_view name, std::string_view project) {
+  return JobId(fmt::format("{}-{:08x}", id_prefix(name, project), system_random() >> 32));
 }
 
-JobId derived_job_id(std::string_view name, std::string_view seed) {
-  return JobId(fmt::format("{}-{:.16}", id_prefix(name), sha256_hex(seed)));
+JobId derived_job_id(std::string_view name, std::string_view seed, std::string_view project) {
+  return JobId(fmt::format("{}-{:.16}", id_prefix(name, project), sha256_hex(seed)));
 }
 
 }  // namespace cluster::jobfile

@@ -56,6 +56,7 @@ Result<JobSpec> JobSpec::parse(std::string_view text, const JobFileOptions& opti
   spec.schedule = std::move(file->schedule);
   spec.schedule.time_zone = std::move(file->time_zone);
   spec.warnings = std::move(file->warnings);
+  spec.host_network_stages = std::move(file->host_network_stages);
   return spec;
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/task/usual_resources.hpp"
 #include "base/text/json_text.hpp"
+#include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::jobfile {
@@ -110,7 +111,7 @@ void add_command(const Command& command, Table& to) {
   if (!command.shell.empty()) to["shell"] = command.shell;
 }
 
-Table stage_table(const StageSpec& stage, bool is_alone) {
+Table stage_table(const JobSpec& job, const StageSpec& stage, bool is_alone) {
   static const StageSpec usual;
   Table table = new_table();
   if (!is_alone) table["name"] = stage.name;
@@ -138,7 +139,11 @@ Table stage_table(const StageSpec& stage, bool is_alone) {
   if (!stage.command.environment.empty()) table["env"] = stage.command.environment;
   add_fields(to_json(stage.settings), table);
   // Without a mode, named ports would mean a network of its own.
-  if (table.contains("network") && !table["network"].contains("mode")) {
+  const bool is_default = job.project.empty() || job.project == default_project;
+  const bool is_listed =
+      std::ranges::count(job.host_network_stages, stage.name.empty() ? "main" : stage.name) > 0;
+  if (stage.settings.network.mode == NetworkMode::host &&
+      (is_listed || (is_default && table.contains("network")))) {
     table["network"]["mode"] = "host";
   }
   return table;
@@ -146,24 +151,36 @@ Table stage_table(const StageSpec& stage, bool is_alone) {
 
 }  // namespace
 
-std::string job_toml(const JobSpec& job, const ServiceSettings& settings,
-                     const ScheduleSettings& schedule) {
+Table job_table(const JobSpec& job, const ServiceSettings& settings,
+                const ScheduleSettings& schedule) {
   Table table = new_table();
   if (!job.name.empty()) table["name"] = job.name;
+  if (!job.project.empty()) table["project"] = job.project;
   if (job.kind == JobKind::service) table["kind"] = "service";
   add_fields(to_json(schedule), table);
   add_fields(to_json(job.settings), table);
   const bool is_alone = job.stages.size() == 1;
   if (is_alone) {
-    add_fields(stage_table(job.stages.front(), true), table);
+    add_fields(stage_table(job, job.stages.front(), true), table);
   } else {
     Table stages = Table::array();
-    for (const StageSpec& stage : job.stages) stages.push_back(stage_table(stage, false));
+    for (const StageSpec& stage : job.stages) stages.push_back(stage_table(job, stage, false));
     table["stage"] = std::move(stages);
   }
   if (job.kind == JobKind::service) add_fields(to_json(settings), table);
+  if (table.contains("expose") && table.contains("more_routes")) {
+    Table routes = std::move(table["more_routes"]);
+    table.erase("more_routes");
+    routes.insert(routes.begin(), table["expose"]);
+    table["expose"] = std::move(routes);
+  }
+  return table;
+}
+
+std::string job_toml(const JobSpec& job, const ServiceSettings& settings,
+                     const ScheduleSettings& schedule) {
   std::string out;
-  write_table(table, "", out);
+  write_table(job_table(job, settings, schedule), "", out);
   return out;
 }
 

@@ -2,11 +2,13 @@
 
 #include <utility>
 
+#include "model/project_scope.hpp"
+
 namespace cluster::jobs {
 namespace {
 
 std::set<std::string> names_of(const JobSpec& job) {
-  std::set<std::string> names{job.id.value(), job.name, job.service};
+  std::set<std::string> names{job.id.value(), lookup_name_of(job), job.service};
   names.erase("");
   return names;
 }
@@ -14,7 +16,8 @@ std::set<std::string> names_of(const JobSpec& job) {
 }  // namespace
 
 bool is_called(const JobSpec& job, const std::string& name) {
-  return !name.empty() && (job.id.value() == name || job.name == name || job.service == name);
+  return !name.empty() &&
+         (job.id.value() == name || lookup_name_of(job) == name || job.service == name);
 }
 
 void JobNames::add(const JobQueueKey& job, const JobSpec& spec) {

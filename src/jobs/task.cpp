@@ -8,6 +8,7 @@
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_needs.hpp"
 #include "base/text/json_writer.hpp"
+#include "cluster/project_names.hpp"
 #include "model/service_volumes.hpp"
 #include "model/stage_results.hpp"
 #include "registry/state/format.hpp"
@@ -100,6 +101,7 @@ TaskSpec task_of(const JobSpec& job, const JobRef& ref) {
   }
   auto& environment = task.command.environment;
   environment["CLUSTER_JOB"] = job.id.value();
+  if (!stage.settings.project.empty()) environment["CLUSTER_PROJECT"] = stage.settings.project;
   environment["CLUSTER_STAGE"] = stage.name;
   environment["CLUSTER_TASK"] = task.id.value();
   environment["CLUSTER_INDEX"] = std::to_string(ref.index);
@@ -107,7 +109,7 @@ TaskSpec task_of(const JobSpec& job, const JobRef& ref) {
   environment["CLUSTER_ATTEMPT"] = std::to_string(ref.attempt);
   if (is_array(stage)) environment["CLUSTER_INPUT"] = input_of(stage, ref.index);
   if (!job.service.empty()) {
-    environment["CLUSTER_SERVICE"] = job.service;
+    environment["CLUSTER_SERVICE"] = unqualified_name(job.service);
     environment["CLUSTER_VERSION"] = std::to_string(job.version);
   }
   task.resources = stage.resources;
@@ -116,6 +118,8 @@ TaskSpec task_of(const JobSpec& job, const JobRef& ref) {
   if (stage.settings.ordered) name_volumes(task.settings, job.service, ref.index);
   task.labels = {{"job", job.id.value()}, {"stage", stage.name}};
   task.job = ref;
+  task.job_role = role_of(job);
+  if (task.job_role.empty()) task.job_role.push_back('*');
   return task;
 }
 

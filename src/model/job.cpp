@@ -14,6 +14,7 @@
 #include "base/task/task_settings_json.hpp"
 #include "base/task/task_template.hpp"
 #include "base/text/iso_time.hpp"
+#include "cluster/project_names.hpp"
 #include "model/failure_hook.hpp"
 #include "model/stage_results.hpp"
 
@@ -160,7 +161,7 @@ std::string problem_of_ordered_stage(const JobSpec& job, const StageSpec& stage)
 std::string problem_of_restarts(const JobSpec& job, const StageSpec& stage) {
   const std::vector<ConfigTemplate>& templates = stage.settings.templates;
   for (std::size_t i = 0; i < templates.size(); ++i) {
-    const std::string problem = problem_of_own_restarts(templates[i], job.name);
+    const std::string problem = problem_of_own_restarts(templates[i], unqualified_name(job.name));
     if (!problem.empty()) return "templates[" + std::to_string(i) + "]." + problem;
   }
   return {};
@@ -259,6 +260,7 @@ std::string input_of(const StageSpec& stage, std::uint32_t index) {
 TaskSettings without_job_settings(const TaskSettings& all) {
   TaskSettings settings = SettingsWithoutInputs(all);
   settings.placement.clear();
+  settings.colocate.clear();
   settings.stop_delay = {};
   settings.role.clear();
   settings.task_class = {};
@@ -278,12 +280,16 @@ TaskSettings without_job_settings(const TaskSettings& all) {
 }
 
 std::uint32_t format_for(const JobSpec& job) {
+  for (const std::string& other : job.settings.after_jobs) {
+    if (!project_of_name(other).empty()) return 10;
+  }
   if (const auto time = parse_iso_time(job.settings.deadline)) {
     const bool is_utc = !time->offset || job.settings.deadline.ends_with('Z');
     if (!time->is_plain || !time->has_time || !is_utc) return 10;
   }
   for (const StageSpec& stage : job.stages) {
-    if (stage.settings.when == StageCondition::none_failed || !stage.settings.uploads.empty())
+    if (stage.settings.when == StageCondition::none_failed || !stage.settings.uploads.empty() ||
+        !stage.settings.colocate.empty())
       return 10;
   }
   if (job.settings != JobSettings{} || job.stages.size() > stages_max_before_9) return 9;
@@ -317,7 +323,7 @@ const FrameworkId& jobs_framework() {
 }
 
 std::string problem_of(const JobSpec& job) {
-  constexpr std::uint32_t newest_rules = 9;
+  constexpr std::uint32_t newest_rules = 10;
   if (auto problem = problem_of_applied(job, newest_rules); !problem.empty()) return problem;
   if (auto problem = problem_of(job.settings); !problem.empty()) return problem;
   if (job.kind != JobKind::batch && job.settings != JobSettings{}) {
@@ -330,6 +336,10 @@ std::string problem_of(const JobSpec& job) {
     std::string problem = problem_of(stage.settings);
     if (problem.empty() && job.kind != JobKind::service && !stage.settings.allow_from.empty()) {
       problem = "allow_from is only for kind = \"service\"";
+    }
+    if (problem.empty() && job.kind != JobKind::service &&
+        !(stage.settings.network.publish.empty() && stage.settings.network.aliases.empty())) {
+      problem = "network.publish and network.aliases are only for kind = \"service\"";
     }
     if (problem.empty()) problem = problem_of_check_ports(stage.settings, stage.resources);
     if (problem.empty()) problem = problem_of_volume_sizes(stage.settings, stage.resources);
@@ -344,7 +354,8 @@ std::string problem_of(const JobSpec& job) {
 }
 
 std::string problem_of_applied(const JobSpec& job, std::uint32_t format) {
-  if (auto problem = rules::problem_of_id("the job's id", job.id.value()); !problem.empty()) {
+  const auto id_rule = format >= 10 ? rules::problem_of_scoped_id : rules::problem_of_id;
+  if (auto problem = id_rule("the job's id", job.id.value()); !problem.empty()) {
     return problem;
   }
   if (auto problem = rules::problem_of_text("the job's name", job.name); !problem.empty()) {

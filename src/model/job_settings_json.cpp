@@ -16,7 +16,7 @@ constexpr Duration job_time_limit = std::chrono::hours(24 * 365);
 std::optional<JobDependency> parse_job_dependency(std::string_view text) {
   const std::size_t colon = text.find(':');
   JobDependency dependency{.job = JobId(std::string(text.substr(0, colon)))};
-  if (!rules::is_id(dependency.job.value())) return std::nullopt;
+  if (!rules::is_scoped_id(dependency.job.value())) return std::nullopt;
   if (colon == text.npos) return dependency;
   const auto& words = Words<StageCondition>::all;
   const auto word = std::ranges::find(words, text.substr(colon + 1));

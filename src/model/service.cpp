@@ -8,6 +8,7 @@
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/text/duration_form.hpp"
+#include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 #include "model/cron.hpp"
 #include "model/service_volumes.hpp"
@@ -139,6 +140,12 @@ std::uint32_t hidden_version(const ServiceRecord& service) {
   return is_hidden ? deployment.to : 0;
 }
 
+std::uint32_t intended_version(const ServiceRecord& service) {
+  if (!service.deployment) return service.current;
+  if (service.deployment->state == DeploymentState::rolling_back) return service.deployment->from;
+  return is_deploying(service) || service.current == 0 ? service.deployment->to : service.current;
+}
+
 const ServiceVersion* find_version(const ServiceRecord& service, std::uint32_t number) {
   const auto found = std::ranges::find(service.versions, number, &ServiceVersion::number);
   return found == service.versions.end() ? nullptr : &*found;
@@ -148,12 +155,10 @@ std::string problem_of(const ServiceSettings& settings) {
   if (auto problem = problem_of_deployment(settings.deployment); !problem.empty()) return problem;
   if (auto problem = problem_of_scaling(settings.scaling); !problem.empty()) return problem;
   for (const std::string& name : settings.depends_on) {
-    auto problem = rules::problem_of_id("depends_on", name);
+    auto problem = rules::problem_of_scoped_id("depends_on", name);
     if (!problem.empty()) return problem;
   }
-  if (settings.expose) {
-    if (auto problem = problem_of(*settings.expose); !problem.empty()) return problem;
-  }
+  if (auto problem = problem_of_routes(settings); !problem.empty()) return problem;
   if (settings.volume_lost != waits_for_volumes && !parse_duration(settings.volume_lost)) {
     return "volume_lost is " + rules::quoted_setting(settings.volume_lost) +
            "; write \"wait\", or " + std::string(duration_form);
@@ -194,8 +199,8 @@ std::string problem_of_ordered(const ServiceSettings& settings, const StageSpec&
     }
     // The name on agents has those of the service and the instance too.
     constexpr std::size_t length_max = 50;
-    const bool is_right =
-        volume.source.find('.') == volume.source.npos && volume.source.size() <= length_max;
+    const bool is_right = volume.source.find('.') == volume.source.npos &&
+                          unqualified_name(volume.source).size() <= length_max;
     if (!is_lone(volume) || is_right) continue;
     return "volumes has " + rules::quoted_setting(volume.source) +
            "; a volume of an ordered service has a name of up to 50 letters, digits, '_' and '-'";

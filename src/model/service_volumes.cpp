@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "cluster/project_names.hpp"
+
 namespace cluster {
 namespace {
 
@@ -21,7 +23,7 @@ std::vector<std::string> lone_sources(const TaskSettings& settings) {
 
 std::string own_name(const std::string& service, std::uint32_t instance,
                      const std::string& volume) {
-  return service + "." + std::to_string(instance) + "." + volume;
+  return service + "." + std::to_string(instance) + "." + std::string(unqualified_name(volume));
 }
 
 // Returns the place of a volume in the ordered list.

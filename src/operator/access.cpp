@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "operator/changes/instance_waits.hpp"
+#include "operator/project_admission.hpp"
 #include "operator/queries/queries.hpp"
 #include "operator/requests/request_kinds.hpp"
 #include "wire/admin_messages.hpp"
@@ -77,7 +78,10 @@ struct Table {
 
 RequestNeeds needs_of(const Request& request, const ClusterState& state) {
   const RequestKind* kind = find_request_kind(request.body);
-  return kind != nullptr ? kind->needs({request, state}) : request.body.visit(Table{request});
+  RequestNeeds all =
+      kind != nullptr ? kind->needs({request, state}) : request.body.visit(Table{request});
+  add_project_needs(all, state);
+  return all;
 }
 
 Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& state) {
@@ -88,6 +92,7 @@ Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& 
     request.who = caller->name + " (token " + request.token + ")";
   }
   request.caller = *std::move(caller);
+  assign_project_roles(request, state);
   const registry::AccessControl access(state);
   if (request.caller.is_trusted || !access.is_enforced()) return {};
 

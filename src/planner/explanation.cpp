@@ -9,6 +9,7 @@
 #include "cluster/text.hpp"
 #include "jobs/homes.hpp"
 #include "model/importance.hpp"
+#include "model/project_scope.hpp"
 #include "model/task_ends.hpp"
 #include "planner/remedies.hpp"
 #include "registry/state/access_objects.hpp"
@@ -103,7 +104,7 @@ class Explainer {
       if (!may_view(id.value())) continue;
       if (id.value() == name) return &job;
       const bool is_later = found == nullptr || found->submitted_at < job.submitted_at;
-      if (job.spec.name == name && is_later) found = &job;
+      if (lookup_name_of(job.spec) == name && is_later) found = &job;
     }
     return found;
   }

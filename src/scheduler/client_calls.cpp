@@ -25,7 +25,7 @@ TaskStatus unsent(const TaskId& task, TaskState state, WallTime at, std::string 
 // No message may contain an invalid id: it would end this session, and every later one that asked
 // for the task again.
 std::string problem_of(const TaskId& task) {
-  return rules::problem_of_id("the task's id", task.value());
+  return rules::problem_of_scoped_id("the task's id", task.value());
 }
 
 }  // namespace
@@ -132,7 +132,7 @@ void ClientCore::remember_end(const TaskId& task) {
 }
 
 void ClientCore::acknowledge(const AcknowledgeCall& call, ClientEffects& effects) {
-  if (call.sequence == 0 || !rules::is_id(call.task.value())) return;
+  if (call.sequence == 0 || !rules::is_scoped_id(call.task.value())) return;
   const auto reported = reported_.find(call.task);
   if (reported != reported_.end()) {
     reported->second.acknowledged = std::max(reported->second.acknowledged, call.sequence);
@@ -192,7 +192,7 @@ void ClientCore::accept(WallTime wall, const AcceptCall& call, ClientEffects& ef
   wire::Accept message{.offers = valid, .tasks = {}, .refuse = call.refuse};
   std::size_t size = message_overhead + valid.size() * sizeof(OfferId);
   for (const TaskSpec& task : call.tasks) {
-    if (!rules::is_id(task.id.value())) continue;
+    if (!rules::is_scoped_id(task.id.value())) continue;
     message.tasks.push_back(wire::encode(task));
     size += message.tasks.back().size() + sizeof(std::uint64_t) * 2;
   }

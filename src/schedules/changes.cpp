@@ -59,7 +59,7 @@ std::string problem_of_schedule(const wire::DeployRequest& request) {
   if (job.kind != JobKind::batch) {
     return "a schedule runs batches; remove kind = \"service\" or the schedule";
   }
-  if (std::string problem = rules::problem_of_id("the schedule's name", job.name);
+  if (std::string problem = rules::problem_of_scoped_id("the schedule's name", job.name);
       !problem.empty()) {
     return problem;
   }

@@ -138,7 +138,7 @@ Result<Times::Others> Times::parse_others(std::string_view names) {
   while (true) {
     const std::size_t end = std::min(names.find(','), names.size());
     const std::string name(without_outer_spaces(names.substr(0, end)));
-    if (!rules::is_id(name)) {
+    if (!rules::is_scoped_id(name)) {
       return wrong_times("\"" + name.substr(0, 60) +
                          "\" is no name of a schedule; write \"after\" and such names, as in "
                          "\"after extract, load\"");

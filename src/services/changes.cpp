@@ -7,7 +7,9 @@
 
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_template.hpp"
+#include "cluster/project_names.hpp"
 #include "model/service_volumes.hpp"
+#include "services/route_claims.hpp"
 #include "services/version_images.hpp"
 #include "services/volume_growth.hpp"
 
@@ -173,7 +175,7 @@ Names causes_of_restarts(const TaskSettings& tasks) {
     for (const TemplatePart& part : parsed->parts()) {
       if (part.kind == TemplatePart::Kind::text) continue;
       const std::string_view name = service_of_ready_list(part.text);
-      if (!name.empty()) names.emplace_back(name);
+      if (!name.empty()) names.push_back(qualified_name(tasks.project, name));
     }
   }
   return names;
@@ -204,7 +206,7 @@ std::string problem_of_request(const ClusterState& state, const wire::DeployRequ
   if (job.kind != JobKind::service) {
     return "only services are deployed; submit this batch with `cluster submit`";
   }
-  if (std::string problem = rules::problem_of_id("the service's name", job.name);
+  if (std::string problem = rules::problem_of_scoped_id("the service's name", job.name);
       !problem.empty()) {
     return problem;
   }
@@ -393,8 +395,9 @@ Result<ChangedService> deploy(const ClusterState& state, const ServiceRecord* kn
   auto images = images_to_deploy(state, request, version, is_unchanged);
   if (!images) return std::move(images).error();
   if (!is_unchanged || images->pins != version->images) {
-    return add_version(state, std::move(service), job, request.settings, instances, origin,
-                       *std::move(images));
+    auto added = add_version(state, std::move(service), job, request.settings, instances, origin,
+                             *std::move(images));
+    return claim_routes(state, known, std::move(added), origin.at);
   }
   // Only how the service is run has changed, so its tasks go on.
   ServiceVersion& kept = *std::ranges::find(service.versions, target, &ServiceVersion::number);
@@ -405,7 +408,8 @@ Result<ChangedService> deploy(const ClusterState& state, const ServiceRecord* kn
   }
   scale(service, instances, "deployed by " + origin.by, origin.at);
   const bool is_same = service == *known;
-  return ChangedService{.record = std::move(service), .jobs = {}, .is_same = is_same};
+  ChangedService changed{.record = std::move(service), .jobs = {}, .is_same = is_same};
+  return claim_routes(state, known, std::move(changed), origin.at);
 }
 
 Result<ChangedService> change(const ClusterState& state, const ServiceRecord& known,
@@ -489,7 +493,9 @@ Result<ChangedService> change(const ClusterState& state, const ServiceRecord& kn
   }
   if (!done) return std::move(done).error();
   const bool is_same = service == known;
-  return ChangedService{.record = std::move(service), .jobs = {}, .is_same = is_same};
+  ChangedService changed{.record = std::move(service), .jobs = {}, .is_same = is_same};
+  if (request.action != Action::rollback) return changed;
+  return claim_routes(state, &known, std::move(changed), origin.at);
 }
 
 SetInstances scale_job(const JobRecord& job, std::uint32_t instances, WallTime at) {

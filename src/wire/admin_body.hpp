@@ -74,8 +74,9 @@ struct AdminMessage {
   std::optional<Endpoint> at = std::nullopt;
   std::string token{};  // See `Caller::token`.
   std::optional<ChangeGuard> guard = std::nullopt;
-  AgentId at_agent{};  // If set, `at` is its endpoint, and the node may use the relay.
-  CLUSTER_FIELDS(id, body, at, token, guard, at_agent | may_be_empty)
+  AgentId at_agent{};           // If set, `at` is its endpoint, and the node may use the relay.
+  bool knows_projects = false;  // The sender can decode qualified ids (without_projects.hpp).
+  CLUSTER_FIELDS(id, body, at, token, guard, at_agent | may_be_empty, knows_projects)
   friend bool operator==(const AdminMessage&, const AdminMessage&) = default;
 };
 

@@ -4,13 +4,17 @@
 
 #include "wire/access_messages.hpp"
 #include "wire/admin_body.hpp"
+#include "wire/agent_history_messages.hpp"
 #include "wire/backup_messages.hpp"
+#include "wire/event_messages.hpp"
 #include "wire/exec_messages.hpp"
 #include "wire/file_messages.hpp"
 #include "wire/identity_messages.hpp"
+#include "wire/image_messages.hpp"
 #include "wire/input_messages.hpp"
 #include "wire/member_messages.hpp"
 #include "wire/monitor_messages.hpp"
+#include "wire/project_messages.hpp"
 #include "wire/resource_messages.hpp"
 #include "wire/schedule_messages.hpp"
 #include "wire/service_messages.hpp"
@@ -20,15 +24,17 @@
 namespace cluster::wire {
 
 // Agents answer these; masters answer the others.
-using AgentRequests =
-    JoinedTypes<ExecRequests, FileRequests, MonitorRequests, VolumeRequests>::List;
+using AgentRequests = JoinedTypes<ExecRequests, FileRequests, MonitorRequests, VolumeRequests,
+                                  AgentHistoryRequests, ImageRequests>::List;
 using MasterRequests =
     JoinedTypes<TaskRequests, ResourceRequests, AccessRequests, MemberRequests, ServiceRequests,
-                ScheduleRequests, InputRequests, IdentityRequests, BackupRequests>::List;
+                ScheduleRequests, InputRequests, IdentityRequests, BackupRequests, ProjectRequests,
+                ImageQueries, EventRequests>::List;
 using AdminAnswers =
     JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers, MemberAnswers,
                 ExecAnswers, FileAnswers, MonitorAnswers, VolumeAnswers, ServiceAnswers,
-                ScheduleAnswers, IdentityAnswers, BackupAnswers>::List;
+                ScheduleAnswers, IdentityAnswers, BackupAnswers, ProjectAnswers,
+                AgentHistoryAnswers, ImageAnswers, EventAnswers>::List;
 
 using AdminBodies = JoinedTypes<AdminAnswers, MasterRequests, AgentRequests>::List;
 

@@ -119,7 +119,7 @@ T read_id(Decoding& decoding, capnp::Text::Reader text, std::string_view what) {
   const std::string_view id(text.begin(), text.size());
   T* place = decoding.known ? decoding.known->place_of<T>(id) : nullptr;
   if (place && !id.empty() && place->value() == id) return *place;
-  if (!rules::is_id(id)) {
+  if (!rules::is_id_of(what, id)) {
     decoding.fail(rules::problem_of_id("the id of the " + std::string(what), id));
     return {};
   }

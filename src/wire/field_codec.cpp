@@ -477,7 +477,7 @@ void FieldCodec::Plan::read_text(Decoding& decoding, capnp::Text::Reader in, con
     if (decoding.known && slot.read_known) {
       return slot.read_known(decoding, in, shape.subject, value);
     }
-    if (!rules::is_id(text)) {
+    if (!rules::is_id_of(shape.subject, text)) {
       return decoding.fail(
           rules::problem_of_id("the id of the " + std::string(shape.subject), text));
     }

@@ -1,6 +1,8 @@
 #include "base/field_json.hpp"
 #include "base/text/json_text.hpp"
 #include "model/service.hpp"
+#include "wire/event_messages.hpp"
+#include "wire/project_messages.hpp"
 #include "wire/resource_messages.hpp"
 #include "wire/schedule_messages.hpp"
 #include "wire/service_messages.hpp"
@@ -34,14 +36,22 @@ CLUSTER_JSON_MESSAGE(ServiceRows);
 CLUSTER_JSON_MESSAGE(GetInstances);
 CLUSTER_JSON_MESSAGE(InstanceRow);
 CLUSTER_JSON_MESSAGE(InstanceRows);
+CLUSTER_JSON_MESSAGE(NetworkRow);
 CLUSTER_JSON_MESSAGE(ExposedService);
 CLUSTER_JSON_MESSAGE(GetExplanation);
 CLUSTER_JSON_MESSAGE(Explanation);
 CLUSTER_JSON_MESSAGE(Deployed);
 CLUSTER_JSON_MESSAGE(PlanAnswer);
+CLUSTER_JSON_MESSAGE(GetEventHistory);
+CLUSTER_JSON_MESSAGE(EventHistory);
+CLUSTER_JSON_MESSAGE(GetVersionDiff);
+CLUSTER_JSON_MESSAGE(VersionDiff);
 CLUSTER_JSON_MESSAGE(GetSchedules);
 CLUSTER_JSON_MESSAGE(ChangeScheduleRequest);
 CLUSTER_JSON_MESSAGE(ScheduleRows);
+CLUSTER_JSON_MESSAGE(GetProjects);
+CLUSTER_JSON_MESSAGE(ChangeProjectRequest);
+CLUSTER_JSON_MESSAGE(ProjectRows);
 CLUSTER_JSON_MESSAGE(GetBookings);
 CLUSTER_JSON_MESSAGE(ChangeBookingRequest);
 CLUSTER_JSON_MESSAGE(BookingRows);

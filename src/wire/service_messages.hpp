@@ -10,13 +10,16 @@
 #include <string_view>
 #include <vector>
 
+#include "base/task/task_settings_fields.hpp"
 #include "cluster/client/plans.hpp"
 #include "cluster/fields.hpp"
+#include "cluster/project_names.hpp"
 #include "cluster/result.hpp"
 #include "model/schedule.hpp"
 #include "model/service.hpp"
 #include "model/service_volumes.hpp"
 #include "wire/admin_body.hpp"
+#include "wire/network_rows.hpp"
 #include "wire/task_standing.hpp"
 
 namespace cluster::wire {
@@ -102,7 +105,8 @@ struct ServiceRow {
   std::uint64_t revision = 0;
   std::vector<VersionCount> counts{};  // Only versions with instances are in it.
   TaskStanding standing{};             // That of the version that serves.
-  CLUSTER_FIELDS(record | named("service"), revision, counts, standing)
+  std::uint64_t restarts = 0;
+  CLUSTER_FIELDS(record | named("service"), revision, counts, standing, restarts)
   friend bool operator==(const ServiceRow&, const ServiceRow&) = default;
 };
 struct ServiceRows {
@@ -122,7 +126,8 @@ struct GetInstances {
   bool exposed = false;    // Only services that people outside the cluster reach.
   // With `addressed`: the response may have only what has changed since the cursor.
   bool changes = false;
-  CLUSTER_FIELDS(service, cursor, wait, addressed, exposed, changes)
+  bool routes = false;  // With `exposed`: all routes with their `targets`, and no rows.
+  CLUSTER_FIELDS(service, cursor, wait, addressed, exposed, changes, routes)
   friend bool operator==(const GetInstances&, const GetInstances&) = default;
 };
 struct InstancePort {
@@ -157,23 +162,44 @@ struct InstanceRow {
   // Only these may connect, from these machines. Only the first row of each job has the machines.
   std::vector<std::string> allow_from{};
   std::vector<std::string> client_machines{};
+  // Set in every response if the instance has an address of its own. Then `address` and `ports` are
+  // the instance's own, and this is the address of its machine.
+  std::string machine{};
+  // Only for `changes`, from the job's network settings. There a service with the network mode
+  // "cluster" and no running instance has one row without a `task`, so that its names exist.
+  std::vector<ServiceAlias> aliases{};
+  std::vector<PublishedPort> publish{};
+  bool routes_unready = false;
   CLUSTER_FIELDS(service, version, job, task, agent, hostname, address, ports,
                  is_ready | named("ready"), index, group, network, is_near | named("near"), rack,
-                 zone, allow_from, client_machines)
+                 zone, allow_from, client_machines, machine, aliases, publish, routes_unready)
 
   // Returns "kafka-0.kafka" for number 0 of the ordered service kafka; empty: it has no such name.
   std::string own_name() const {
-    return index ? service + "-" + std::to_string(*index) + "." + service : std::string();
+    return index ? service + "-" + std::to_string(*index) + "." +
+                       std::string(unqualified_name(service))
+                 : std::string();
   }
   friend bool operator==(const InstanceRow&, const InstanceRow&) = default;
 };
 inline const std::string& group_of(const InstanceRow& row) {
   return row.group.empty() ? row.service : row.group;
 }
+struct RouteTarget {
+  std::string address{};
+  std::uint16_t port = 0;
+  CLUSTER_FIELDS(address, port)
+  friend bool operator==(const RouteTarget&, const RouteTarget&) = default;
+};
 struct ExposedService {
   std::string service{};
   ExposeSettings expose{};
-  CLUSTER_FIELDS(service, expose)
+  // The following are only in the response to a request for `routes`.
+  std::uint32_t index = 0;  // The position among the service's routes.
+  std::string owner{};
+  std::string problem{};  // Its host, path or port has another owner, so it must not be served.
+  std::vector<RouteTarget> targets{};  // The ready instances.
+  CLUSTER_FIELDS(service, expose, index, owner, problem, targets)
   friend bool operator==(const ExposedService&, const ExposedService&) = default;
 };
 struct InstanceRows {
@@ -184,7 +210,10 @@ struct InstanceRows {
   // True: `rows` are all instances of the groups in `changed`, and the others stay as they were.
   bool is_change = false;
   std::vector<std::string> changed{};
-  CLUSTER_FIELDS(cursor, rows, exposed, is_change, changed)
+  // Only for `changes`. With `is_change`, these are the rows that have changed.
+  std::vector<NetworkRow> network{};
+  std::string cluster{};  // Only for `changes`: tells clusters on one machine apart.
+  CLUSTER_FIELDS(cursor, rows, exposed, is_change, changed, network, cluster)
   friend bool operator==(const InstanceRows&, const InstanceRows&) = default;
 };
 

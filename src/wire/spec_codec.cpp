@@ -2,6 +2,7 @@
 
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_json.hpp"
+#include "cluster/project_names.hpp"
 #include "wire/common_codec.hpp"
 
 namespace cluster::wire {
@@ -130,6 +131,7 @@ void write(spec::TaskInfo::Builder out, const TaskSpec& value) {
   write_grace(out.initKillPolicy(), value.kill_grace);
   write(out.initLabels().initLabels(list_size(value.labels)), value.labels);
   if (value.job) write(out.initJob(), *value.job);
+  if (!value.job_role.empty()) out.setJobRole(to_text(value.job_role));
   if (!value.data.empty()) out.setData(to_data(value.data.view()));
 }
 
@@ -143,6 +145,7 @@ TaskSpec read(Decoding& decoding, spec::TaskInfo::Reader in) {
   task.kill_grace = read_grace(in.getKillPolicy());
   task.labels = read(decoding, in.getLabels().getLabels());
   if (in.hasJob()) task.job = read(decoding, in.getJob());
+  task.job_role = from_text(in.getJobRole());
   if (in.hasData()) task.data = from_data(in.getData());
   return task;
 }
@@ -194,7 +197,12 @@ Result<JobSpec> decode_job_spec(ByteView bytes) {
 }
 
 std::string problem_of(const TaskSpec& task) {
-  if (auto problem = rules::problem_of_id("the task's id", task.id.value()); !problem.empty()) {
+  const std::string& project = task.settings.project;
+  if (!project.empty() && (!task.job || project_of_name(task.id.value()) != project)) {
+    return "project is set, which only the tasks of that project's jobs can have";
+  }
+  const auto rule = project.empty() ? rules::problem_of_id : rules::problem_of_scoped_id;
+  if (auto problem = rule("the task's id", task.id.value()); !problem.empty()) {
     return problem;
   }
   if (auto problem = rules::problem_of_text("the task's name", task.name); !problem.empty()) {

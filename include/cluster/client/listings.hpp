@@ -13,6 +13,7 @@ namespace cluster {
 // Jobs, schedules and services.
 Listing list_of(const std::vector<JobInfo>&, WallTime now);  // The newest first.
 Listing list_of(const std::vector<JobFailure>&);
+Listing list_of(const std::vector<ProjectInfo>&);
 Listing list_of(const std::vector<ScheduleInfo>&, WallTime now);
 Listing list_of(const std::vector<ServiceInfo>&, WallTime now);
 Listing versions_of(const ServiceInfo&, WallTime now);
@@ -25,6 +26,12 @@ std::string to_json(const std::vector<InstanceInfo>&);
 std::string to_json(const Demand&);
 std::string to_json(const Explanation&);
 std::string to_json(const ChangePlan&);
+
+// Events and diffs.
+Listing list_of(const std::vector<RecordedEvent>&);
+Listing list_of(const std::vector<SpecChange>&);
+std::string changes_text(const std::vector<SpecChange>&);  // One line each: "  ~ mem: 64 -> 128".
+std::string to_json(const VersionDiff&);
 
 // Tasks and volumes.
 Listing list_of(const std::vector<TaskInfo>&, WallTime now);
@@ -46,5 +53,9 @@ Listing list_of(const std::vector<GrantRecord>&, WallTime now);
 Listing list_of(const std::vector<TokenInfo>&, WallTime now);
 Listing list_of(const std::vector<AuditEntry>&);
 std::string findings_text(const std::vector<Finding>&);  // As `cluster doctor` prints them.
+
+Listing list_of(const std::vector<VolumeBackupInfo>&, WallTime now);
+Listing list_of(const std::vector<IngressRouteInfo>&);
+std::string route_text(const IngressRouteInfo&);  // "shop.example.org/api", "/api" or "port 5432".
 
 }  // namespace cluster

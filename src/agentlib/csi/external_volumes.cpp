@@ -57,7 +57,7 @@ ExternalVolumes::ExternalVolumes(std::string agent_directory,
        !error && at != last; at.increment(error)) {
     const std::string name = at->path().filename().string();
     const std::string file = directory_of(name) + "/" + volume_record_file;
-    if (!rules::is_id(name) || ::access(file.c_str(), F_OK) != 0) continue;
+    if (!rules::is_scoped_id(name) || ::access(file.c_str(), F_OK) != 0) continue;
     const auto record = decode_volume_record(read_file(file, volume_record_size_max).value_or(""));
     volumes_[name] = {.record = record.value_or(VolumeRecord{.driver = "unknown"}),
                       .is_damaged = !record,
@@ -303,7 +303,7 @@ Result<void> ExternalVolumes::remove(const std::string& name) {
 
 Result<wire::VolumeProgress> ExternalVolumes::snapshot(const std::string& name,
                                                        const std::string& label, Duration wait) {
-  if (auto problem = rules::problem_of_id("the snapshot's name", label); !problem.empty()) {
+  if (auto problem = rules::problem_of_scoped_id("the snapshot's name", label); !problem.empty()) {
     return Error{Errc::invalid_argument, std::move(problem)};
   }
   const auto ask = [&]() -> Result<CsiSnapshot> {

@@ -26,7 +26,8 @@ std::vector<wire::VolumeRow> list_volumes(const std::string& directory, const Vo
        at.increment(error)) {
     const std::string name = at->path().filename().string();
     struct stat info {};
-    if (!rules::is_id(name) || ::stat(at->path().c_str(), &info) != 0 || !S_ISDIR(info.st_mode)) {
+    if (!rules::is_scoped_id(name) || ::stat(at->path().c_str(), &info) != 0 ||
+        !S_ISDIR(info.st_mode)) {
       continue;
     }
     const auto used = uses.find(name);
@@ -65,8 +66,8 @@ void add_identity(const std::string& directory, wire::VolumeRow& row) {
 }
 
 Result<void> remove_volume(const std::string& directory, const std::string& name) {
-  if (!rules::is_id(name)) {
-    return Error{Errc::invalid_argument, rules::problem_of_id("the volume's name", name)};
+  if (!rules::is_scoped_id(name)) {
+    return Error{Errc::invalid_argument, rules::problem_of_scoped_id("the volume's name", name)};
   }
   ::unlink(name_of_trust_mark(directory + "/" + name).c_str());
   // From now on, a new task with this name gets a new volume.

@@ -51,7 +51,7 @@ std::vector<std::string> remembered_volumes(const std::string& directory) {
   for (std::filesystem::directory_iterator at(marks_directory(directory), error), last;
        !error && at != last; at.increment(error)) {
     const std::string name = at->path().filename().string();
-    if (rules::is_id(name)) names.push_back(name);
+    if (rules::is_scoped_id(name)) names.push_back(name);
   }
   return names;
 }

@@ -22,7 +22,8 @@ std::optional<std::vector<wire::InstanceRow>> read_instances(const std::string& 
                                                              const std::string& service) {
   std::error_code error;
   if (!std::filesystem::is_directory(directory, error)) return std::nullopt;
-  const auto text = rules::is_id(service) ? read_file(directory + "/" + service) : std::nullopt;
+  const auto text =
+      rules::is_scoped_id(service) ? read_file(directory + "/" + service) : std::nullopt;
   if (!text) return std::vector<wire::InstanceRow>();
   auto instances = wire::parse_message<wire::InstanceRows>(*text);
   return instances ? std::move(instances->rows) : std::vector<wire::InstanceRow>();
@@ -46,7 +47,8 @@ std::set<std::string> ServiceFiles::update(const wire::InstanceRows& instances) 
   }
   std::map<std::string, wire::InstanceRows> services;
   for (const wire::InstanceRow& row : instances.rows) {
-    if (!rules::is_id(row.service)) continue;  // No template can name it.
+    if (!rules::is_scoped_id(row.service)) continue;        // No template can name it.
+    if (row.task.empty() && row.address.empty()) continue;  // It only declares names.
     services[row.service].rows.push_back(row);
     services_of_[wire::group_of(row)].insert(row.service);
   }

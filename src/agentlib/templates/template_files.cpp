@@ -17,6 +17,7 @@
 #include "agentlib/process/references.hpp"
 #include "agentlib/templates/service_files.hpp"
 #include "base/task/task_template.hpp"
+#include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::agentlib {
@@ -28,11 +29,12 @@ constexpr std::chrono::seconds list_wait_max{10};
 constexpr std::chrono::milliseconds list_pause{50};
 
 TemplateValues values_of(const wire::InstanceRow& row) {
-  TemplateValues values{{"name", row.index ? row.own_name() : row.task},
-                        {"index", row.index ? std::to_string(*row.index) : ""},
-                        {"address", row.address},
-                        {"hostname", row.hostname},
-                        {"ready", row.is_ready ? "true" : ""}};
+  TemplateValues values{
+      {"name", row.index ? std::string(unqualified_name(row.own_name())) : row.task},
+      {"index", row.index ? std::to_string(*row.index) : ""},
+      {"address", row.address},
+      {"hostname", row.hostname},
+      {"ready", row.is_ready ? "true" : ""}};
   for (const wire::InstancePort& port : row.ports) {
     values.emplace("port", std::to_string(port.port));  // That of the first stays.
     if (!port.name.empty()) values["ports." + port.name] = std::to_string(port.port);
@@ -63,11 +65,12 @@ Result<std::vector<TemplateValues>> find_members(const TemplateValues& variables
 
 Result<std::vector<TemplateValues>> find_list(const std::string& name,
                                               const TemplateValues& variables,
-                                              const std::string& services) {
+                                              const std::string& services,
+                                              const std::string& project) {
   if (name == list_of_members) return find_members(variables);
   const std::string_view ready = service_of_ready_list(name);
-  const auto instances =
-      read_instances(services, std::string(ready.empty() ? service_of_running_list(name) : ready));
+  const auto instances = read_instances(
+      services, qualified_name(project, ready.empty() ? service_of_running_list(name) : ready));
   if (!instances) {
     return Error{Errc::unreachable,
                  "the agent has no list of instances from the masters; it gets one unless it runs "
@@ -146,7 +149,7 @@ std::vector<MountPlan> template_mounts(const std::string& run, const TaskSetting
 }
 
 Result<std::string> fill_template(const std::string& text, const LaunchOrder& order,
-                                  const std::string& services) {
+                                  const std::string& services, const std::string& project) {
   const auto parsed = parse_task_template(text);
   if (!parsed) return parsed.error();
   TemplateData data;
@@ -162,7 +165,7 @@ Result<std::string> fill_template(const std::string& text, const LaunchOrder& or
     if (part.kind == TemplatePart::Kind::text || !is_list || data.lists.contains(part.text)) {
       continue;
     }
-    auto list = find_list(part.text, data.values, services);
+    auto list = find_list(part.text, data.values, services, project);
     if (!list) return std::move(list).error();
     for (TemplateValues& values : *list) {
       values["first"] = &values == &list->front() ? "true" : "";
@@ -180,6 +183,7 @@ Result<void> make_template_files(const std::string& run, const TemplateRequest& 
   std::filesystem::create_directories(directory, error);
   if (error) return system_error("create " + directory, error.value());
   TaskSettings settings;
+  settings.project = request.spec.settings.project;
   settings.templates = request.spec.settings.templates;
   for (ConfigTemplate& one : settings.templates) {
     if (one.source.empty()) continue;
@@ -199,11 +203,12 @@ Result<void> make_template_files(const std::string& run, const TemplateRequest& 
   for (bool is_current = false; !is_current;) {
     is_current = true;
     for (std::size_t i = 0; i < settings.templates.size(); ++i) {
-      auto text = fill_template(settings.templates[i].text, order, request.services);
+      auto text =
+          fill_template(settings.templates[i].text, order, request.services, settings.project);
       while (!text && text.error().code == Errc::unreachable && !cancel.stop_requested() &&
              std::chrono::steady_clock::now() < give_up_at) {
         std::this_thread::sleep_for(list_pause);
-        text = fill_template(settings.templates[i].text, order, request.services);
+        text = fill_template(settings.templates[i].text, order, request.services, settings.project);
       }
       if (!text) return in_template(settings.templates[i], std::move(text).error());
       const std::string name = std::to_string(i);

@@ -24,9 +24,9 @@ std::string templates_directory(const std::string& run);
 std::vector<MountPlan> template_mounts(const std::string& run, const TaskSettings& settings);
 
 // Makes one file. `services` is the directory of `ServiceFiles`. An error says what is wrong in
-// which line.
+// which line. The template sees only the services of `project`.
 Result<std::string> fill_template(const std::string& text, const LaunchOrder& order,
-                                  const std::string& services);
+                                  const std::string& services, const std::string& project = {});
 
 struct TemplateRequest {
   const LaunchOrder& order;  // Its sandbox has the sources of the templates.

@@ -131,7 +131,8 @@ void TemplateUpdater::update(const std::string& run) {
     const ConfigTemplate& one = settings->templates[i];
     const std::string path = directory + "/" + std::to_string(i);
     const auto before = read_file(path);
-    const auto text = fill_template(one.text, *order, service_files_directory(directory_));
+    const auto text =
+        fill_template(one.text, *order, service_files_directory(directory_), settings->project);
     if (!text) {
       logger_.warning("a task keeps a file that cannot be made again", "sandbox", order->sandbox,
                       "path", one.path, "why", text.error().context);

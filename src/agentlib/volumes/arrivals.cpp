@@ -31,7 +31,7 @@ VolumeArrivals::VolumeArrivals(runtime::Host& host, ArrivalDisk& disk)
     : host_(host), disk_(disk), alarm_(host.make_alarm([this] { answer_late_ones(); })) {}
 
 void VolumeArrivals::serve(const wire::ChangeVolume& request, Answer answer) {
-  if (!rules::is_id(request.name) || request.move == 0) {
+  if (!rules::is_scoped_id(request.name) || request.move == 0) {
     return answer(Error{Errc::invalid_argument, "name a volume, and the number of its move"});
   }
   if (const auto ended = steps_.find(request.name); ended != steps_.end() && ended->second.result) {

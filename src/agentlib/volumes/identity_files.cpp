@@ -76,7 +76,7 @@ Result<void> pin_inherited_roles(const std::string& directory, const std::string
   for (std::filesystem::directory_iterator at(directory, error), last; !error && at != last;
        at.increment(error)) {
     const std::string copy = at->path().filename().string();
-    if (!copy.starts_with(name + ".") || !rules::is_id(copy)) continue;
+    if (!copy.starts_with(name + ".") || !rules::is_scoped_id(copy)) continue;
     if (has_entry(directory, identity_file_of(copy))) continue;
     const auto identity = read_identity(directory, copy);
     if (!identity) return identity.error();

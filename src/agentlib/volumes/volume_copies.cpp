@@ -108,7 +108,7 @@ bool VolumeCopies::exists(const std::string& volume) const {
 void VolumeCopies::prepare(const wire::StartExec& start, OnReady on_ready) {
   using Kind = wire::ExecKind;
   if (start.kind == Kind::copy_volume) return prepare_local_copies(start, std::move(on_ready));
-  if (start.arguments.empty() || !rules::is_id(start.arguments[0])) {
+  if (start.arguments.empty() || !rules::is_scoped_id(start.arguments[0])) {
     return on_ready(Error{Errc::invalid_argument, "name a volume"});
   }
   const std::string& volume = start.arguments[0];
@@ -147,7 +147,7 @@ void VolumeCopies::prepare_local_copies(const wire::StartExec& start, OnReady on
   const std::string mode = words.empty() ? "" : words[0];
   const bool may_replace = mode == "replace" || mode == "force";
   const bool is_right = (may_replace || mode == "begin" || mode == "new") && words.size() >= 3 &&
-                        words.size() % 2 == 1 && std::ranges::all_of(words, rules::is_id);
+                        words.size() % 2 == 1 && std::ranges::all_of(words, rules::is_scoped_id);
   if (!is_right) return on_ready(Error{Errc::invalid_argument, "name volumes, and their copies"});
   TaskEntry entry{.session = start.session,
                   .way = mode == "begin" ? exec_begin_copies : exec_finish_copies};

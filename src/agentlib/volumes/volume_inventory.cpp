@@ -54,8 +54,8 @@ void VolumeInventory::refresh() {
 Result<void> VolumeInventory::change(const wire::ChangeVolume& request) {
   const std::string& name = request.name;
   const bool exists =
-      rules::is_id(name) && (::access((directory_ + "/" + name).c_str(), F_OK) == 0 ||
-                             (external_ && external_->has(name)));
+      rules::is_scoped_id(name) && (::access((directory_ + "/" + name).c_str(), F_OK) == 0 ||
+                                    (external_ && external_->has(name)));
   if (!exists) return Error{Errc::not_found, "this agent has no volume " + name};
   const bool is_assignment = request.action == wire::VolumeAction::assign;
   if (is_assignment && request.other != all_roles) {
@@ -78,7 +78,7 @@ VolumeReport VolumeInventory::scan() const {
        at.increment(error)) {
     const std::string file = at->path().filename().string();
     const std::string name = file.substr(0, file.find(','));
-    if (name == file || !rules::is_id(name)) continue;
+    if (name == file || !rules::is_scoped_id(name)) continue;
     if (const auto note = read_arrival_note(directory_, name)) {
       report.last_move = std::max(report.last_move, note->move);
     }

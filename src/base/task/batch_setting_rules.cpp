@@ -15,7 +15,8 @@ std::string problem_of_files(const std::string& place, const std::string& path) 
 }
 
 std::string problem_of_source(const std::string& place, const StageFiles& files) {
-  if (auto problem = problem_of_id(place + ".task", files.task); !problem.empty()) return problem;
+  if (auto problem = problem_of_scoped_id(place + ".task", files.task); !problem.empty())
+    return problem;
   return problem_of_files(place + ".path", files.path);
 }
 

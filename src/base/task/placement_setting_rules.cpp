@@ -44,7 +44,7 @@ std::string problem_of_rule(const std::string& place, const PlacementRule& rule)
     case PlacementOperator::at_most: return problem_of_count(place, rule.value);
     case PlacementOperator::near:
     case PlacementOperator::apart:
-      if (is_id(rule.value)) return {};
+      if (is_scoped_id(rule.value)) return {};
       return place + ".value is " + quoted_setting(rule.value) + "; the rule " + word +
              " needs the name of a service or job";
     case PlacementOperator::unique:

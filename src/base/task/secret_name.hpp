@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/task/spec_rules.hpp"
+#include "cluster/project_names.hpp"
 
 namespace cluster::rules {
 
@@ -15,7 +16,7 @@ namespace cluster::rules {
 // "web/db-password". `what` begins the sentence, for example "the secret's name".
 inline std::string problem_of_secret_name(std::string_view what, std::string_view name) {
   bool is_right = name.size() <= name_length_max;
-  for (std::string_view rest = name; is_right;) {
+  for (std::string_view rest = unqualified_name(name); is_right;) {
     const std::size_t slash = rest.find('/');
     is_right = is_id(rest.substr(0, slash));
     if (slash == rest.npos) break;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/task/task_settings_json.hpp"
+#include "cluster/project_names.hpp"
 
 namespace cluster::rules {
 namespace {
@@ -73,6 +74,14 @@ std::string problem_of_id(std::string_view what, std::string_view id) {
   }
   if (id == "." || id == "..") return start + " is " + shown(id) + ", which names a directory";
   return start + " is " + shown(id) + "; only A-Z a-z 0-9 . _ - may be in it";
+}
+
+bool is_scoped_id(std::string_view text) {
+  return is_id(text) || (text.size() <= name_length_max && is_id(unqualified_name(text)));
+}
+
+std::string problem_of_scoped_id(std::string_view what, std::string_view id) {
+  return problem_of_id(what, id.size() > name_length_max ? id : unqualified_name(id));
 }
 
 bool is_framework_id(std::string_view text) {

@@ -31,6 +31,15 @@ bool is_framework_id(std::string_view text);
 
 // `what` begins the sentence, for example "the task's id".
 std::string problem_of_id(std::string_view what, std::string_view id);
+
+// Like `is_id` and `problem_of_id`, for what may belong to a project: "web" or "shop~web".
+bool is_scoped_id(std::string_view text);
+std::string problem_of_scoped_id(std::string_view what, std::string_view id);
+// Applies the rule for ids of this kind, such as "task" or "agent".
+inline bool is_id_of(std::string_view kind, std::string_view text) {
+  return is_id(text) ||
+         ((kind == "job" || kind == "task" || kind == "executor") && is_scoped_id(text));
+}
 // `text_size` is the size of everything that the agent reports about itself: names, addresses,
 // resources.
 std::string problem_of_agent(std::string_view id, const Resources& total, std::size_t text_size);

@@ -10,14 +10,19 @@
 namespace cluster {
 
 CLUSTER_FIELDS_OF(PortMapping, name, port, protocol, service_port);
-CLUSTER_FIELDS_OF(NetworkSettings, mode, name, ports, dns, hosts, names, near);
+CLUSTER_FIELDS_OF(PublishedPort, address, port, target, protocol);
+CLUSTER_FIELDS_OF(ServiceAliasPort, port, target, protocol, name);
+CLUSTER_FIELDS_OF(ServiceAlias, name, ports, headless);
+CLUSTER_FIELDS_OF(NetworkSettings, mode, name, ports, dns, hosts, names, near, aliases, publish,
+                  search, route_unready, segments, internal);
 CLUSTER_FIELDS_OF(ExternalVolume, driver, parameters, id, snapshot, file_system, mount_options);
-CLUSTER_FIELDS_OF(VolumeMount, kind, source, target, read_only, size_max, shared, csi);
+CLUSTER_FIELDS_OF(VolumeMount, kind, source, target, read_only, size_max, shared, csi, map_ids,
+                  create);
 CLUSTER_FIELDS_OF(Download, url, path, sha256, extract, keep_archive, executable, cache);
 CLUSTER_FIELDS_OF(HealthCheck, kind, purpose, command, port, port_index, path, delay, grace,
-                  interval, timeout, failures_max);
+                  interval, timeout, failures_max, start_interval);
 CLUSTER_FIELDS_OF(RestartPolicy, restarts_max, on_success, delay, delay_max);
-CLUSTER_FIELDS_OF(SecretUse, name, variable, file);
+CLUSTER_FIELDS_OF(SecretUse, name, variable, file, mode);
 CLUSTER_FIELDS_OF(ConfigTemplate, path, text, source, on_change);
 CLUSTER_FIELDS_OF(TaskContainer, name, kind, image, command, image_entrypoint, environment, user,
                   directory, essential, checks);
@@ -35,7 +40,7 @@ CLUSTER_FIELDS_OF(TaskSettings, image, image_entrypoint, user, directory, hostna
                   stop_delay, stop_signal, unreachable_max, role, task_class | named("class"),
                   priority, gang, ordered, outputs, files_from, when, run_if, array, inputs,
                   running_max, keep_going, retry_on, retry_delay, retry_delay_max, stage_time_max,
-                  standard_input, allow_from, uploads, results_from);
+                  standard_input, allow_from, uploads, results_from, project, cpu_burst, colocate);
 
 template <>
 struct Words<LinuxNamespace> {
@@ -44,7 +49,7 @@ struct Words<LinuxNamespace> {
 };
 template <>
 struct Words<NetworkMode> {
-  static constexpr std::array<std::string_view, 4> all{"host", "none", "bridge", "cni"};
+  static constexpr std::array<std::string_view, 5> all{"host", "none", "bridge", "cni", "cluster"};
 };
 template <>
 struct Words<VolumeKind> {

@@ -6,9 +6,11 @@
 #include "base/task/external_volumes.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/task/task_ports.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "base/task/task_settings_json.hpp"
 #include "base/text/signal_name.hpp"
+#include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster {
@@ -162,6 +164,15 @@ std::string problem_of_network(const NetworkSettings& network) {
     return needs_name ? "network.name is missing; name the CNI network"
                       : "network.name is set; it is only used with mode \"cni\"";
   }
+  if (network.mode != NetworkMode::cluster && (network.internal || !network.segments.empty())) {
+    return std::string(network.internal ? "network.internal" : "network.segments") +
+           " is set; it is only used with mode \"cluster\"";
+  }
+  if (network.segments.size() > 100) return "network.segments has more than 100 names";
+  for (const std::string& segment : network.segments) {
+    if (rules::is_id(segment)) continue;
+    return "network.segments has " + quoted_setting(segment) + "; write names such as \"backend\"";
+  }
   if (network.mode == NetworkMode::none && !network.ports.empty()) {
     return "network.ports is set, but nobody can reach a task with mode \"none\"";
   }
@@ -189,6 +200,7 @@ std::string problem_of_network(const NetworkSettings& network) {
     }
   }
   for (const auto& [name, address] : network.hosts) {
+    if (rules::is_id(name) && address == host_gateway) continue;
     if (!rules::is_id(name) || address.empty() || !consists_of(address, address_letters)) {
       return "network.hosts has " + quoted_setting(name) + " = " + quoted_setting(address) +
              "; write a host name and its address: db = \"10.0.0.7\"";
@@ -202,14 +214,14 @@ std::string problem_of_allow_from(const TaskSettings& settings) {
   if (settings.allow_from.empty()) return {};
   if (settings.allow_from.size() > names_max) return "allow_from has more than 1000 names";
   for (const std::string& name : settings.allow_from) {
-    if (rules::is_id(name)) continue;
+    if (rules::is_scoped_id(name)) continue;
     return "allow_from has " + quoted_setting(name) + "; write names of services and jobs";
   }
   if (settings.network.mode == NetworkMode::cni) {
     return "allow_from is set, but the agent does not see the connections of a CNI network; use "
            "the mode \"bridge\" or \"host\"";
   }
-  if (!settings.network.ports.empty()) return {};
+  if (!settings.network.ports.empty() || settings.network.mode == NetworkMode::cluster) return {};
   return "allow_from is set, but there is no port to connect to; list them in network.ports";
 }
 
@@ -220,10 +232,15 @@ std::string problem_of_volume(const std::string& place, const VolumeMount& volum
   if (volume.size_max > 0 && !has_size) {
     return place + ".size_max is only used with the kinds \"tmpfs\" and \"persistent\"";
   }
+  if ((volume.map_ids || volume.create) && volume.kind != VolumeKind::host) {
+    return place + (volume.create ? ".create" : ".map_ids") +
+           " is only used with the kind \"host\"";
+  }
   switch (volume.kind) {
     case VolumeKind::host: return problem_of_absolute_path(place + ".source", volume.source);
     case VolumeKind::sandbox: return problem_of_relative(place + ".source", volume.source);
-    case VolumeKind::persistent: return rules::problem_of_id(place + ".source", volume.source);
+    case VolumeKind::persistent:
+      return rules::problem_of_scoped_id(place + ".source", volume.source);
     case VolumeKind::tmpfs: break;
   }
   return volume.source.empty() ? "" : place + ".source is set, but a tmpfs has none";
@@ -271,8 +288,26 @@ std::string problem_of_executor(const TaskSettings& settings) {
   if (settings.executor.empty()) return {};
   TaskSettings only;
   only.executor = settings.executor;
-  if (settings == only) return problem_of_id("executor", settings.executor);
+  only.project = settings.project;
+  if (!only.project.empty()) only.role = settings.role;
+  if (settings == only) return problem_of_scoped_id("executor", settings.executor);
   return "executor is set, so that task decides how this one runs; leave out all other settings";
+}
+
+// A task uses only the volumes, secrets and outputs of its own project.
+std::string problem_of_foreign_data(const TaskSettings& settings) {
+  std::string problem;
+  const auto check = [&](const char* key, const std::string& name) {
+    if (project_of_name(name) == settings.project) return;
+    problem = std::string(key) + " has " + quoted_setting(name) +
+              ", but a task can only use those of its own project; write a name without a project";
+  };
+  for (const VolumeMount& volume : settings.volumes) {
+    if (volume.kind == VolumeKind::persistent) check("volumes", volume.source);
+  }
+  for (const SecretUse& secret : settings.secrets) check("secrets", secret.name);
+  for (const StageFiles& files : settings.files_from) check("files_from", files.task);
+  return problem;
 }
 
 }  // namespace
@@ -285,13 +320,22 @@ std::string problem_of(const TaskSettings& settings) {
   };
   check([&] { return problem_of_newer(settings); });
   check([&] { return problem_of_executor(settings); });
+  check([&] { return problem_of_foreign_data(settings); });
   check([&] { return problem_of_identity(settings); });
   check([&] { return problem_of_capabilities("add_capabilities", settings.add_capabilities); });
   check([&] { return problem_of_capabilities("drop_capabilities", settings.drop_capabilities); });
   check([&] { return problem_of_limits(settings); });
   check([&] { return problem_of_network(settings.network); });
+  check([&] { return rules::problem_of_service_names(settings.network); });
   check([&] { return problem_of_allow_from(settings); });
   check([&] { return problem_of_items("volumes", settings.volumes, problem_of_volume); });
+  check([&]() -> std::string {
+    if (settings.colocate.empty()) return {};
+    if (settings.ordered)
+      return "colocate is set, but the instances of an ordered service each stay with their own "
+             "volumes; leave out one of the two";
+    return rules::problem_of_id("colocate", settings.colocate);
+  });
   check([&] { return problem_of_external_volumes(settings); });
   check([&] { return problem_of_items("downloads", settings.downloads, problem_of_download); });
   check([&] { return problem_of_items("checks", settings.checks, problem_of_check); });

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "client/agents/plain_calls.hpp"
+#include "client/projects/projects.hpp"
 #include "client/start.hpp"
 #include "operator/queries/group_names.hpp"
 #include "registry/state/format.hpp"
@@ -86,6 +87,18 @@ Op<GrantRecord> edit_grant(Call call, GrantEdit edit, GrantRecord change, Change
   std::string problem = problem_of_grant_edit(edit, change);
   if (options.expected_revision) problem = "a change of a grant takes no expected revision";
   if (!problem.empty()) co_return Error{Errc::invalid_argument, problem};
+  if (!call.project().empty() && project_of_name(change.job).empty()) {
+    change.job = change.job.empty() || change.job == "*"
+                     ? call.project() + project_separator + "*"
+                     : qualified_name(call.project(), change.job);
+    // With the role, the grant does not pass to another owner of the project's name.
+    if (change.role.empty()) {
+      const auto project = co_await get_project(call, call.project());
+      if (!project) co_return project.error();
+      if (project->role != "*") change.role = project->role;
+    }
+    change.id = grant_id(change);
+  }
   const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
   if (!status) co_return status.error();
   const GrantRecord missing;

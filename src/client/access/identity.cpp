@@ -95,6 +95,7 @@ namespace cluster {
 Op<CallerInfo> Client::who_am_i() const { return calls::start(*this, calls::get_caller); }
 
 Op<PermissionCheck> Client::check_permission(std::string right, PermissionOptions scope) const {
+  if (!project_.empty()) scope.job = qualified_name(project_, scope.job.empty() ? "*" : scope.job);
   return calls::start(*this, calls::check_own_permission, std::move(right), std::move(scope));
 }
 

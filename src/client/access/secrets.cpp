@@ -18,10 +18,12 @@ namespace {
 Op<std::vector<SecretInfo>> list_secrets(Call call) {
   auto secrets = co_await call.ask<wire::SecretRows>(wire::GetSecrets());
   if (!secrets) co_return std::move(secrets).error();
+  std::erase_if(secrets->rows, [&](const SecretRecord& row) { return !call.shows(row.name); });
   co_return public_records(std::move(secrets->rows));
 }
 
 Op<SecretInfo> get_secret(Call call, std::string name) {
+  call = call.with_project("");
   auto secrets = co_await list_secrets(call);
   if (!secrets) co_return std::move(secrets).error();
   const auto secret = std::ranges::find(*secrets, name, &SecretInfo::name);
@@ -67,6 +69,7 @@ Op<std::vector<std::string>> find_secret_users(Call call, std::string secret) {
 }
 
 Op<std::vector<SecretInfo>> reseal_all_secrets(Call call) {
+  call = call.with_project("");  // The old key may only be dropped when no project needs it.
   auto secrets = co_await list_secrets(call);
   if (!secrets) co_return secrets;
   for (const SecretInfo& secret : *secrets) {
@@ -104,21 +107,25 @@ Op<std::vector<SecretInfo>> Client::secrets() const {
 }
 
 Op<SecretInfo> Client::secret(std::string name) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::get_secret, std::move(name));
 }
 
 Op<SecretInfo> Client::set_secret(std::string name, Bytes value, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::store_secret,
                       wire::SetSecretRequest{std::move(name), std::move(value)},
                       std::move(options));
 }
 
 Op<void> Client::remove_secret(std::string name, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::apply_change, wire::RemoveSecretRequest{std::move(name)},
                       std::move(options));
 }
 
 Op<std::vector<std::string>> Client::jobs_using_secret(std::string name) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::find_secret_users, std::move(name));
 }
 

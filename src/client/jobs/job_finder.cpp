@@ -6,6 +6,7 @@
 #include "client/jobs/job_outcome.hpp"
 #include "client/tasks/task_finder.hpp"
 #include "cluster/text.hpp"
+#include "model/project_scope.hpp"
 #include "operator/lists/job_lists.hpp"
 #include "wire/task_messages.hpp"
 
@@ -17,7 +18,7 @@ bool looks_like_job_id(const std::string& text) {
   constexpr std::size_t digits_min = 8;
   const std::size_t dash = text.find_last_not_of("0123456789abcdef");
   const std::size_t dot = text.find_last_not_of("0123456789TZ");
-  return rules::is_id(text) &&
+  return rules::is_scoped_id(text) &&
          ((dash != text.npos && text[dash] == '-' && text.size() - dash > digits_min) ||
           (dot != text.npos && text[dot] == '.'));
 }
@@ -29,7 +30,7 @@ Result<std::vector<JobRecord>> select_jobs(std::vector<JobRecord> jobs, const st
     if (job.spec.id.value() == wanted) return std::vector<JobRecord>{std::move(job)};
     known.push_back(job.spec.id.value());
     known.push_back(job.spec.name);
-    if (!wanted.empty() && job.spec.name == wanted) found.push_back(std::move(job));
+    if (!wanted.empty() && lookup_name_of(job.spec) == wanted) found.push_back(std::move(job));
   }
   std::ranges::stable_sort(found, {}, &JobRecord::submitted_at);
   if (!found.empty()) return found;

@@ -26,8 +26,9 @@ std::vector<JobInfo> job_infos(const std::vector<JobRecord>& records) {
 }
 
 Op<std::vector<JobInfo>> list_jobs(Call call) {
-  const auto rows = co_await call.ask<wire::JobRows>(wire::GetJobs());
+  auto rows = co_await call.ask<wire::JobRows>(wire::GetJobs());
   if (!rows) co_return rows.error();
+  std::erase_if(rows->jobs, [&](const JobRecord& job) { return !call.shows(job.spec.id.value()); });
   co_return job_infos(rows->jobs);
 }
 
@@ -157,10 +158,12 @@ namespace cluster {
 Op<std::vector<JobInfo>> Client::jobs() const { return calls::start(*this, calls::list_jobs); }
 
 Op<std::vector<JobInfo>> Client::find_jobs(std::string name) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::list_named_jobs, std::move(name));
 }
 
 Op<JobInfo> Client::job(std::string name, JobOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::get_job, std::move(name), options);
 }
 
@@ -169,14 +172,17 @@ Op<JobInfo> Client::wait(JobHandle job) const {
 }
 
 Stream<JobInfo> Client::watch_job(std::string name) const {
+  name = qualified_name(project_, name);
   return calls::stream<JobInfo>(*this, std::make_shared<calls::JobWatch>(std::move(name), false));
 }
 
 Op<JobHandle> Client::stop_job(std::string name, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::stop_named_job, std::move(name), std::move(options));
 }
 
 Op<JobHandle> Client::retry_job(std::string name, StageOptions from, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::retry_named_job, std::move(name), std::move(from),
                       std::move(options));
 }

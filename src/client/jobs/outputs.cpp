@@ -194,11 +194,13 @@ Op<std::map<AgentId, std::string>> needed_outputs(Call call) {
 namespace cluster {
 
 Op<JobResults> Client::results(std::string job, StageOptions options) const {
+  job = qualified_name(project_, job);
   return calls::start(*this, calls::read_job_results, std::move(job), std::move(options));
 }
 
 Op<std::vector<StageDownload>> Client::download_outputs(std::string job, std::string directory,
                                                         OutputsOptions options) const {
+  job = qualified_name(project_, job);
   return calls::start(*this, calls::download_job_outputs, std::move(job), std::move(directory),
                       std::move(options));
 }

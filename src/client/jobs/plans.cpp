@@ -2,9 +2,9 @@
 #include <utility>
 
 #include "client/jobs/submit.hpp"
+#include "client/projects/projects.hpp"
 #include "client/services/service_reach.hpp"
 #include "client/start.hpp"
-#include "jobfile/job_defaults.hpp"
 #include "wire/service_messages.hpp"
 
 namespace cluster::calls {
@@ -15,13 +15,12 @@ Op<ChangePlan> plan_change(Call call, std::optional<JobSpec> given,
   if (!given && drain.empty()) co_return Error{Errc::invalid_argument, "name the agents to drain"};
   wire::PlanRequest request{.drain = std::move(drain)};
   if (given) {
-    auto spec = jobfile::normalize(*std::move(given), call.host().wall_now());
+    auto spec = scoped_spec(call, *std::move(given));
     if (!spec) co_return spec.error();
     spec = co_await upload_files(call, *std::move(spec), std::string());
     if (!spec) co_return spec.error();
-    // These say when a batch begins and ends, not where it runs.
-    spec->settings = {};
-    spec->schedule = {};
+    // These say when a batch begins and ends, not where it runs. A schedule's diff includes them.
+    if (spec->schedule.times.empty()) spec->settings = {};
     request.deploy = deploy_request_of(*spec);
   }
   // Unlike `ask`, this waits until new masters support the request.
@@ -55,6 +54,8 @@ Op<ChangePlan> Client::plan_drain(std::vector<std::string> agents) const {
 }
 
 Op<Explanation> Client::why(std::string name, WhyOptions options) const {
+  name = qualified_name(project_, name);
+  options.from = qualified_name(project_, options.from);
   return calls::start(*this, calls::explain_state, std::move(name), std::move(options));
 }
 

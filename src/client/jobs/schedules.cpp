@@ -7,8 +7,9 @@
 #include <utility>
 
 #include "client/jobs/submit.hpp"
+#include "client/projects/projects.hpp"
 #include "client/start.hpp"
-#include "jobfile/job_defaults.hpp"
+#include "model/project_scope.hpp"
 #include "operator/lists/job_lists.hpp"
 #include "schedules/changes.hpp"
 #include "schedules/time_zone.hpp"
@@ -30,7 +31,7 @@ Op<ScheduleInfo> get_schedule(Call call, std::string name) {
     spec->id = {};
     spec->schedule = record.settings;
     spec->service_settings.notes = record.notes;
-    info.spec = *std::move(spec);
+    info.spec = unqualified(*std::move(spec));
   }
   co_return info;
 }
@@ -42,7 +43,9 @@ Op<std::vector<ScheduleInfo>> list_schedules(Call call) {
   const auto found = co_await call.ask<wire::ScheduleRows>(get);
   if (!found) co_return found.error();
   std::vector<ScheduleInfo> all;
-  for (const wire::ScheduleRow& row : found->rows) all.push_back(operators::info_of(row));
+  for (const wire::ScheduleRow& row : found->rows) {
+    if (call.shows(row.record.name)) all.push_back(operators::info_of(row));
+  }
   co_return all;
 }
 
@@ -61,7 +64,7 @@ Op<ScheduleInfo> store_schedule(Call call, JobSpec given, ChangeOptions options)
     co_return Error{Errc::invalid_argument,
                     "a schedule needs a name, and times such as \"0 2 * * *\""};
   }
-  auto spec = jobfile::normalize(std::move(given), call.host().wall_now());
+  auto spec = scoped_spec(call, std::move(given));
   if (!spec) co_return spec.error();
   const ScheduleInfo known{.name = spec->name, .settings = spec->schedule};
   spec = co_await upload_files(call, *std::move(spec), known.name);
@@ -120,26 +123,31 @@ Op<std::vector<ScheduleInfo>> Client::schedules() const {
 }
 
 Op<ScheduleInfo> Client::schedule(std::string name) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::get_schedule, std::move(name));
 }
 
 Op<ScheduleInfo> Client::pause_schedule(std::string name, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   const wire::ChangeScheduleRequest request{.name = name, .action = wire::ScheduleAction::pause};
   return calls::start(*this, calls::change_schedule, request, std::move(options),
                       ScheduleInfo{.name = std::move(name), .is_paused = true});
 }
 
 Op<ScheduleInfo> Client::resume_schedule(std::string name, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   const wire::ChangeScheduleRequest request{.name = name, .action = wire::ScheduleAction::resume};
   return calls::start(*this, calls::change_schedule, request, std::move(options),
                       ScheduleInfo{.name = std::move(name)});
 }
 
 Op<JobHandle> Client::run_schedule(std::string name, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::run_schedule_now, std::move(name), std::move(options));
 }
 
 Op<void> Client::remove_schedule(std::string name, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::drop_schedule, std::move(name), std::move(options));
 }
 

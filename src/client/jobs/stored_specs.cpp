@@ -6,6 +6,7 @@
 #include "client/services/services.hpp"
 #include "client/start.hpp"
 #include "client/tasks/task_finder.hpp"
+#include "model/project_scope.hpp"
 #include "schedules/times.hpp"
 
 namespace cluster::calls {
@@ -40,20 +41,14 @@ Op<JobSpec> get_job_spec(Call call, std::string name) {
     const auto schedule = co_await get_schedule(call, spec.name);
     if (!schedule && !is_lookup_miss(schedule.error())) co_return schedule.error();
     if (schedule && schedule->spec)
-      spec = name == spec.name ? *schedule->spec : spec_of_run(spec, *schedule->spec);
+      spec = name == spec.name ? *schedule->spec : spec_of_run(unqualified(spec), *schedule->spec);
   } else if (!spec.service.empty()) {
     const auto row = co_await get_service_row(call, spec.service);
     if (!row && !is_lookup_miss(row.error())) co_return row.error();
     const ServiceVersion* version = row ? find_version(row->record, spec.version) : nullptr;
     if (version != nullptr) spec.service_settings = version->settings;
   }
-  co_return without_identity(std::move(spec));
-}
-
-std::uint32_t intended_version(const ServiceRecord& service) {
-  if (!service.deployment) return service.current;
-  if (service.deployment->state == DeploymentState::rolling_back) return service.deployment->from;
-  return is_deploying(service) || service.current == 0 ? service.deployment->to : service.current;
+  co_return unqualified(without_identity(std::move(spec)));
 }
 
 Op<JobSpec> get_service_spec(Call call, std::string name) {
@@ -68,7 +63,7 @@ Op<JobSpec> get_service_spec(Call call, std::string name) {
   for (StageSpec& stage : spec.stages) {
     if (stage.commands.empty()) stage.instances = row->record.instances;
   }
-  co_return spec;
+  co_return unqualified(std::move(spec));
 }
 
 }  // namespace
@@ -78,10 +73,12 @@ Op<JobSpec> get_service_spec(Call call, std::string name) {
 namespace cluster {
 
 Op<JobSpec> Client::job_spec(std::string name) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::get_job_spec, std::move(name));
 }
 
 Op<JobSpec> Client::service_spec(std::string name) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::get_service_spec, std::move(name));
 }
 

@@ -6,9 +6,11 @@
 #include <utility>
 
 #include "client/jobs/job_finder.hpp"
+#include "client/projects/projects.hpp"
 #include "client/start.hpp"
 #include "jobfile/job_defaults.hpp"
 #include "jobfile/job_id.hpp"
+#include "model/project_scope.hpp"
 #include "schedules/deadline.hpp"
 #include "transfers/uploads.hpp"
 #include "wire/input_messages.hpp"
@@ -32,8 +34,9 @@ Error upload_error(Error error) {
   return error;
 }
 
-Result<JobSpec> spec_to_submit(JobSpec given, const ChangeOptions& options, WallTime now) {
-  auto spec = jobfile::normalize(std::move(given), now);
+Result<JobSpec> spec_to_submit(const Call& call, JobSpec given, const ChangeOptions& options) {
+  const WallTime now = call.host().wall_now();
+  auto spec = scoped_spec(call, std::move(given));
   if (!spec) return spec;
   if (!spec->schedule.times.empty()) {
     return Error{
@@ -52,11 +55,12 @@ Result<JobSpec> spec_to_submit(JobSpec given, const ChangeOptions& options, Wall
   spec->settings.deadline = *std::move(deadline);
   if (!spec->id.empty()) return spec;
   // A repetition with the same key must be the same request. Other roles may use that key too.
-  spec->id =
-      options.idempotency_key.empty()
-          ? jobfile::new_job_id(spec->name)
-          : jobfile::derived_job_id(spec->name, fmt::format("{}\n{}\n{}", role_of(*spec),
-                                                            spec->name, options.idempotency_key));
+  spec->id = options.idempotency_key.empty()
+                 ? jobfile::new_job_id(spec->name, project_of(*spec))
+                 : jobfile::derived_job_id(spec->name,
+                                           fmt::format("{}\n{}\n{}", role_of(*spec), spec->name,
+                                                       options.idempotency_key),
+                                           project_of(*spec));
   return spec;
 }
 
@@ -88,12 +92,12 @@ wire::DeployRequest deploy_request_of(const JobSpec& spec) {
   wire::DeployRequest request{.job = jobfile::stored_part(spec), .settings = spec.service_settings};
   if (!spec.schedule.times.empty()) request.schedule = spec.schedule;
   // The masters choose the ids, but the encoding needs one.
-  request.job.id = jobfile::new_job_id(spec.name);
+  request.job.id = jobfile::new_job_id(spec.name, project_of(spec));
   return request;
 }
 
 Op<JobHandle> submit_job(Call call, JobSpec given, ChangeOptions options) {
-  auto spec = spec_to_submit(std::move(given), options, call.host().wall_now());
+  auto spec = spec_to_submit(call, std::move(given), options);
   if (!spec) co_return spec.error();
   JobHandle handle{.id = spec->id.value()};
   for (std::string& entry : spec->settings.after_jobs) {

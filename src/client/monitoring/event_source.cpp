@@ -9,6 +9,13 @@
 namespace cluster::calls {
 namespace {
 
+// Agents, frameworks and roles concern every project.
+bool is_in_scope(const Call& call, const wire::ChangedRow& row) {
+  if (row.table == "tasks") return call.shows(row.key.substr(row.key.find('/') + 1));
+  return (row.table != "jobs" && row.table != "services" && row.table != "schedules") ||
+         call.shows(row.key);
+}
+
 class EventBatchSource final : public Source<EventBatch> {
  public:
   explicit EventBatchSource(EventOptions options)
@@ -26,6 +33,8 @@ class EventBatchSource final : public Source<EventBatch> {
           continue;
         co_return std::move(changes).error();
       }
+      std::erase_if(changes->rows,
+                    [&](const wire::ChangedRow& row) { return !is_in_scope(call, row); });
       std::optional<EventBatch> batch = cursor_.advance(*std::move(changes));
       if (std::exchange(is_first_, false) || cursor_.has_news()) co_return batch;
     }

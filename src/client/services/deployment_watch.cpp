@@ -79,7 +79,7 @@ class DeploymentWatch final : public Source<DeploymentProgress> {
       co_return DeploymentProgress{.outcome = DeploymentOutcome::reached,
                                    .text = "removed service " + name};
     }
-    if (!awaited_.instances || awaited_.version != 0 || !rules::is_id(name))
+    if (!awaited_.instances || awaited_.version != 0 || !rules::is_scoped_id(name))
       co_return Error{Errc::not_found, "no service " + name};
     // `scale` also takes the id of a job that belongs to no service.
     const wire::GetJob get_plain{.job = JobId(name), .after = revision_, .wait = poll_};

@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "client/jobs/submit.hpp"
+#include "client/projects/projects.hpp"
 #include "client/services/deployment_progress.hpp"
 #include "client/services/services.hpp"
 #include "client/start.hpp"
-#include "jobfile/job_defaults.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -36,12 +36,12 @@ Deployment deployment_of(const wire::ChangeServiceRequest& change, const wire::D
 }
 
 Op<Deployment> deploy_service(Call call, JobSpec given, ChangeOptions options) {
-  const std::string name = given.name;
   if (!given.schedule.times.empty()) {
-    co_return Error{Errc::invalid_argument, name + " has a schedule; use `set_schedule`"};
+    co_return Error{Errc::invalid_argument, given.name + " has a schedule; use `set_schedule`"};
   }
-  auto spec = jobfile::normalize(std::move(given), call.host().wall_now());
+  auto spec = scoped_spec(call, std::move(given));
   if (!spec) co_return spec.error();
+  const std::string name = spec->name;
   spec = co_await upload_files(call, *std::move(spec), name);
   if (!spec) co_return spec.error();
   wire::DeployRequest request = deploy_request_of(*spec);
@@ -85,42 +85,50 @@ Op<Deployment> Client::deploy(JobSpec spec, ChangeOptions options) const {
 
 Op<Deployment> Client::scale(std::string name, std::uint32_t instances,
                              ChangeOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::change_service,
                       {std::move(name), wire::ServiceAction::scale, instances}, std::move(options));
 }
 
 Op<Deployment> Client::rollback(std::string name, RollbackOptions to, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::change_service,
                       {std::move(name), wire::ServiceAction::rollback, to.version},
                       std::move(options));
 }
 
 Op<Deployment> Client::restart(std::string name, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::restart},
                       std::move(options));
 }
 
 Op<Deployment> Client::promote(std::string name, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::promote},
                       std::move(options));
 }
 
 Op<Deployment> Client::pause_deployment(std::string name, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::pause},
                       std::move(options));
 }
 
 Op<Deployment> Client::resume_deployment(std::string name, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::resume},
                       std::move(options));
 }
 
 Op<Deployment> Client::cancel_deployment(std::string name, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::cancel},
                       std::move(options));
 }
 
 Op<Deployment> Client::remove_service(std::string name, ChangeOptions options) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::change_service, {std::move(name), wire::ServiceAction::remove},
                       std::move(options));
 }

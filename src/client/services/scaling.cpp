@@ -88,6 +88,7 @@ Op<Demand> get_demand(Call call) {
 namespace cluster {
 
 Op<ScalingInfo> Client::scaling(std::string name) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::get_scaling, std::move(name));
 }
 

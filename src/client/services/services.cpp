@@ -26,7 +26,9 @@ Op<std::vector<ServiceInfo>> list_services(Call call) {
   if (!found) co_return found.error();
   std::vector<ServiceInfo> all;
   all.reserve(found->rows.size());
-  for (wire::ServiceRow& row : found->rows) all.push_back(operators::info_of(std::move(row)));
+  for (wire::ServiceRow& row : found->rows) {
+    if (call.shows(row.record.name)) all.push_back(operators::info_of(std::move(row)));
+  }
   co_return all;
 }
 
@@ -34,6 +36,14 @@ Op<ServiceInfo> get_service_info(Call call, std::string name) {
   auto row = co_await get_service_row(call, name);
   if (!row) co_return row.error();
   co_return operators::info_of(*std::move(row));
+}
+
+std::vector<InstanceInfo> shown_instances(const Call& call, const wire::GetInstances& request,
+                                          const wire::InstanceRows& rows) {
+  std::vector<InstanceInfo> all = operators::instances_in(rows);
+  if (request.service.empty())
+    std::erase_if(all, [&](const InstanceInfo& one) { return !call.shows(one.service); });
+  return all;
 }
 
 class InstanceWatch final : public Source<std::vector<InstanceInfo>> {
@@ -53,7 +63,7 @@ class InstanceWatch final : public Source<std::vector<InstanceInfo>> {
       } else if (is_first || rows->cursor != request_.cursor) {
         request_.cursor = rows->cursor;
         request_.wait = std::chrono::seconds(30);
-        co_return std::optional(operators::instances_in(*rows));
+        co_return std::optional(shown_instances(call, request_, *rows));
       }
     }
   }
@@ -66,7 +76,7 @@ Op<std::vector<InstanceInfo>> list_instances(Call call, InstancesOptions options
   const wire::GetInstances get{.service = std::move(options.service)};
   const auto rows = co_await call.ask<wire::InstanceRows>(get);
   if (!rows) co_return rows.error();
-  co_return operators::instances_in(*rows);
+  co_return shown_instances(call, get, *rows);
 }
 
 }  // namespace
@@ -80,14 +90,17 @@ Op<std::vector<ServiceInfo>> Client::services() const {
 }
 
 Op<ServiceInfo> Client::service(std::string name) const {
+  name = qualified_name(project_, name);
   return calls::start(*this, calls::get_service_info, std::move(name));
 }
 
 Op<std::vector<InstanceInfo>> Client::instances(InstancesOptions options) const {
+  options.service = qualified_name(project_, options.service);
   return calls::start(*this, calls::list_instances, std::move(options));
 }
 
 Stream<std::vector<InstanceInfo>> Client::watch_instances(InstancesOptions options) const {
+  options.service = qualified_name(project_, options.service);
   return calls::stream<std::vector<InstanceInfo>>(
       *this, std::make_shared<calls::InstanceWatch>(std::move(options)));
 }

@@ -176,17 +176,20 @@ namespace cluster {
 
 Op<ExecResult> Client::exec(std::string task, std::vector<std::string> command,
                             ExecOptions options) const {
+  task = calls::qualified_task(project_, task);
   return calls::start(*this, calls::exec_call, std::move(task), std::move(command),
                       std::move(options));
 }
 
 Op<ExecSession> Client::start_exec(std::string task, std::vector<std::string> command,
                                    StartExecOptions options) const {
+  task = calls::qualified_task(project_, task);
   return calls::start(*this, calls::start_exec_call, std::move(task), std::move(command),
                       std::move(options));
 }
 
 Op<ExecSession> Client::attach(std::string task, AttachOptions options) const {
+  task = calls::qualified_task(project_, task);
   return calls::start(*this, calls::attach_call, std::move(task), options);
 }
 

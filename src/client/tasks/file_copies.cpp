@@ -141,6 +141,7 @@ namespace cluster {
 
 Op<void> Client::copy_to_task(std::string task, std::string source, std::string destination,
                               CopyFilesOptions options) const {
+  task = calls::qualified_task(project_, task);
   return calls::start(*this, calls::copy_files_call,
                       calls::FileCopy{.task = std::move(task),
                                       .remote = std::move(destination),
@@ -150,6 +151,7 @@ Op<void> Client::copy_to_task(std::string task, std::string source, std::string 
 
 Op<void> Client::copy_from_task(std::string task, std::string source, std::string destination,
                                 CopyFilesOptions options) const {
+  task = calls::qualified_task(project_, task);
   return calls::start(*this, calls::copy_files_call,
                       calls::FileCopy{.task = std::move(task),
                                       .remote = std::move(source),

@@ -48,7 +48,7 @@ bool may_be_instance(const JobRecord& job) {
 }  // namespace
 
 Op<void> LogTarget::resolve(Call call) {
-  if (rules::is_id(name_)) {
+  if (rules::is_scoped_id(name_)) {
     const wire::GetJob get_job{.job = JobId(name_)};
     const auto job = co_await call.ask<wire::JobAnswer>(get_job);
     if (!job && !is_lookup_miss(job.error())) co_return job.error();

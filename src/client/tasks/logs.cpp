@@ -5,6 +5,7 @@
 #include "client/tasks/log_reader.hpp"
 #include "client/tasks/log_target.hpp"
 #include "client/tasks/notifier.hpp"
+#include "client/tasks/task_finder.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -119,6 +120,7 @@ class LogSource final : public Source<LogEvent> {
 namespace cluster {
 
 Stream<LogEvent> Client::logs(std::string name, LogsOptions options) const {
+  name = calls::qualified_task(project_, name);
   return calls::stream<LogEvent>(
       *this, std::make_shared<calls::LogSource>(std::move(name), std::move(options)));
 }

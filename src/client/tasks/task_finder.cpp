@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 #include "wire/service_messages.hpp"
 
@@ -15,7 +16,8 @@ constexpr std::size_t named_tasks_max = 5;
 constexpr const char* unknown_task_text = "no task is called";
 
 bool is_task_of(const wire::TaskRow& row, const std::string& job) {
-  return row.job && (row.job->job.value() == job || row.name.substr(0, row.name.find('/')) == job);
+  return row.job && project_of_name(row.key.task.value()) == project_of_name(job) &&
+         (row.job->job.value() == job || row.name.substr(0, row.name.find('/')) == job);
 }
 
 bool has_run(const wire::TaskRow& row) { return !row.agent.empty(); }
@@ -24,7 +26,11 @@ Error unknown_task(const std::vector<wire::TaskRow>& rows, const std::string& na
   std::vector<std::string> known;
   known.reserve(rows.size());
   for (const wire::TaskRow& row : rows) known.push_back(row.key.task.value());
-  const std::string meant = nearest(name, known);
+  std::string meant = nearest(name, known);
+  for (const wire::TaskRow& row : rows) {
+    std::string elsewhere = qualified_name(project_of_name(row.key.task.value()), name);
+    if (is_task_of(row, elsewhere)) meant = std::move(elsewhere);
+  }
   return {Errc::not_found, fmt::format("{} '{}'; {}", unknown_task_text, name,
                                        meant.empty() ? "`cluster tasks` lists them"
                                                      : "did you mean '" + meant + "'?")};
@@ -87,6 +93,12 @@ TaskKey task_key_of(const std::string& text) {
   const std::size_t slash = text.rfind('/');
   if (slash == std::string::npos) return {.framework = {}, .task = TaskId(text)};
   return {.framework = FrameworkId(text.substr(0, slash)), .task = TaskId(text.substr(slash + 1))};
+}
+
+std::string qualified_task(const std::string& project, const std::string& text) {
+  const std::string framework = jobs_framework().value() + "/";
+  if (!text.starts_with(framework)) return qualified_name(project, text);
+  return framework + qualified_name(project, text.substr(framework.size()));
 }
 
 bool is_lookup_miss(const Error& error) {

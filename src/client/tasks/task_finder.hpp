@@ -16,6 +16,8 @@ enum class EndedTask : std::uint8_t { refused, allowed };
 
 // Parses "FRAMEWORK/TASK" or "TASK". No task's id has a slash.
 TaskKey task_key_of(const std::string& text);
+// Like `qualified_name`, but also for "FRAMEWORK/ID".
+std::string qualified_task(const std::string& project, const std::string& text);
 inline admin::AgentTarget agent_of(const wire::TaskRow& row) {
   return {row.agent, row.agent_endpoint};
 }

@@ -1,6 +1,8 @@
 // The calls of `Client` that list, describe, kill and measure tasks.
 #include <algorithm>
 #include <set>
+#include <utility>
+#include <vector>
 
 #include "client/jobs/job_finder.hpp"
 #include "client/start.hpp"
@@ -16,6 +18,20 @@ constexpr Duration task_poll_interval_max = std::chrono::seconds(1);
 // This leaves time to fall back from a direct connection to the relay.
 constexpr Duration usage_timeout_max = std::chrono::seconds(6);
 
+// Keeps the tasks of the call's project, with the latest `ended_max` of those that have ended.
+void keep_tasks_of_project(const Call& call, std::vector<wire::TaskRow>& rows,
+                           std::size_t ended_max) {
+  std::erase_if(rows, [&](const wire::TaskRow& row) { return !call.shows(row.key.task.value()); });
+  std::set<std::pair<WallTime, TaskKey>> latest;
+  for (const wire::TaskRow& row : rows) {
+    if (is_terminal(row.status.state)) latest.emplace(row.status.at, row.key);
+    if (latest.size() > ended_max) latest.erase(latest.begin());
+  }
+  std::erase_if(rows, [&](const wire::TaskRow& row) {
+    return is_terminal(row.status.state) && !latest.contains({row.status.at, row.key});
+  });
+}
+
 Op<std::vector<TaskInfo>> tasks_call(Call call, TaskListOptions options) {
   wire::GetTasks request{
       .job = JobId(options.job), .ended = !options.open_only, .limit = options.ended_max};
@@ -24,8 +40,11 @@ Op<std::vector<TaskInfo>> tasks_call(Call call, TaskListOptions options) {
     tasks.reserve(tasks.size() + found.rows.size());
     for (const wire::TaskRow& row : found.rows) tasks.push_back(operators::info_of(row));
   };
-  const auto by_id = co_await call.ask<wire::TaskRows>(request);
+  const bool is_scoped = options.job.empty() && !call.project().empty();
+  if (is_scoped) request.limit = all_ended_tasks;
+  auto by_id = co_await call.ask<wire::TaskRows>(request);
   if (!by_id) co_return by_id.error();
+  if (is_scoped) keep_tasks_of_project(call, by_id->rows, options.ended_max);
   add(*by_id);
   if (!tasks.empty() || options.job.empty()) co_return tasks;
   // The versions of a service are jobs with the same name.
@@ -100,8 +119,9 @@ Op<UsageReport> usage_call(Call call, UsageOptions options) {
   for (AgentPoll::Entry& entry : poll->entries) {
     auto usage = admin::expect<wire::UsageRows>(std::move(entry.response));
     if (!usage) co_return usage.error();
-    std::erase_if(usage->rows,
-                  [&](const TaskUsage& task) { return !jobs.empty() && !jobs.contains(task.job); });
+    std::erase_if(usage->rows, [&](const TaskUsage& task) {
+      return jobs.empty() ? !call.shows(task.task.value()) : !jobs.contains(task.job);
+    });
     report.agents.push_back({entry.agent.id.value(), entry.agent.hostname, std::move(usage->rows)});
   }
   co_return report;
@@ -113,14 +133,17 @@ Op<UsageReport> usage_call(Call call, UsageOptions options) {
 namespace cluster {
 
 Op<std::vector<TaskInfo>> Client::tasks(TaskListOptions options) const {
+  options.job = qualified_name(project_, options.job);
   return calls::start(*this, calls::tasks_call, std::move(options));
 }
 
 Op<TaskDescription> Client::task(std::string task) const {
+  task = calls::qualified_task(project_, task);
   return calls::start(*this, calls::task_call, std::move(task));
 }
 
 Op<TaskInfo> Client::kill_task(std::string id, ChangeOptions options) const {
+  id = calls::qualified_task(project_, id);
   return calls::start(*this, calls::kill_task_call, std::move(id), std::move(options));
 }
 
@@ -129,6 +152,7 @@ Op<TaskInfo> Client::wait(TaskInfo task) const {
 }
 
 Op<UsageReport> Client::usage(UsageOptions options) const {
+  options.job = qualified_name(project_, options.job);
   return calls::start(*this, calls::usage_call, std::move(options));
 }
 

@@ -19,7 +19,7 @@ Result<void> check_unreserved(const std::string& name) {
 Result<void> check_name_of_copy(const std::string& name) {
   // The agent adds to the names of unfinished and replaced copies.
   constexpr std::size_t length_max = 200;
-  if (rules::is_id(name) && name.size() <= length_max) return {};
+  if (rules::is_scoped_id(name) && name.size() <= length_max) return {};
   return Error{
       Errc::invalid_argument,
       fmt::format("'{}' is no name for a volume: use up to {} letters, digits, '.', '_' and '-'",
@@ -129,12 +129,15 @@ Result<void> copy_volume_work(const std::string& volume, const std::string& copy
 namespace cluster {
 
 Op<VolumeResult> Client::snapshot_volumes(std::string source, SnapshotVolumeOptions options) const {
+  source = qualified_name(project_, source);
   return calls::run_volume_work(
       *this, std::bind_front(calls::snapshot_volumes_work, std::move(source), std::move(options)));
 }
 
 Op<VolumeResult> Client::copy_volume(std::string volume, std::string copy,
                                      CopyVolumeOptions options) const {
+  volume = qualified_name(project_, volume);
+  copy = qualified_name(project_of_name(volume), copy);
   return calls::run_volume_work(*this, std::bind_front(calls::copy_volume_work, std::move(volume),
                                                        std::move(copy), std::move(options)));
 }

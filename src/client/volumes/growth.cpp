@@ -61,6 +61,7 @@ namespace cluster {
 
 Op<Deployment> Client::grow_volume(std::string volume, std::uint64_t bytes,
                                    VolumeLookupOptions lookup, ChangeOptions options) const {
+  volume = qualified_name(project_, volume);
   return calls::start_on_thread(*this, calls::grow_volume_call, std::move(volume), bytes,
                                 std::move(lookup), std::move(options));
 }

@@ -144,11 +144,13 @@ namespace cluster {
 
 Op<VolumeMoveInfo> Client::move_volume(std::string volume, MoveVolumeOptions target,
                                        ChangeOptions options) const {
+  volume = qualified_name(project_, volume);
   return calls::start_on_thread(*this, calls::move_volume_call, std::move(volume),
                                 std::move(target), std::move(options));
 }
 
 Op<void> Client::cancel_volume_move(std::string volume, ChangeOptions options) const {
+  volume = qualified_name(project_, volume);
   return calls::start_on_thread(*this, calls::cancel_volume_move_call, std::move(volume),
                                 std::move(options));
 }

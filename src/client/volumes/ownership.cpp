@@ -116,18 +116,22 @@ namespace cluster {
 
 Op<VolumeRef> Client::use_volume(std::string volume, UseVolumeOptions choice,
                                  ChangeOptions options) const {
+  volume = qualified_name(project_, volume);
+  choice.instance = qualified_name(project_, choice.instance);
   return calls::start_on_thread(*this, calls::use_volume_call, std::move(volume), std::move(choice),
                                 std::move(options));
 }
 
 Op<std::vector<VolumeRef>> Client::assign_volume(std::string volume, std::string role,
                                                  VolumeLookupOptions options) const {
+  volume = qualified_name(project_, volume);
   return calls::start_on_thread(*this, calls::assign_volume_call, std::move(volume),
                                 std::move(role), std::move(options));
 }
 
 Op<std::vector<VolumeRef>> Client::share_volume(std::string volume,
                                                 VolumeLookupOptions options) const {
+  volume = qualified_name(project_, volume);
   return calls::start_on_thread(*this, calls::assign_volume_call, std::move(volume), std::nullopt,
                                 std::move(options));
 }

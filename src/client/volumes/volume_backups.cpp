@@ -8,6 +8,7 @@
 
 #include "backups/backups.hpp"
 #include "client/tasks/task_finder.hpp"
+#include "client/volumes/backup_records.hpp"
 #include "client/volumes/volume_work.hpp"
 #include "wire/service_messages.hpp"
 
@@ -21,10 +22,10 @@ using BackupParts = std::vector<backups::Part>;
 Result<BackupParts> find_instances_to_save(const Call& call, const std::string& name) {
   const auto instances = call.ask<wire::InstanceRows>(wire::GetInstances{}).get();
   if (!instances) return instances.error();
-  std::map<std::string, std::string> tasks;
+  std::map<std::string, const wire::InstanceRow*> tasks;
   for (const wire::InstanceRow& row : instances->rows) {
     const std::string own = row.index ? fmt::format("{}.{}", row.service, *row.index) : row.service;
-    if (row.service == name || own == name) tasks.emplace(own, row.task);
+    if (row.service == name || own == name) tasks.emplace(own, &row);
   }
   if (tasks.empty()) {
     return Error{
@@ -43,14 +44,15 @@ Result<BackupParts> find_instances_to_save(const Call& call, const std::string& 
                  fmt::format("instance {} does not run; `cluster why {}` says why", own, name)};
   }
   BackupParts parts;
-  for (const auto& [own, id] : tasks) {
-    auto task = find_task(call, jobs_framework().value() + "/" + id).get();
+  for (const auto& [own, row] : tasks) {
+    auto task = find_task(call, jobs_framework().value() + "/" + row->task).get();
     if (!task) return std::move(task).error();
     parts.push_back({.name = own,
                      .agent = agent_of(*task),
                      .hostname = "the agent of " + own,
                      .framework = task->key.framework,
-                     .task = task->key.task});
+                     .task = task->key.task,
+                     .service = row->service});
   }
   return parts;
 }
@@ -94,11 +96,21 @@ Result<void> back_up_work(const std::string& name, const std::string& place,
       find_backup_parts(context.call, name, options.agent, request, ", and --snapshot only pauses");
   if (!parts) return parts.error();
   request.parts = *std::move(parts);
+  std::vector<VolumeBackupInfo> written;
+  std::vector<std::string> expired;
+  request.on_expired = [&](const std::string& file) { expired.push_back(file); };
   const auto on_written = [&](const backups::Part& part, const std::string& file,
                               std::uint64_t size) {
     context.report({.files = {{part.name, file, size}}});
+    written.push_back(backup_record(part, file, size));
   };
-  return backups::back_up(context.agents, request, on_written);
+  auto done = backups::back_up(context.agents, request, on_written);
+  if (const auto recorded = record_backups(context.call, written, expired); !recorded) {
+    context.report(
+        {.warnings = {"the backup is written, but `cluster volumes backups` may not list it: " +
+                      recorded.error().context}});
+  }
+  return done;
 }
 
 // Returns true if the masters reject this volume. Its agent may take some seconds to report it.
@@ -178,24 +190,28 @@ namespace cluster {
 
 Op<VolumeResult> Client::back_up_volumes(std::string name, std::string place,
                                          VolumeBackupOptions options) const {
+  name = qualified_name(project_, name);
   return calls::run_volume_work(*this, std::bind_front(calls::back_up_work, std::move(name),
                                                        std::move(place), std::move(options)));
 }
 
 Op<VolumeResult> Client::restore_volumes(std::string name, std::string place,
                                          VolumeRestoreOptions options) const {
+  name = qualified_name(project_, name);
   return calls::run_volume_work(*this, std::bind_front(calls::restore_work, std::move(name),
                                                        std::move(place), std::move(options)));
 }
 
 Stream<VolumeResult> Client::back_up_volumes_with_progress(std::string name, std::string place,
                                                            VolumeBackupOptions options) const {
+  name = qualified_name(project_, name);
   return calls::stream_volume_work(*this, std::bind_front(calls::back_up_work, std::move(name),
                                                           std::move(place), std::move(options)));
 }
 
 Stream<VolumeResult> Client::restore_volumes_with_progress(std::string name, std::string place,
                                                            VolumeRestoreOptions options) const {
+  name = qualified_name(project_, name);
   return calls::stream_volume_work(*this, std::bind_front(calls::restore_work, std::move(name),
                                                           std::move(place), std::move(options)));
 }

@@ -1,5 +1,7 @@
 // The calls of `Client` that list and remove persistent volumes.
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "client/volumes/external_volumes.hpp"
 #include "client/volumes/on_thread.hpp"
@@ -47,6 +49,20 @@ VolumeInfo volume_info_of(const wire::VolumeRow& row, const VolumeUser* user,
           .is_stale = row.is_stale};
 }
 
+// A snapshot is named after its volume: "db.0.data.before-upgrade".
+void mark_snapshots(std::vector<VolumeInfo>& volumes) {
+  std::set<std::pair<std::string, std::string>> known;
+  for (const VolumeInfo& volume : volumes) known.emplace(volume.agent, volume.name);
+  for (VolumeInfo& volume : volumes) {
+    if (volume.state != VolumeState::unused) continue;
+    for (std::size_t dot = volume.name.find('.'); dot != std::string::npos;
+         dot = volume.name.find('.', dot + 1)) {
+      std::string source = volume.name.substr(0, dot);
+      if (known.contains({volume.agent, source})) volume.snapshot_of = std::move(source);
+    }
+  }
+}
+
 Result<VolumeList> volumes_call(const Call& call, const VolumeLookupOptions& options) {
   auto known = ask_for_volumes(call, options.agent);
   if (!known) return known.error();
@@ -76,6 +92,8 @@ Result<VolumeList> volumes_call(const Call& call, const VolumeLookupOptions& opt
                             .instance = user.home.instance,
                             .state = VolumeState::no_answer});
   }
+  mark_snapshots(list.volumes);
+  std::erase_if(list.volumes, [&](const VolumeInfo& one) { return !call.shows(one.name); });
   if (list.volumes.empty() && known->failure) return *known->failure;
   return list;
 }
@@ -119,6 +137,7 @@ Op<VolumeList> Client::volumes(VolumeLookupOptions options) const {
 
 Op<std::vector<VolumeRef>> Client::remove_volume(std::string volume,
                                                  VolumeLookupOptions options) const {
+  volume = qualified_name(project_, volume);
   return calls::start_on_thread(*this, calls::remove_volume_call, std::move(volume),
                                 std::move(options));
 }

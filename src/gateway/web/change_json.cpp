@@ -12,6 +12,7 @@
 #include "http/parameters.hpp"
 #include "jobfile/job_file.hpp"
 #include "jobfile/job_id.hpp"
+#include "model/project_scope.hpp"
 #include "operator/lists/amounts.hpp"
 #include "operator/queries/group_names.hpp"
 #include "wire/access_messages.hpp"
@@ -66,7 +67,16 @@ Result<wire::DeployRequest> job_file_in(const WebCall& call, const ReadJobFile& 
   for (const auto& [name, value] : call.request.parameters) {
     if (name.starts_with(prefix)) parameters.emplace(name.substr(prefix.size()), value);
   }
-  return read_job(call.request.body, parameters);
+  auto file = read_job(call.request.body, parameters);
+  if (!file) return file;
+  file->job.service_settings = std::move(file->settings);
+  file->job.schedule = std::move(file->schedule);
+  auto job = qualified(std::move(file->job), call.parameter("project"));
+  if (!job) return std::move(job).error();
+  file->settings = std::exchange(job->service_settings, {});
+  file->schedule = std::exchange(job->schedule, {});
+  file->job = *std::move(job);
+  return file;
 }
 
 }  // namespace
@@ -76,6 +86,7 @@ Result<wire::DeployRequest> parse_posted_job(std::string_view text,
   // Jobs may have any name. Those of services are checked when they are deployed.
   auto file = jobfile::parse_job_file(text, "job", jobfile::JobUse::submit, parameters);
   if (!file) return std::move(file).error();
+  file->job.host_network_stages = std::move(file->host_network_stages);
   return wire::DeployRequest{.job = std::move(file->job),
                              .settings = std::move(file->service),
                              .schedule = std::move(file->schedule)};
@@ -98,7 +109,8 @@ Result<WebChange> submitted_job(const WebCall& call, const ReadJobFile& read_job
   // A repeated request must name the same job.
   if (const auto guard = call.guard(); guard && guard->is_users_key) {
     JobSpec& job = file->job;
-    job.id = jobfile::derived_job_id(job.name, role_of(job) + '\n' + job.name + '\n' + guard->key);
+    job.id = jobfile::derived_job_id(job.name, role_of(job) + '\n' + job.name + '\n' + guard->key,
+                                     project_of(job));
   }
   std::string done = object_with("id", file->job.id.value());
   return WebChange{.request = wire::SubmitJobRequest{std::move(file->job)},
@@ -108,7 +120,8 @@ Result<WebChange> submitted_job(const WebCall& call, const ReadJobFile& read_job
 Result<WebChange> deployed_job(const WebCall& call, const ReadJobFile& read_job) {
   auto file = job_file_in(call, read_job);
   if (!file) return std::move(file).error();
-  if (auto problem = rules::problem_of_id("the service's name", file->job.name); !problem.empty()) {
+  if (auto problem = rules::problem_of_scoped_id("the service's name", file->job.name);
+      !problem.empty()) {
     return invalid(std::move(problem));
   }
   file->wants_version = true;

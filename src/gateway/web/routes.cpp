@@ -13,6 +13,7 @@ namespace {
 std::vector<WebRoute> make_routes() {
   RouteTable table;
   add_workload_routes(table);
+  add_project_routes(table);
   add_resource_routes(table);
   add_access_routes(table);
   add_cluster_routes(table);

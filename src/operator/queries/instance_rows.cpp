@@ -7,15 +7,18 @@
 #include <utility>
 #include <vector>
 
+#include "base/task/extra_ports.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "base/text/hex.hpp"
+#include "model/project_scope.hpp"
 #include "operator/queries/client_machines.hpp"
 #include "registry/common/row_hash.hpp"
 #include "registry/state/access_objects.hpp"
 #include "services/changes.hpp"
 #include "services/instances.hpp"
 #include "services/record.hpp"
+#include "services/route_claims.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -48,11 +51,17 @@ void add_details(wire::InstanceRow& row, const JobRecord& job, const AgentRecord
   const NetworkSettings& network = job.spec.stages.front().settings.network;
   if (group_of(job) != row.service) row.group = group_of(job);
   row.network = word_of(network.mode);
-  if (network.mode == NetworkMode::bridge || network.mode == NetworkMode::cni) {
+  if (is_private_network(network.mode)) {
     for (std::size_t i = 0; i < std::min(row.ports.size(), network.ports.size()); ++i) {
       row.ports[i].own_port =
           network.ports[i].port != 0 ? network.ports[i].port : row.ports[i].port;
     }
+  }
+  row.routes_unready = network.route_unready;
+  // The next version of a blue-green deployment gets no clients yet.
+  if (job.spec.service.empty() || row.service == job.spec.service) {
+    row.aliases = network.aliases;
+    row.publish = published_ports_of(row.service, network);
   }
   row.is_near = network.near;
   if (!network.near || agent == nullptr) return;
@@ -64,6 +73,26 @@ void add_details(wire::InstanceRow& row, const JobRecord& job, const AgentRecord
   row.zone = attribute("zone");
 }
 
+// For the mode `cluster`. With an address, clients connect to the task directly. Without one, they
+// use the ports that its agent has mapped (base/task/extra_ports.hpp).
+void use_task_network(wire::InstanceRow& row, const TaskRecord& task, const TaskStatus& status,
+                      const NetworkSettings& network) {
+  const std::size_t declared = std::min(row.ports.size(), network.ports.size());
+  if (task.details->address != 0) {
+    row.machine = std::exchange(row.address, task_address_text(task.details->address));
+    for (std::size_t i = 0; i < declared; ++i) {
+      if (network.ports[i].port != 0) row.ports[i].port = network.ports[i].port;
+    }
+    return;
+  }
+  const std::vector<PortMapping> extra = parse_extra_ports(status.data.view());
+  row.ports.resize(std::min(row.ports.size(), declared + extra.size()));
+  for (std::size_t i = declared; i < row.ports.size(); ++i) {
+    row.ports[i].protocol = extra[i - declared].protocol;
+    row.ports[i].own_port = row.ports[i].service_port = extra[i - declared].port;
+  }
+}
+
 // Marks the port with this name; empty: the first.
 void expose_port(std::vector<wire::InstancePort>& ports, const std::string& name) {
   const auto found = std::ranges::find_if(ports, [&](const wire::InstancePort& port) {
@@ -72,16 +101,42 @@ void expose_port(std::vector<wire::InstancePort>& ports, const std::string& name
   if (found != ports.end()) found->is_exposed = true;
 }
 
+// Returns the name that the port of a serving route has in this version, which may rename it.
+std::string port_in_version(const ServiceRecord& service, std::uint32_t number, std::size_t index) {
+  const std::vector<ExposeSettings> serving = ingress_routes(service);
+  const ExposeSettings& route = serving[index];
+  const ServiceVersion* version = find_version(service, number);
+  if (version == nullptr) return route.port;
+  const std::vector<ExposeSettings> own = ingress_routes(version->settings);
+  if (own.size() == 1 && serving.size() == 1) return own.front().port;
+  const auto same = std::ranges::find_if(own, [&](const ExposeSettings& other) {
+    return other.hosts == route.hosts && other.tcp == route.tcp && routes_meet(other, route);
+  });
+  return same == own.end() ? route.port : same->port;
+}
+
+// An ingress that does not ask for `routes` serves only the first, and ignores newer settings. It
+// must not publish what these protect.
+bool suits_older_ingress(std::vector<ExposeSettings> routes) {
+  for (std::size_t i = 0; i < routes.size(); ++i) {
+    routes[i].share_with.clear();
+    if (!is_basic_route(routes[i]) || (i > 0 && !routes[i].auth.empty())) return false;
+  }
+  return !routes.empty();
+}
+
 registry::Digest digest_of(const wire::InstanceRows& instances) {
   registry::RowHash hash(registry::RowKind::task);
   for (const wire::ExposedService& one : instances.exposed) hash.add(wire::to_json(one));
   for (const wire::InstanceRow& row : instances.rows) {
     hash.add(row.service).add(std::uint64_t{row.version}).add(row.job).add(row.task);
     hash.add(row.agent).add(row.hostname).add(row.address).add(row.is_ready);
+    if (!row.machine.empty()) hash.add(row.machine);
     if (row.index) hash.add(std::uint64_t{*row.index});
     if (!row.network.empty()) {
       hash.add(row.group).add(row.network).add(row.is_near).add(row.rack).add(row.zone);
     }
+    if (!row.aliases.empty() || !row.publish.empty()) hash.add(wire::to_json(row));
     for (const std::string& name : row.allow_from) hash.add(name);
     for (const std::string& machine : row.client_machines) hash.add(true).add(machine);
     for (const wire::InstancePort& port : row.ports) {
@@ -104,15 +159,20 @@ class Lister {
         wanted_(request.service),
         addressed_(request.addressed),
         exposed_only_(request.exposed),
+        all_routes_(request.routes),
         has_details_(request.changes),
         rights_(rights) {}
 
   InstanceList list() {
-    if (exposed_only_) find_exposed();
     for (const auto& [id, job] : state_.jobs()) take(job);
-    add_services();
+    if (exposed_only_) {
+      add_routes();
+    } else {
+      add_services();
+    }
     list_.digest = digest_of(list_.rows);
     list_.rows.cursor = cursor_of(list_.digest);
+    if (has_details_) list_.rows.cluster = std::to_string(state_.cluster().value());
     return std::move(list_);
   }
   InstanceList list(const std::vector<const JobRecord*>& jobs) {
@@ -143,44 +203,67 @@ class Lister {
     return is_own && !state_.documents().contains(document_of_service(name)) ? name : id;
   }
 
-  void find_exposed() {
-    for (const auto& [name, document] : state_.documents()) {
-      const auto service = service_of_document(name);
-      if (!service || (!wanted_.empty() && wanted_ != *service)) continue;
-      // Reading the record takes a while.
-      if (std::string_view(document.value.view()).find("\"expose\":") == std::string_view::npos) {
-        continue;
+  void add_routes() {
+    const std::vector<services::RoutedService> all = services::routed_services(state_);
+    const LostClaims lost = find_lost_claims(services::route_claims(all));
+    for (const auto& [service, owner] : all) {
+      if (!wanted_.empty() && wanted_ != service.name) continue;
+      if (!rights_.allows(Right::view, registry::object_of(state_.tables(), service))) continue;
+      const std::vector<ExposeSettings> routes = ingress_routes(service);
+      if (!all_routes_ && !suits_older_ingress(routes)) continue;
+      for (std::uint32_t i = 0; i < (all_routes_ ? routes.size() : 1); ++i) {
+        wire::ExposedService route{.service = service.name,
+                                   .expose = routes[i],
+                                   .index = i,
+                                   .owner = all_routes_ ? owner : ""};
+        if (!split_off_lost_hosts(route, lost)) continue;
+        add_targets(service, route);
+        list_.rows.exposed.push_back(std::move(route));
       }
-      auto known = services::find_service(state_, *service);
-      const ExposeSettings* expose = known ? exposure_of(known->record) : nullptr;
-      if (expose == nullptr) continue;
-      const AccessObject object = registry::object_of(state_.tables(), known->record);
-      if (!rights_.allows(Right::view, object)) continue;
-      list_.rows.exposed.push_back({.service = *service, .expose = *expose});
-      exposed_.emplace(*service, std::move(known->record));
     }
   }
 
-  void add_exposed(const ServiceRecord& service, const std::vector<const JobRecord*>& versions) {
-    for (const JobRecord* job : versions) {
+  // Lists each lost host as a route with a problem. Returns false if nothing is left to serve.
+  bool split_off_lost_hosts(wire::ExposedService& route, const LostClaims& lost) {
+    const std::vector<std::string> keys = claim_keys(route.expose);
+    const std::vector<std::string> hosts = std::exchange(route.expose.hosts, {});
+    bool is_served = false;
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      const auto winner = lost.find({route.service, keys[i]});
+      if (winner == lost.end()) {
+        is_served = true;
+        if (!hosts.empty()) route.expose.hosts.push_back(hosts[i]);
+      } else if (all_routes_) {
+        wire::ExposedService& refused = list_.rows.exposed.emplace_back(route);
+        if (!hosts.empty()) refused.expose.hosts = {hosts[i]};
+        const bool is_visible = rights_.allows(
+            Right::view, registry::object_of_service(state_, winner->second.service));
+        refused.problem = lost_claim_text(winner->second, route.owner, is_visible);
+      }
+    }
+    return is_served;
+  }
+
+  void add_targets(const ServiceRecord& service, wire::ExposedService& route) {
+    std::vector<wire::InstanceRow>& rows = list_.rows.rows;
+    const auto versions = services_.find(service.name);
+    if (versions == services_.end()) return;
+    for (const JobRecord* job : versions->second) {
       if (!services::serves_clients(service, job->spec.version)) continue;
-      const ServiceVersion* version = find_version(service, job->spec.version);
-      const bool has_own = version != nullptr && version->settings.expose;
-      const ExposeSettings& expose = has_own ? *version->settings.expose : *exposure_of(service);
-      const std::size_t first = list_.rows.rows.size();
+      const std::string port = port_in_version(service, job->spec.version, route.index);
+      const std::size_t first = rows.size();
       add(service.name, *job);
-      for (std::size_t i = first; i < list_.rows.rows.size(); ++i) {
-        expose_port(list_.rows.rows[i].ports, expose.port);
+      for (std::size_t i = first; i < rows.size(); ++i) expose_port(rows[i].ports, port);
+    }
+    if (!all_routes_) return;
+    for (const wire::InstanceRow& row : std::exchange(rows, {})) {
+      for (const wire::InstancePort& port : row.ports) {
+        if (row.is_ready && port.is_exposed) route.targets.push_back({row.address, port.port});
       }
     }
   }
 
   void add_service(const std::string& service, const std::vector<const JobRecord*>& versions) {
-    if (exposed_only_) {
-      const auto exposed = exposed_.find(service);
-      if (exposed != exposed_.end()) add_exposed(exposed->second, versions);
-      return;
-    }
     std::optional<ServiceRecord> record;
     // Reading the record takes a while, and is not necessary if only one version has instances.
     if (std::ranges::count_if(versions,
@@ -191,14 +274,31 @@ class Lister {
       const bool is_next = record && !services::serves_clients(*record, job->spec.version);
       add(is_next ? service + std::string(next_suffix) : service, *job);
     }
+    if (std::ranges::none_of(versions,
+                             [](const auto* job) { return has_wanted_instances(*job); })) {
+      declare_names(service, *std::ranges::max(versions, {},
+                                               [](const auto* job) { return job->spec.version; }));
+    }
+  }
+
+  // Clients resolve the names of a service before its first instance runs.
+  void declare_names(const std::string& name, const JobRecord& job) {
+    if (!has_details_ || !wanted_.empty()) return;
+    if (job.spec.stages.front().settings.network.mode != NetworkMode::cluster) return;
+    if (!rights_.allows(Right::view, registry::object_of(job.spec))) return;
+    list_.rows.rows.push_back(
+        {.service = name, .version = job.spec.version, .job = job.spec.id.value()});
+    add_details(list_.rows.rows.back(), job, nullptr);
   }
 
   void add(const std::string& name, const JobRecord& job) {
     if (!wanted_.empty() && wanted_ != name) return;
     if (!rights_.allows(Right::view, registry::object_of(job.spec))) return;
     const TaskSettings& settings = job.spec.stages.front().settings;
-    const bool has_address = std::ranges::any_of(
-        settings.network.ports, [](const PortMapping& port) { return service_port_of(port) != 0; });
+    const bool has_address =
+        settings.network.mode == NetworkMode::cluster ||
+        std::ranges::any_of(settings.network.ports,
+                            [](const PortMapping& port) { return service_port_of(port) != 0; });
     if (addressed_ && !has_address && settings.allow_from.empty()) return;
     const std::size_t first = list_.rows.rows.size();
     for (const JobTask& task : job.tasks.front()) {
@@ -226,7 +326,12 @@ class Lister {
                                               : std::nullopt,
                                  .allow_from = settings.allow_from});
       if (has_details_) add_details(list_.rows.rows.back(), job, agent);
+      if (settings.network.mode == NetworkMode::cluster) {
+        use_task_network(list_.rows.rows.back(), *record, status, settings.network);
+      }
     }
+    if (first == list_.rows.rows.size() && has_wanted_instances(job))
+      return declare_names(name, job);
     if (!has_details_ || settings.allow_from.empty() || first == list_.rows.rows.size()) return;
     const ClientMachines::Found machines = clients_.of(job);
     list_.rows.rows[first].client_machines = {machines.addresses.begin(), machines.addresses.end()};
@@ -239,8 +344,8 @@ class Lister {
   const std::string& wanted_;
   const bool addressed_;
   const bool exposed_only_;
+  const bool all_routes_;
   const bool has_details_;
-  std::map<std::string, ServiceRecord> exposed_;
   std::map<std::string_view, std::vector<const JobRecord*>> services_;
   const registry::CallerRights& rights_;
   InstanceList list_;
@@ -258,7 +363,7 @@ std::string cursor_of(const registry::Digest& digest) { return hex_of(digest[0])
 
 const std::string& group_of(const JobRecord& job) {
   if (!job.spec.service.empty()) return job.spec.service;
-  return job.spec.name.empty() ? job.spec.id.value() : job.spec.name;
+  return lookup_name_of(job.spec);
 }
 
 InstanceList list_group(const InstanceSources& sources, const std::vector<const JobRecord*>& jobs,

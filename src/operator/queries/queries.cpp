@@ -8,7 +8,11 @@
 #include "base/task/spec_rules.hpp"
 #include "operator/queries/agents_of_view.hpp"
 #include "operator/queries/authority_query.hpp"
+#include "operator/queries/diff_query.hpp"
+#include "operator/queries/event_query.hpp"
+#include "operator/queries/image_query.hpp"
 #include "operator/queries/offer_holders.hpp"
+#include "operator/queries/project_queries.hpp"
 #include "operator/queries/role_queries.hpp"
 #include "operator/queries/schedule_queries.hpp"
 #include "operator/queries/service_queries.hpp"
@@ -149,7 +153,7 @@ wire::AuditRows audit_rows(const View& view, const wire::GetAudit& request, cons
 wire::SecretRows secret_rows(const View& view, const CallerRights& rights) {
   wire::SecretRows response;
   for (const auto& [name, secret] : view.state.secrets) {
-    if (!rights.allows(Right::secrets, registry::object_of_secret(name))) continue;
+    if (!rights.allows(Right::secrets, registry::object_of_secret(view.state, name))) continue;
     response.rows.push_back({.name = name,
                              .value = {.key = secret.value.key, .data = {}},
                              .size = secret.size,
@@ -203,6 +207,7 @@ wire::AdminBody plan_of(const View& view, const wire::PlanRequest& request,
                         const CallerRights& rights) {
   auto planned = planner::plan(view.state, view.live, request, rights);
   if (!planned) return wire::Failure{std::move(planned).error()};
+  if (request.deploy) planned->changes = planned_changes(view.state, *request.deploy, rights);
   return *std::move(planned);
 }
 
@@ -234,13 +239,17 @@ constexpr std::array query_kinds = {
     query_kind<wire::GetTask, task_row>(),
     query_kind<wire::GetJobs, job_rows>("list jobs"),
     query_kind<wire::GetJob, job_row>(),
+    query_kind<wire::GetProjects, project_rows>("list projects"),
     query_kind<wire::GetRoles, role_rows>("list roles"),
     query_kind<wire::GetBookings, booking_rows>("list reservations"),
     query_kind<wire::GetServices, service_rows>(),
     query_kind<wire::GetExplanation, explanation>("see services"),
     query_kind<wire::PlanRequest, plan_of>(),
+    query_kind<wire::GetVersionDiff, version_diff>("see services"),
+    query_kind<wire::GetEventHistory, event_history>("list events"),
     query_kind<wire::GetSchedules, schedule_rows>("list schedules"),
     query_kind<wire::GetSecrets, secret_rows>("list secrets", Right::secrets),
+    query_kind<wire::LocateImages, image_locations>(),
     query_kind<wire::GetAuthority, authority_answer>(),
     query_kind<wire::GetAccess, access_rows>(),
     query_kind<wire::GetAudit, audit_rows>()};

@@ -8,6 +8,7 @@
 
 #include "base/metrics/metrics.hpp"
 #include "operator/lists/lists.hpp"
+#include "operator/queries/project_queries.hpp"
 #include "registry/state/holdings.hpp"
 
 namespace cluster::operators {
@@ -78,6 +79,7 @@ Metrics state_metrics(const ClusterState& state, const RolesByName& roles) {
   metrics.push_back(gauge("cluster_master_memory_used_bytes",
                           "Memory of registered agents that tasks hold.",
                           sums.memory_used * mebibyte));
+  for (const Metric& metric : project_metrics(state)) metrics.push_back(metric);
   std::size_t listed = 0;
   for (const auto& [name, role] : roles) {
     if (++listed > roles_listed_max) break;

@@ -3,9 +3,12 @@
 #include <utility>
 
 #include "base/bytes/sha256.hpp"
+#include "model/project.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/revisions.hpp"
 #include "wire/access_messages.hpp"
+#include "wire/input_messages.hpp"
+#include "wire/project_messages.hpp"
 #include "wire/resource_messages.hpp"
 #include "wire/schedule_messages.hpp"
 #include "wire/service_messages.hpp"
@@ -22,9 +25,23 @@ std::uint64_t short_sha256(ByteView bytes) {
   return hash;
 }
 
+// A request is compared both before and after `assign_project_roles`.
+void clear_project_roles(wire::AdminBody& body) {
+  const auto clear = [](JobSpec& job) {
+    for (StageSpec& stage : job.stages) {
+      if (!stage.settings.project.empty()) stage.settings.role.clear();
+    }
+  };
+  if (auto* deploy = body.get_if<wire::DeployRequest>()) clear(deploy->job);
+  if (auto* submit = body.get_if<wire::SubmitJobRequest>()) clear(submit->job);
+  if (auto* put = body.get_if<wire::PutUploadChunk>()) put->role.clear();
+  if (auto* change = body.get_if<wire::ChangeProjectRequest>()) change->role.clear();
+}
+
 // Leaves out what a client may compute differently each time, and the values of secrets, which
 // could be guessed from their hash.
 std::uint64_t fingerprint_of(wire::AdminBody body) {
+  clear_project_roles(body);
   if (auto* deploy = body.get_if<wire::DeployRequest>()) {
     deploy->job.id = {};
     deploy->images.clear();
@@ -68,6 +85,8 @@ std::optional<ExpectedRevision> changed_row(const wire::AdminBody& body,
     return state.find(stop->job) != nullptr ? row(jobs, name)
                                             : row(documents, document_of_service(name));
   }
+  if (const auto* it = body.get_if<wire::ChangeProjectRequest>())
+    return row(documents, document_of_project(it->name));
   if (const auto* it = body.get_if<wire::ChangeScheduleRequest>())
     return row(documents, document_of_schedule(it->name));
   if (const auto* it = body.get_if<wire::SubmitJobRequest>()) return row(jobs, it->job.id.value());

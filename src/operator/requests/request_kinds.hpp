@@ -38,17 +38,20 @@ RequestKinds booking_requests();
 RequestKinds identity_requests();
 RequestKinds input_requests();
 RequestKinds job_requests();
+RequestKinds project_requests();
 RequestKinds quota_requests();
 RequestKinds schedule_requests();
 RequestKinds secret_requests();
 RequestKinds service_requests();
 RequestKinds task_requests();
+RequestKinds volume_backup_requests();
 
 // Returns null if no table has the request.
 inline const RequestKind* find_request_kind(const wire::AdminBody& body) {
-  for (const auto table : {job_requests, task_requests, service_requests, schedule_requests,
-                           agent_requests, quota_requests, booking_requests, backup_requests,
-                           secret_requests, access_requests, identity_requests, input_requests}) {
+  for (const auto table :
+       {job_requests, task_requests, service_requests, schedule_requests, agent_requests,
+        quota_requests, booking_requests, backup_requests, volume_backup_requests, secret_requests,
+        access_requests, identity_requests, input_requests, project_requests}) {
     for (const RequestKind& kind : table()) {
       if (kind.matches(body)) return &kind;
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "operator/access.hpp"
+#include "operator/project_admission.hpp"
 #include "operator/queries/queries.hpp"
 #include "operator/requests/request_kinds.hpp"
 #include "wire/admin_messages.hpp"
@@ -12,6 +13,8 @@ namespace {
 
 void perform_request(const Call& call) {
   const Request& request = call.request;
+  if (auto fits = check_project(request.body, call.state); !fits)
+    return call.reply(wire::Failure{fits.error()});
   if (const RequestKind* kind = find_request_kind(request.body)) return kind->perform(call);
   if (find_query(request.body) != nullptr) return call.query();
   if (request.body.visit([]<class Body>(const Body&) { return In<Body, wire::AgentRequests>; })) {

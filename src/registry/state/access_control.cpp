@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes/sha256.hpp"
+#include "cluster/project_names.hpp"
 
 namespace cluster::registry {
 namespace {
@@ -36,6 +37,11 @@ bool is_version_or_run(std::string_view part) {
 
 // A service includes its versions, and a schedule its runs: "web" matches the job "web.3".
 bool matches_job(std::string_view pattern, const AccessObject& object) {
+  if (pattern.empty() || pattern == "*") return true;
+  // Other patterns concern one project: "web*" does not match "webshop~db".
+  if (object.job.empty() || !is_in_project(project_of_name(pattern), object.job)) return false;
+  if (project_of_name(pattern) == default_project && !unqualified_name(pattern).empty())
+    pattern = unqualified_name(pattern);
   if (matches(pattern, object.job)) return true;
   if (!object.role.empty() && !object.is_job) return false;  // It is a framework.
   const std::string_view job = object.job;
@@ -70,7 +76,15 @@ CallerRights CallerRights::everything() {
   return rights;
 }
 
+CallerRights CallerRights::within(std::string project) const {
+  CallerRights rights = *this;
+  rights.project_ = std::move(project);
+  return rights;
+}
+
 bool CallerRights::allows(Right right, const AccessObject& object) const {
+  if (!project_.empty() && (object.job.empty() || !is_in_project(project_, object.job)))
+    return false;
   return has_everything_ || std::ranges::any_of(parts_, [&](const Part& part) {
            return part.rights.has(right) && covers(part.grant, right, object);
          });

@@ -25,6 +25,8 @@ class CallerRights {
   // True if there is a role, job or user for which the caller has this right.
   bool allows_some(Right) const;
   const Caller& caller() const { return caller_; }
+  // Returns the rights without those for objects outside this project. Empty: all of them.
+  CallerRights within(std::string project) const;
 
  private:
   friend class AccessControl;
@@ -33,6 +35,7 @@ class CallerRights {
     GrantRecord grant;
   };
   Caller caller_;
+  std::string project_;
   bool has_everything_ = false;
   std::vector<Part> parts_;
 };

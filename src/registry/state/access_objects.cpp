@@ -18,6 +18,10 @@ AccessObject object_of(const FrameworkRecord& framework) {
   return {.role = framework.role, .job = framework.id.value()};
 }
 
+AccessObject object_of(const ProjectRecord& project) {
+  return {.role = project.role, .job = project.name + project_separator, .is_job = true};
+}
+
 AccessObject object_of(const ScheduleRecord& schedule) {
   const auto encoded = from_base64(schedule.job);
   const auto job = encoded ? wire::decode_job_spec(ByteView(*encoded)) : Result<JobSpec>(JobSpec());
@@ -93,11 +97,16 @@ AccessObject object_of_schedule(const ClusterState& state, const std::string& na
 AccessObject with_role(const ClusterState& state, AccessObject object) {
   if (!object.role.empty() || object.job.empty()) return object;
   object.role = object_of_service(state, object.job).role;
+  const std::string_view project = project_of_name(object.job);
+  if (object.role.empty() && !project.empty())
+    object.role = find_project(state.tables(), project).value_or(ProjectRecord()).role;
   object.is_job = true;
   return object;
 }
 
-AccessObject object_of_secret(const std::string& name) { return {.role = name}; }
+AccessObject object_of_secret(const std::string& name) {
+  return project_of_name(name).empty() ? AccessObject{.role = name} : object_of(JobId(name));
+}
 
 std::vector<AccessNeed> needs_of(const TaskSettings& settings, const AccessObject& object) {
   std::vector<AccessNeed> needs;

@@ -9,19 +9,22 @@
 #include <string>
 #include <vector>
 
+#include "cluster/project_names.hpp"
 #include "cluster/task_settings.hpp"
 #include "model/access.hpp"
 #include "model/schedule.hpp"
 #include "model/service.hpp"
 #include "registry/state/cluster_state.hpp"
 #include "registry/state/job_lookup.hpp"
+#include "registry/state/projects.hpp"
 
 namespace cluster::registry {
 
 AccessObject object_of(const FrameworkRecord&);
 AccessObject object_of(const JobSpec&);
 AccessObject object_of(const ScheduleRecord&);
-AccessObject object_of(const JobId&);  // A job whose role nobody knows any more.
+AccessObject object_of(const ProjectRecord&);  // Its job is "shop~", which "shop~*" matches.
+AccessObject object_of(const JobId&);          // A job whose role nobody knows any more.
 
 // `tables` are those of a state or of a view.
 template <class Tables>
@@ -55,7 +58,15 @@ AccessObject object_of_schedule(const ClusterState&, const std::string& name);
 AccessObject with_role(const ClusterState&, AccessObject);
 
 // A secret belongs to the role that its name begins with: "web/db-password" to web.
+// One of a project is named like its jobs. It has the project's role, which only `tables` know.
 AccessObject object_of_secret(const std::string& name);
+template <class Tables>
+AccessObject object_of_secret(const Tables& tables, const std::string& name) {
+  AccessObject object = object_of_secret(name);
+  if (object.is_job)
+    object.role = find_project(tables, project_of_name(name)).value_or(ProjectRecord()).role;
+  return object;
+}
 
 // A right that somebody needs, and what for.
 struct AccessNeed {

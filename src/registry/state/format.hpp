@@ -15,6 +15,7 @@
 //      their disk back at once when they are destroyed, and can get another size. Roles limit how
 //      important their jobs are. Log entries may be compressed
 //  10  adds the following:
+//      - ids of jobs and tasks, and names of secrets, may have the prefix of a project
 //      - jobs have uploads, tasks get results as files, and lost outputs are computed again
 //      - versions of services pin image digests; schedules have more forms of times
 //      - gangs of batches restart as a whole, and stages have the condition `none_failed`
@@ -22,7 +23,11 @@
 //      - volumes of services have ids, generations, roles and CSI handles; `parallel_start`
 //      - agents have a holder; lost tasks can be resumed; attempts are skipped after a restore; a
 //        clean shutdown is no lost run; the message of a failed job names the exit status once
+//      - services have several ingress routes, and claims to their hosts and ports
+//      - ended tasks keep their peak memory and CPU time
 //      - audited commands can expect a revision, and rows of the audit trail have receipts
+//      - agents have subnets, and tasks addresses in them
+//      - the event history; kills have a cause, and lost tasks get one from a late report
 //
 // Masters of different versions write the newest format that all of them read. Only a log entry
 // raises the format: docs/registry.md, "Formats".
@@ -67,7 +72,12 @@ inline constexpr std::uint32_t format_of_resumption = 10;
 inline constexpr std::uint32_t format_of_gangs = 10;
 inline constexpr std::uint32_t format_of_task_inputs = 10;
 inline constexpr std::uint32_t format_of_job_history = 10;
+inline constexpr std::uint32_t format_of_events = 10;
 inline constexpr std::uint32_t format_of_guards = 10;
+inline constexpr std::uint32_t format_of_projects = 10;
+inline constexpr std::uint32_t format_of_task_network = 10;
+inline constexpr std::uint32_t format_of_task_totals = 10;
+inline constexpr std::uint32_t format_of_routes = 10;
 
 // Fails with `unsupported` if this program cannot read the format. `by` is the version that raised
 // the format.

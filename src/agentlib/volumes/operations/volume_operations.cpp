@@ -30,7 +30,7 @@ std::string problem_of_operation(const wire::StartVolumeOperation& request) {
   }
   std::set<std::string> seen;
   for (const std::string& name : names) {
-    if (!rules::is_id(name)) return rules::problem_of_id("the volume's name", name);
+    if (!rules::is_scoped_id(name)) return rules::problem_of_scoped_id("the volume's name", name);
     if (!seen.insert(name).second) return "the volume " + name + " is named twice";
   }
   return names.empty() ? "name a volume" : "";

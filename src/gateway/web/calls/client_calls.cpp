@@ -72,11 +72,12 @@ ClientCalls::Exchange& ClientCalls::open(ExchangeId id, const WebCall& call) {
   const std::shared_ptr<calls::Connection> connection(
       new calls::Connection(*host_, {}, make_backend),
       [host = host_](const calls::Connection* ended) { delete ended; });
-  open_[id] = std::make_unique<Exchange>(Exchange{.caller = call.caller,
-                                                  .is_head = call.request.method == "HEAD",
-                                                  .reply = call.reply,
-                                                  .connection = connection,
-                                                  .client = ClientAccess::make(connection)});
+  open_[id] = std::make_unique<Exchange>(
+      Exchange{.caller = call.caller,
+               .is_head = call.request.method == "HEAD",
+               .reply = call.reply,
+               .connection = connection,
+               .client = ClientAccess::make(connection).with_project(call.parameter("project"))});
   return *open_[id];
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/project_names.hpp"
 #include "gateway/web/lists/agent_list.hpp"
 #include "gateway/web/lists/row_json.hpp"
 #include "gateway/web/lists/selection.hpp"
@@ -177,6 +178,12 @@ bool is_list(std::string_view name) {
 
 Result<std::string> list_page(std::string_view name, const Parameters& parameters,
                               const operators::View& view, const registry::CallerRights& rights) {
+  if (parameters.contains("project") &&
+      (name == "tasks" || name == "jobs" || name == "schedules")) {
+    Parameters others = parameters;
+    const std::string project = others.extract("project").mapped();
+    return list_page(name, others, view, rights.within(project));
+  }
   // The answers contain only what the caller may see.
   const auto answer_page = [&](const auto& query, auto rows, auto... now) {
     rows = operators::answer(query, view, rights).template get<decltype(rows)>();
@@ -214,7 +221,15 @@ Result<std::string> services_page(const wire::ServiceRows& services, const Param
                                   Position applied) {
   operators::View view;
   view.state.applied = applied;
-  return page_of(operators::list_of(services, WallTime()), parameters, view);
+  if (!parameters.contains("project"))
+    return page_of(operators::list_of(services, WallTime()), parameters, view);
+  Parameters others = parameters;
+  const std::string project = others.extract("project").mapped();
+  wire::ServiceRows chosen;
+  for (const wire::ServiceRow& row : services.rows) {
+    if (project.empty() || is_in_project(project, row.record.name)) chosen.rows.push_back(row);
+  }
+  return page_of(operators::list_of(chosen, WallTime()), others, view);
 }
 
 }  // namespace cluster::gateway

@@ -17,6 +17,7 @@ void add_secret_routes(RouteTable& table) {
   table.get("secrets", "secrets", "List secrets")
       .needs(Right::secrets)
       .offers("getSecrets")
+      .takes(project_parameter)
       .calls();
   table.get("secrets/{name}", "secret", "Describe a secret").needs(Right::secrets).calls();
   table.post("secrets/{name}", "set_secret", "Store a secret")

@@ -122,7 +122,19 @@ void add_volume_routes(RouteTable& table) {
   table.get("volumes", "volumes", "List volumes")
       .needs(Right::view)
       .offers("getVolumes")
+      .takes(project_parameter)
       .calls("agent");
+  table.get("volume-backups", "volume_backups", "List recorded backups of volumes")
+      .needs(Right::view)
+      .offers("getVolumeBackups")
+      .takes(project_parameter)
+      .calls("name");
+  table
+      .post("volume-backups/{name}/forget", "forget_volume_backup", "Remove the record of a backup")
+      .note("A dump needs `exec` for its service instead.")
+      .needs(Right::agents)
+      .offers("recordVolumeBackups")
+      .calls();
   table.post("volumes/{volume}/remove", "remove_volume", "Delete a volume")
       .needs(Right::agents)
       .offers("removeVolume")

@@ -45,6 +45,7 @@ RouteTable& RouteTable::changes(decltype(WebRoute::read_fields) read) {
 RouteTable& RouteTable::changes(decltype(WebRoute::read_file) read) {
   return set(&WebRoute::read_file, read)
       .body("JobFile")
+      .takes(project_parameter)
       .takes({"param.", "string", "`param.NAME=VALUE` sets a parameter of the job file."});
 }
 RouteTable& RouteTable::calls(Text options) {

@@ -15,6 +15,8 @@ namespace cluster::gateway {
 // A route may take this only if its request supports `operators::Request::is_dry_run`.
 inline constexpr RouteParameter dry_run_parameter{
     "check", "boolean", "A dry run: validates the request, and changes nothing."};
+inline constexpr RouteParameter project_parameter{
+    "project", "string", "Lists have only this project, and plain names and job files mean it."};
 inline constexpr RouteGuards only_key{.key = true};
 inline constexpr RouteGuards key_and_revision{.key = true, .revision = true};
 
@@ -65,6 +67,7 @@ class RouteTable {
 };
 
 void add_workload_routes(RouteTable&);
+void add_project_routes(RouteTable&);
 void add_resource_routes(RouteTable&);
 void add_access_routes(RouteTable&);
 void add_cluster_routes(RouteTable&);

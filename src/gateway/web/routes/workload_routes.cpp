@@ -39,6 +39,7 @@ void add_service_routes(RouteTable& table) {
   table.get("services", "services", "List services")
       .needs(Right::view)
       .offers("getServices")
+      .takes(project_parameter)
       .lists("ServiceRow", WebHandler::services);
   table.post("services", "deploy", "Create a service, or deploy a new version")
       .needs(Right::run)
@@ -52,6 +53,10 @@ void add_service_routes(RouteTable& table) {
       .needs(Right::view)
       .by(WebHandler::services)
       .returns("ServiceDetails");
+  table.get("routes", "routes", "List ingress routes")
+      .needs(Right::view)
+      .takes(project_parameter)
+      .calls("service");
   table.get("services/{name}/instances", "instances", "List the addresses of a service")
       .needs(Right::view)
       .offers("getInstances")
@@ -62,6 +67,10 @@ void add_service_routes(RouteTable& table) {
   table.get("services/{name}/scaling", "scaling", "Describe the autoscaling of a service")
       .needs(Right::view)
       .calls();
+  table.get("services/{name}/diff", "diff_versions", "Compare two versions of a service")
+      .needs(Right::view)
+      .offers("getVersionDiff")
+      .calls("from to");
   table.get("services/{service}/wait", "wait_deployment", "Wait for a deployment")
       .note(
           "`goal=version` waits for the `version` that a change has returned, and `goal=instances` "
@@ -117,7 +126,11 @@ void add_deployment_routes(RouteTable& table) {
 
 void add_job_routes(RouteTable& table) {
   table.subject("Jobs");
-  table.get("jobs", "jobs", "List jobs").needs(Right::view).offers("getJobs").lists("JobRow");
+  table.get("jobs", "jobs", "List jobs")
+      .needs(Right::view)
+      .offers("getJobs")
+      .takes(project_parameter)
+      .lists("JobRow");
   table.post("jobs", "submit", "Submit a job, or set a schedule")
       .needs(Right::run)
       .offers("submitJob")
@@ -176,6 +189,7 @@ void add_schedule_routes(RouteTable& table) {
   table.get("schedules", "schedules", "List schedules")
       .needs(Right::view)
       .offers("getSchedules")
+      .takes(project_parameter)
       .lists("ScheduleRow");
   table.get("schedules/{name}", "schedule", "Describe a schedule").needs(Right::view).calls();
   const auto change = [&](const char* path, const char* id, const char* summary) -> RouteTable& {
@@ -198,7 +212,11 @@ void add_schedule_routes(RouteTable& table) {
 
 void add_task_routes(RouteTable& table) {
   table.subject("Tasks");
-  table.get("tasks", "tasks", "List tasks").needs(Right::view).offers("getTasks").lists("TaskRow");
+  table.get("tasks", "tasks", "List tasks")
+      .needs(Right::view)
+      .offers("getTasks")
+      .takes(project_parameter)
+      .lists("TaskRow");
   table.get("tasks/{framework}/{task}", "task", "Describe a task")
       .needs(Right::view)
       .offers("getTask")
@@ -242,6 +260,21 @@ void add_task_routes(RouteTable& table) {
       .calls(
           "follow standard_output standard_error tail since timestamps all_attempts stage "
           "container");
+  table.get("log-search", "search_logs", "Search the output of a service, job or project")
+      .note(
+          "It includes ended tasks, merges the lines by time, and names agents that do not "
+          "respond.")
+      .needs(Right::output)
+      .offers("listLoggedTasks searchLogs")
+      .takes(project_parameter)
+      .calls(
+          "name pattern ignore_case since until tail follow standard_output standard_error "
+          "container");
+  table.get("usage-history", "usage_history", "Show what tasks have used over time")
+      .needs(Right::view)
+      .offers("getUsageHistory")
+      .takes(project_parameter)
+      .calls("job agent since until step");
   table.post("exec/{task}", "exec", "Run a command in a task")
       .note(
           "`task` is an id, an instance such as db.0, or a job or service with one running task. "

@@ -1,0 +1,62 @@
+// The records of `Client`'s calls about projects (docs/projects.md).
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/fields.hpp"
+
+namespace cluster {
+
+enum class ProjectState : std::uint8_t {
+  active = 0,
+  removing = 1,  // Nothing new starts in it, and some of its work has not ended yet.
+  removed = 2,   // Only its data is left. Its name stays reserved for its role.
+};
+template <>
+struct Words<ProjectState> {
+  static constexpr std::array<std::string_view, 3> all{"active", "removing", "removed"};
+};
+
+// A scope for the names of services, jobs, schedules, volumes and secrets.
+struct ProjectInfo {
+  std::string name{};
+  std::string role{};  // Its tasks have this role or one below it. Empty for the default project.
+  std::vector<std::string> allow_from{};       // Tasks of these projects may connect; "*": of all.
+  std::map<std::string, std::string> notes{};  // The cluster only stores them.
+  ProjectState state = ProjectState::active;
+  std::uint32_t services = 0;  // The counts include what the caller may view.
+  std::uint32_t jobs = 0;      // Those that have not ended, without versions of services.
+  std::uint32_t schedules = 0;
+  std::uint32_t secrets = 0;
+  std::uint64_t revision = 0;
+  CLUSTER_FIELDS(name, role, allow_from, notes, state, services, jobs, schedules, secrets, revision)
+  friend bool operator==(const ProjectInfo&, const ProjectInfo&) = default;
+};
+
+struct ProjectOptions {
+  // It never changes. Default: the only role in which the caller may run tasks, or else "*".
+  std::string role{};
+  std::vector<std::string> allow_from{};       // Tasks of these projects may connect; "*": of all.
+  std::map<std::string, std::string> notes{};  // At most 64 KiB.
+  CLUSTER_FIELDS(role, allow_from, notes)
+};
+
+struct ProjectChange {
+  std::vector<std::string> allow{};            // These are added to `allow_from`.
+  std::vector<std::string> disallow{};         // These are removed from it.
+  std::map<std::string, std::string> notes{};  // These are set. An empty text removes its note.
+  CLUSTER_FIELDS(allow, disallow, notes)
+  friend bool operator==(const ProjectChange&, const ProjectChange&) = default;
+};
+
+struct RemoveProjectOptions {
+  bool volumes = false;  // Also deletes its volumes and secrets, and releases its name.
+  CLUSTER_FIELDS(volumes)
+};
+
+}  // namespace cluster

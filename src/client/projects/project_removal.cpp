@@ -1,0 +1,172 @@
+// `Client::remove_project`. The masters first close the project to new work. Each later step acts
+// on what is left, so a repeated call continues an interrupted one.
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "client/mounts/local_mounts.hpp"
+#include "client/projects/projects.hpp"
+#include "client/volumes/on_thread.hpp"
+#include "client/volumes/volume_finder.hpp"
+#include "wire/access_messages.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/schedule_messages.hpp"
+#include "wire/service_messages.hpp"
+#include "wire/task_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr Duration project_poll_interval = std::chrono::milliseconds(250);
+
+// Tries all requests, and again those that have failed while others succeed: a schedule can only
+// be removed after its followers.
+Result<void> send_removals(const Call& call, std::vector<wire::AdminBody> requests) {
+  Result<void> failure;
+  const auto is_done = [&](const wire::AdminBody& request) {
+    const auto done = call.change<void>(request, {}).get();
+    if (done || done.error().code == Errc::not_found) return true;
+    failure = done;
+    return false;
+  };
+  while (!requests.empty()) {
+    if (std::erase_if(requests, is_done) == 0) return failure;
+  }
+  return {};
+}
+
+// The scope of `call` is the project, also in the following functions.
+Result<void> stop_project_work(const Call& call) {
+  const auto schedules = call.ask<wire::ScheduleRows>(wire::GetSchedules()).get();
+  if (!schedules) return schedules.error();
+  const auto services = call.ask<wire::ServiceRows>(wire::GetServices()).get();
+  if (!services) return services.error();
+  const auto jobs = call.ask<wire::JobRows>(wire::GetJobs()).get();
+  if (!jobs) return jobs.error();
+  std::vector<wire::AdminBody> requests;
+  for (const wire::ScheduleRow& row : schedules->rows) {
+    if (!call.shows(row.record.name)) continue;
+    requests.emplace_back(wire::ChangeScheduleRequest{.name = row.record.name,
+                                                      .action = wire::ScheduleAction::remove});
+  }
+  for (const wire::ServiceRow& row : services->rows) {
+    if (!call.shows(row.record.name) || row.record.is_stopping) continue;
+    requests.emplace_back(
+        wire::ChangeServiceRequest{.name = row.record.name, .action = wire::ServiceAction::remove});
+  }
+  for (const JobRecord& job : jobs->jobs) {
+    if (call.shows(job.spec.id.value()) && job.state == JobState::active &&
+        job.spec.service.empty())
+      requests.emplace_back(wire::StopJobRequest{job.spec.id});
+  }
+  return send_removals(call, std::move(requests));
+}
+
+Result<void> drain_project(const Call& call) {
+  for (;;) {
+    const auto project = get_project(call, call.project()).get();
+    if (!project) return project.error();
+    if (project->state == ProjectState::removed) return {};
+    if (project->state == ProjectState::active)
+      return Error{Errc::conflict, "project " + project->name + " was created again meanwhile"};
+    if (auto stopped = stop_project_work(call); !stopped) return stopped;
+    if (auto slept = call.sleep(project_poll_interval).get(); !slept) return slept;
+  }
+}
+
+// Yields only the project's volumes. Fails unless every agent that may have some has responded.
+Result<KnownVolumes> project_volumes(const Call& call) {
+  auto known = learn_volumes(call);
+  if (!known) return known;
+  const auto agents = call.ask<wire::AgentRows>(wire::GetAgents()).get();
+  if (!agents) return agents.error();
+  for (const wire::AgentRow& row : agents->rows) {
+    const auto is_its = [&](const VolumesOfAgent& one) { return one.agent.id == row.record.id; };
+    if (row.record.state == AgentRecord::State::gone || std::ranges::any_of(known->answers, is_its))
+      continue;
+    return Error{Errc::unreachable, "agent " + row.record.id.value() + " (" + row.record.hostname +
+                                        ") does not respond and may have volumes of the project; "
+                                        "nothing is deleted until it returns or is removed"};
+  }
+  for (VolumesOfAgent& one : known->answers)
+    std::erase_if(one.answer.rows,
+                  [&](const wire::VolumeRow& row) { return !call.shows(row.name); });
+  std::erase_if(known->users, [&](const VolumeUser& user) { return !call.shows(user.service); });
+  return known;
+}
+
+Result<void> delete_project_data(const Call& call, const KnownVolumes& known) {
+  const auto secrets = call.ask<wire::SecretRows>(wire::GetSecrets()).get();
+  if (!secrets) return secrets.error();
+  // Measuring the volumes may have taken long enough for the project to return.
+  if (auto drained = drain_project(call); !drained) return drained;
+  // The volumes go first: a caller who may not delete them must not lose their passwords.
+  for (const auto& [agent, volumes] : known.answers) {
+    for (const wire::VolumeRow& row : volumes.rows) {
+      auto removed = remove_at(call, agent, row.name);
+      if (!removed && removed.error().code != Errc::not_found) return removed;
+    }
+  }
+  std::vector<wire::AdminBody> requests;
+  for (const VolumeUser& user : known.users) {
+    requests.emplace_back(wire::ChangeServiceRequest{
+        .name = user.service, .action = wire::ServiceAction::forget_volume, .volume = user.home});
+  }
+  for (const SecretRecord& secret : secrets->rows) {
+    if (call.shows(secret.name)) requests.emplace_back(wire::RemoveSecretRequest{secret.name});
+  }
+  return send_removals(call, std::move(requests));
+}
+
+// Without `deletes`, it releases only a project that has no data.
+Result<void> release_project(const Call& call, bool deletes) {
+  const auto known = project_volumes(call);
+  if (!known) return known.error();
+  if (deletes) {
+    if (auto deleted = delete_project_data(call, *known); !deleted) return deleted;
+  } else if (!std::ranges::all_of(known->answers,
+                                  [](const auto& one) { return one.answer.rows.empty(); })) {
+    return {};
+  }
+  return send_removals(call, {wire::ChangeProjectRequest{.name = call.project(),
+                                                         .action = wire::ProjectAction::release}});
+}
+
+Result<void> remove_project_call(const Call& unscoped, const std::string& name,
+                                 const RemoveProjectOptions& removal,
+                                 const ChangeOptions& options) {
+  const Call call = unscoped.with_project(name);
+  const auto access = call.ask<wire::AccessAnswer>(wire::CheckAccess{.right = Right::agents}).get();
+  if (!access) return access.error();
+  const bool may_release = access->refusal.empty();
+  if (removal.volumes && !may_release)
+    return Error{Errc::permission, "to delete volumes, " + access->refusal};
+  const wire::ChangeProjectRequest close{.name = name, .action = wire::ProjectAction::remove};
+  if (auto closed = call.change<void>(close, options).get(); !closed) return closed;
+  Result<void> done = drain_project(call);
+  if (done) revoke_local_mounts(call, name);
+  if (done && may_release) {
+    const auto released = release_project(call, removal.volumes);
+    if (removal.volumes) done = released;  // Otherwise the name just stays reserved.
+  } else if (!done && done.error().code == Errc::not_found && may_release) {
+    return {};  // An earlier call with the same idempotency key has released it.
+  }
+  if (done) return done;
+  return Error{done.error().code, done.error().context + "; repeat the removal to finish it",
+               Outcome::maybe};
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<void> Client::remove_project(std::string name, RemoveProjectOptions removal,
+                                ChangeOptions options) const {
+  return calls::start_on_thread(*this, calls::remove_project_call, std::move(name), removal,
+                                std::move(options));
+}
+
+}  // namespace cluster

@@ -1,0 +1,30 @@
+// The routes of projects.
+#include "gateway/web/routes/route_table.hpp"
+
+namespace cluster::gateway {
+
+void add_project_routes(RouteTable& table) {
+  table.subject("Projects");
+  table.get("projects", "projects", "List projects")
+      .needs(Right::view)
+      .offers("getProjects")
+      .calls();
+  table.post("projects", "create_project", "Create a project")
+      .needs(Right::run)
+      .offers("changeProject")
+      .calls("role allow_from notes")
+      .guarded(key_and_revision);
+  table.get("projects/{name}", "project", "Describe a project").needs(Right::view).calls();
+  table.post("projects/{name}", "change_project", "Change the network rules or notes of a project")
+      .needs(Right::run)
+      .calls("allow disallow notes")
+      .spreads("change")
+      .guarded(key_and_revision);
+  table.post("projects/{name}/remove", "remove_project", "Stop and remove a project")
+      .note("Responds when its tasks have ended. `volumes` also needs the right `agents`.")
+      .needs(Right::run)
+      .calls("volumes")
+      .guarded(key_and_revision);
+}
+
+}  // namespace cluster::gateway

@@ -1,0 +1,21 @@
+// What projects add to the admission of a request: their roles, and that they exist. Pure.
+#pragma once
+
+#include "cluster/result.hpp"
+#include "operator/access.hpp"
+#include "operator/request.hpp"
+#include "registry/state/cluster_state.hpp"
+
+namespace cluster::operators {
+
+// Fills in the roles that a request leaves open: a job in a project gets the project's, and a new
+// project the caller's. The caller must have been identified.
+void assign_project_roles(Request&, const ClusterState&);
+
+// Running something in a project, and using its secrets, needs the right for the project's role.
+void add_project_needs(RequestNeeds&, const ClusterState&);
+
+// Fails if the request adds something to a project that is not active, or that it does not fit.
+Result<void> check_project(const wire::AdminBody&, const ClusterState&);
+
+}  // namespace cluster::operators
