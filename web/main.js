@@ -14,20 +14,25 @@ import { frameworksView, frameworkView } from "./views/frameworks.js";
 import { jobView } from "./views/job.js";
 import { jobsView } from "./views/jobs.js";
 import { loginView } from "./views/login.js";
+import { logsView } from "./views/logs.js";
 import { metricsView } from "./views/metrics.js";
 import { overviewView } from "./views/overview.js";
 import { checkView, grantsView, tokensView } from "./views/permissions.js";
+import { projectsView } from "./views/projects.js";
 import { rolesView } from "./views/roles.js";
+import { routesView } from "./views/routes.js";
 import { runView } from "./views/run.js";
 import { schedulesView } from "./views/schedules.js";
 import { serviceView } from "./views/service.js";
 import { servicesView } from "./views/services.js";
 import { tasksView } from "./views/tasks.js";
 import { taskView } from "./views/task.js";
+import { volumesView } from "./views/volumes.js";
 
 /** @type {import("./core/router.js").Route[]} */
 const ROUTES = [
   { pattern: "", open: overviewView },
+  { pattern: "projects", open: projectsView },
   { pattern: "services", open: servicesView },
   { pattern: "services/:name", open: serviceView },
   { pattern: "deploy", open: deployView },
@@ -38,12 +43,15 @@ const ROUTES = [
   { pattern: "tasks", open: tasksView },
   { pattern: "tasks/:framework/:id", open: taskView },
   { pattern: "tasks/:framework/:id/:part", open: taskView },
+  { pattern: "routes", open: routesView },
+  { pattern: "volumes", open: volumesView },
   { pattern: "agents", open: agentsView },
   { pattern: "agents/:id", open: agentView },
   { pattern: "frameworks", open: frameworksView },
   { pattern: "frameworks/:id", open: frameworkView },
   { pattern: "roles", open: rolesView },
   { pattern: "events", open: eventsView },
+  { pattern: "logs", open: logsView },
   { pattern: "metrics", open: metricsView },
   { pattern: "audit", open: auditView },
   { pattern: "permissions", open: grantsView },
@@ -55,14 +63,18 @@ const ROUTES = [
 /** @type {[string, string][]} */
 const PLACES = [
   ["", "Overview"],
+  ["projects", "Projects"],
   ["services", "Services"],
   ["jobs", "Jobs"],
   ["schedules", "Schedules"],
   ["tasks", "Tasks"],
+  ["routes", "Ingress"],
+  ["volumes", "Volumes"],
   ["agents", "Agents"],
   ["frameworks", "Frameworks"],
   ["roles", "Roles"],
   ["events", "Events"],
+  ["logs", "Logs"],
   ["metrics", "Metrics"],
   ["audit", "Audit trail"],
   ["permissions", "Permissions"],
@@ -145,7 +157,7 @@ function drawNavigation() {
       h(
         "button",
         { type: "button", class: "quiet", onclick: nextTheme },
-        `Colours: ${theme || "as the system"}`,
+        `Theme: ${theme || "system"}`,
       ),
       principal
         ? h(

@@ -29,6 +29,7 @@ void add_commands(CliCommand program) {
   ADD(run);
   ADD(submit);
   ADD(deploy);
+  ADD(projects);
   ADD(services);
   ADD(jobs);
   ADD(tasks);
@@ -67,12 +68,14 @@ void add_commands(CliCommand program) {
   ADD(job);
   ADD(result);
   ADD(outputs);
+  ADD(build);
   ADD(retry);
   ADD(schedules);
   ADD(task);
   ADD(attach);
   ADD(copy);
   ADD(top);
+  ADD(usage);
   ADD(volumes);
   ADD(plan);
   ADD(import);
@@ -83,6 +86,7 @@ void add_commands(CliCommand program) {
   ADD(instances);
   ADD(dns);
   ADD(ingress);
+  ADD(routes);
   program.group("Keys and locks", true);
   ADD(kv);
   ADD(lock);

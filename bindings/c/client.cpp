@@ -79,8 +79,10 @@ Result<LimitedClient> client_for(const cluster_client& handle,
   if (!options) return std::move(options).error();
   auto timeout = taken_duration(options->timeout_ms, "cluster_method_options.timeout_ms");
   if (!timeout) return std::move(timeout).error();
-  if (options->token == nullptr) return LimitedClient{handle.client, *timeout};
-  return LimitedClient{handle.client.with_token(options->token), *timeout};
+  const Client client =
+      handle.client.with_project(options->project == nullptr ? "" : options->project);
+  if (options->token == nullptr) return LimitedClient{client, *timeout};
+  return LimitedClient{client.with_token(options->token), *timeout};
 }
 
 // None marks the end of a stream.

@@ -44,6 +44,7 @@ type ClientOptions struct {
 type Client struct {
 	connection *connection
 	token      *string
+	project    string
 	isOwner    bool
 }
 
@@ -100,7 +101,13 @@ func (n *Node) Client() *Client {
 // WithToken returns a client on the same connections that has only the permissions of this access
 // token.
 func (c *Client) WithToken(token string) *Client {
-	return &Client{connection: c.connection, token: &token}
+	return &Client{connection: c.connection, token: &token, project: c.project}
+}
+
+// WithProject returns a client on the same connections whose plain names, specs and lists concern
+// this project. Results have qualified names such as "shop~web".
+func (c *Client) WithProject(project string) *Client {
+	return &Client{connection: c.connection, token: c.token, project: project}
 }
 
 // Close ends the calls and streams of a client that Connect has returned. Others end with the node
@@ -114,6 +121,7 @@ func (c *Client) Close() error {
 
 func (c *Client) methodOptions(memory *arena) C.cluster_method_options {
 	options := C.cluster_method_options{size: C.sizeof_cluster_method_options}
+	options.project = memory.chars(c.project)
 	if c.token != nil {
 		options.token = memory.word(*c.token)
 	}

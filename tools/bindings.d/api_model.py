@@ -16,7 +16,8 @@ SCALARS = {
     "std::int64_t": "int64", "std::uint64_t": "uint64", "std::size_t": "uint64", "Position": "uint64", "Id": "uint64"}
 CONTAINERS = {"std::vector<": "list", "std::optional<": "optional", "std::map<std::string, ": "map"}
 SECONDS = {"milliseconds": 0.001, "seconds": 1, "minutes": 60, "hours": 3600}
-HANDWRITTEN = ("connect", "with", "with_token")  # Each binding has its own form of these methods.
+# Each binding has its own form of these methods.
+HANDWRITTEN = ("connect", "with", "with_token", "with_project")
 
 Default = bool | int | float | str | None  # None: zero or empty. Durations are seconds, and enums are words.
 

@@ -23,6 +23,7 @@ const quoted = (value) => JSON.stringify(value).replaceAll("\x7f", "\\u007F");
 /** @param {ServiceForm} form */
 export function jobFileOf({ name, image, command, instances, cpus, mem, port, health, kind }) {
   const lines = [`name = ${quoted(name)}`, `kind = "service"`];
+  if (name.includes("~")) lines.push(`project = ${quoted(name.split("~")[0])}`);
   if (image) lines.push(`image = ${quoted(image)}`);
   if (command) lines.push(`shell = ${quoted(command)}`);
   lines.push(`instances = ${instances}`, `cpus = ${cpus}`, `mem = ${mem}`);
@@ -65,7 +66,7 @@ export function jobFileAgain(job, settings, instances) {
     kill_grace: grace,
     settings: of_tasks = {},
   } = stage ?? {};
-  return {
+  return withDefaultsSpelled({
     name: job.name,
     kind: "service",
     instances,
@@ -75,7 +76,23 @@ export function jobFileAgain(job, settings, instances) {
     ...(grace ? { kill_grace: grace } : {}),
     ...of_tasks,
     ...settings,
-  };
+  });
+}
+
+/**
+ * In the file of a project, a plain name and a missing network mode would mean that project's.
+ * @param {Record<string, any>} file Its names are qualified, as the masters store them.
+ */
+function withDefaultsSpelled(file) {
+  if (!file.project) return file;
+  const spelled = (/** @type {string} */ name) => (name.includes("~") ? name : `default~${name}`);
+  file.network = { mode: "host", ...file.network };
+  file.depends_on &&= file.depends_on.map(spelled);
+  file.allow_from &&= file.allow_from.map(spelled);
+  file.placement &&= file.placement.map((/** @type {{rule: string, value: string}} */ one) =>
+    ["near", "apart"].includes(one.rule) ? { ...one, value: spelled(one.value) } : one,
+  );
+  return file;
 }
 
 const USUAL_GRACE = "5s";
@@ -99,6 +116,7 @@ export function formOf(file) {
   /** @type {Record<string, boolean>} What the form says itself, if it says everything. */
   const isShown = {
     name: true,
+    project: true,
     kind: kind === "service",
     instances: true,
     shell: true,

@@ -43,6 +43,7 @@ export function jobsView(page) {
     path: "jobs",
     noun: "job",
     key: (job) => job.id,
+    fields: ["project"],
     filter: {
       field: "state",
       choices: [

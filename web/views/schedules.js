@@ -106,7 +106,7 @@ export function schedulesView(page) {
     noun: "schedule",
     key: (schedule) => schedule.name,
     filter: { field: "paused", choices: [["true", "Paused"]] },
-    fields: ["name"],
+    fields: ["name", "project"],
     empty: [
       h("p", null, "There is no schedule yet. It runs a batch again and again."),
       h("p", null, "Add a line such as ", h("code", null, 'schedule = "0 2 * * *"'), " to a job."),

@@ -39,6 +39,7 @@ export function servicesView(page) {
     path: "services",
     noun: "service",
     key: (service) => service.name,
+    fields: ["project"],
     filter: {
       field: "deployment",
       choices: [
@@ -69,6 +70,7 @@ export function servicesView(page) {
         cell: ({ version, next }) =>
           next === null ? version || "–" : `${version === 0 ? "" : `${version} → `}${next}`,
       },
+      { label: "Restarts", isNumber: true, isWide: true, cell: ({ restarts }) => restarts || "–" },
       {
         label: "Message",
         isWide: true,

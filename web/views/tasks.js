@@ -51,7 +51,7 @@ export function taskList(page, fixed = {}, empty = "There is no task.", stageNam
     key: (/** @type {TaskRow} */ task) => `${task.framework}/${task.id}`,
     fixed,
     filter: { field: "state", choices: STATES },
-    fields: ["job", "stage", "agent", "framework", "role"],
+    fields: ["job", "stage", "agent", "framework", "role", "project"],
     nameOf: (field, value) => (field === "stage" ? stageName?.(value) : undefined) ?? value,
     empty: h("p", null, empty),
     columns: [

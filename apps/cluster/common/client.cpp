@@ -100,6 +100,8 @@ Result<FoundCluster> find_cluster_and_token(const ConnectOptions& options) {
   auto token = token_of(options);
   if (!token) return std::move(token).error();
   cluster->token = *std::move(token);
+  cluster->project =
+      options.project.empty() ? environment_variable("CLUSTER_PROJECT") : options.project;
   if (!cluster->token.empty()) {
     if (auto checked = check_privacy(*cluster, "the token"); !checked) return checked.error();
   }
@@ -137,6 +139,12 @@ void add_client(CliCommand command, ConnectOptions& options) {
       .excludes(socket)
       .excludes(directory)
       .completes({Names::contexts});
+  command
+      .option("--project", options.project,
+              "Names and lists concern this project; default: CLUSTER_PROJECT, else lists show all "
+              "projects")
+      .under("Which cluster")
+      .not_empty();
   command.duration("--timeout", options.timeout, "How long to look for a leader that answers")
       .under("Which cluster");
   command
@@ -242,6 +250,17 @@ Result<FoundCluster> find_cluster(const ConnectOptions& options) {
                       .directory = directory};
 }
 
+Error with_project_hint(const Client& client, const std::string& name, Error error) {
+  if (error.code != Errc::not_found) return error;
+  const auto found = client.with_project("").resolve_name(name).get();
+  if (found && *found != name) {
+    error.context += fmt::format("; project {} has one: write {}", project_of_name(*found), *found);
+  } else if (!found && found.error().code == Errc::invalid_argument) {
+    error.context += "; " + found.error().context;
+  }
+  return error;
+}
+
 std::string waiting_notice(const FoundCluster& cluster, Duration timeout) {
   std::string known;
   for (const auto& master : cluster.masters)
@@ -282,8 +301,16 @@ Result<std::unique_ptr<CliClient>> CliClient::open(FoundCluster cluster, Duratio
       {.security = cluster.security, .log_sink = sink, .deliver_on_node_thread = true}));
   auto client = Client::connect(*threads, std::move(options));
   if (!client) return std::move(client).error();
+  *client = client->with_project(cluster.project);
   return std::unique_ptr<CliClient>(
       new CliClient(std::move(threads), *std::move(client), std::move(cluster), timeout));
+}
+
+Result<std::string> CliClient::name_to_read(const std::string& name) const {
+  if (name.empty() || !cluster_.project.empty()) return name;
+  auto found = resolve_name(name).get();
+  if (found && *found != name) complain("showing " + *found);
+  return found;
 }
 
 CliClient::CliClient(std::unique_ptr<Runtime> threads, Client client, FoundCluster cluster,

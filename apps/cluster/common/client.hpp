@@ -25,6 +25,7 @@ struct ConnectOptions {
   Duration timeout = std::chrono::seconds(15);
   std::string token;  // A token or a file with one. Default: CLUSTER_TOKEN.
   std::string context;
+  std::string project;  // Default: CLUSTER_PROJECT.
 };
 
 // Adds the options by which a command finds its cluster.
@@ -51,6 +52,7 @@ struct FoundCluster {
   std::string token = {};  // Says who the user is; empty: the certificate does.
   // The directory of a cluster that `up` started; empty for others.
   std::string directory = {};
+  std::string project = {};  // The scope of the client; empty: none.
 };
 
 // Fails if `what` would pass a network in plain text.
@@ -67,6 +69,9 @@ Result<FoundCluster> find_cluster(const ConnectOptions&);
 
 // Returns the line that says which masters a command waits for.
 std::string waiting_notice(const FoundCluster&, Duration timeout);
+
+// Adds to an error `not_found` that other projects have something with this name, if they do.
+Error with_project_hint(const Client&, const std::string& name, Error);
 
 // A base class, because the runtime must outlive the `Client`.
 struct OwnedRuntime {
@@ -87,6 +92,9 @@ class CliClient : private OwnedRuntime, public Client {
   const FoundCluster& found() const { return cluster_; }
   Runtime& runtime() { return *runtime_; }
   Duration timeout() const { return timeout_; }
+  // Calls `resolve_name`, and says on standard error if it has chosen a project. An empty name
+  // stays empty. Only for commands that change nothing.
+  Result<std::string> name_to_read(const std::string& name) const;
 
  private:
   CliClient(std::unique_ptr<Runtime>, Client, FoundCluster, Duration timeout);

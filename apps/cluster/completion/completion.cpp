@@ -44,7 +44,8 @@ ConnectOptions connection_of(const Candidates& found) {
           .socket = value("--socket"),
           .directory = value("--dir"),
           .token = value("--token"),
-          .context = value("--context")};
+          .context = value("--context"),
+          .project = value("--project")};
 }
 
 std::set<std::string> names_in_cluster(const Client& client, Names kind) {

@@ -92,13 +92,15 @@ void print_job(const JobInfo& job) {
 int cmd_job(const ShowJobOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
+  const auto name = (*client)->name_to_read(options.job);
+  if (!name) return fail(name.error());
   if (options.file) {
-    const auto spec = (*client)->job_spec(options.job).get();
+    const auto spec = (*client)->job_spec(*name).get();
     if (!spec) return fail(spec.error());
     std::printf("%s", spec->to_toml().c_str());
     return 0;
   }
-  const auto job = (*client)->job(options.job, {.tasks = options.json}).get();
+  const auto job = (*client)->job(*name, {.tasks = options.json}).get();
   if (!job) return fail(job.error());
   if (options.json) {
     std::printf("%s\n", to_json(*job).c_str());

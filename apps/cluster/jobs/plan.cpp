@@ -32,7 +32,14 @@ void print_answer(const std::string& line) { std::printf("%s\n", for_terminal(li
 int cmd_why(const WhyArguments& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto answer = (*client)->why(options.name, {.from = options.from}).get();
+  const auto name = (*client)->name_to_read(options.name);
+  if (!name) return fail(name.error());
+  const auto answer =
+      (*client)
+          ->why(*name, {.from = *name == options.name
+                                    ? options.from
+                                    : qualified_name(project_of_name(*name), options.from)})
+          .get();
   if (!answer) return fail(answer.error());
   if (options.json) {
     std::printf("%s\n", to_json(*answer).c_str());
@@ -64,6 +71,7 @@ int cmd_plan(const PlanArguments& options) {
     return 0;
   }
   print_answer(answer->summary);
+  std::fputs(changes_text(answer->changes).c_str(), stdout);
   if (answer->steps.empty()) return 0;
   Listing list(std::vector<Column>{
       {"action", "ACTION"}, {"task", "TASK"}, {"from", "FROM"}, {"to", "TO"}, {"why", "WHY"}});

@@ -13,7 +13,7 @@ namespace cluster::app {
 int remove_service(const Client& client, const std::string& name, bool waits, bool as_json,
                    const ChangeOptions& change) {
   const auto removal = client.remove_service(name, change).get();
-  if (!removal) return fail(removal.error());
+  if (!removal) return fail(with_project_hint(client, name, removal.error()));
   if (waits) {
     if (const auto gone = client.wait(*removal).get(); !gone) return fail(gone.error());
   }
@@ -22,7 +22,7 @@ int remove_service(const Client& client, const std::string& name, bool waits, bo
   } else {
     std::printf("%s service %s\n", waits ? "removed" : "removing", name.c_str());
   }
-  complain("`cluster job " + shell_word(name) + " --file` still prints its job file");
+  complain("`cluster job " + shell_word(removal->service) + " --file` still prints its job file");
   return 0;
 }
 

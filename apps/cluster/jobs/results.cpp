@@ -41,7 +41,9 @@ void print_result(std::string text) {
 int cmd_result(const ResultOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto found = (*client)->results(options.job, {.stage = options.stage}).get();
+  const auto name = (*client)->name_to_read(options.job);
+  if (!name) return fail(name.error());
+  const auto found = (*client)->results(*name, {.stage = options.stage}).get();
   if (!found) return fail(found.error());
   if (found->results.empty() && !options.json) {
     return fail(Error{Errc::not_found, "no task of " + found->job +

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
@@ -99,6 +100,12 @@ Result<JobSpec> job_of(const RunOptions& options) {
   stage.resources.set("mem", Scalar::from_double(options.mem));
   const bool is_array = !stage.settings.array.empty() || !stage.settings.inputs.empty();
   stage.instances = is_array ? 1 : options.instances;
+  const auto sets_mode = [](const SettingOption& given) {
+    return given.path == "network.mode" ||
+           (given.path.empty() && given.value.starts_with("network") &&
+            given.value.find("mode") != std::string::npos);
+  };
+  if (std::ranges::any_of(options.settings, sets_mode)) job.host_network_stages = {"main"};
   job.stages.push_back(std::move(stage));
   job.settings = *std::move(of_job);
   job.schedule = options.schedule;

@@ -171,7 +171,7 @@ std::string next_run_text(const ScheduleSettings& settings) {
 
 int submit_schedule(const Client& client, const JobSpec& spec, WaitOption wait, bool as_json,
                     const ChangeOptions& change) {
-  const std::string& name = spec.name;
+  const std::string name = qualified_name(spec.project, spec.name);
   if (wait) {
     return fail(Error{Errc::invalid_argument,
                       fmt::format("{} has a schedule, so there is no end to wait for; `cluster "

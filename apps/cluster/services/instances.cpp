@@ -27,7 +27,9 @@ bool print_instances(const std::vector<InstanceInfo>& instances, bool as_json) {
 int cmd_instances(const InstancesArguments& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto lists = (*client)->watch_instances({.service = options.service});
+  const auto name = (*client)->name_to_read(options.service);
+  if (!name) return fail(name.error());
+  auto lists = (*client)->watch_instances({.service = *name});
   for (bool is_first = true;; is_first = false) {
     const auto answer = lists.next().get();
     if (!answer) return fail(answer.error());

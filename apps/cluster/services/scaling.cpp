@@ -66,7 +66,9 @@ int cmd_scaling(const ScalingOptions& options) {
   }
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto answer = (*client)->scaling(options.name).get();
+  const auto name = (*client)->name_to_read(options.name);
+  if (!name) return fail(name.error());
+  const auto answer = (*client)->scaling(*name).get();
   if (!answer) return fail(answer.error());
   const ScalingInfo& scaling = *answer;
   const Listing rules = rules_of(scaling);

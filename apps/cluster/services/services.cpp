@@ -1,4 +1,4 @@
-// The commands that deploy, list and change services.
+// The commands that list and change services.
 #include <cstdio>
 #include <memory>
 
@@ -6,24 +6,13 @@
 #include "client.hpp"
 #include "cluster/client/json.hpp"
 #include "cluster/client/listings.hpp"
-#include "jobs/job_file.hpp"
 #include "jobs/removal.hpp"
-#include "jobs/schedules.hpp"
 #include "listing.hpp"
 #include "service_wait.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
 namespace {
-
-struct DeployOptions {
-  ConnectOptions client;
-  std::string file;
-  JobFileOptions parameters;
-  ChangeOptions change;
-  WaitOption wait;
-  bool json = false;
-};
 
 // The commands that change a service: scale, rollback, pause, resume, promote, cancel, restart.
 struct ChangeServiceOptions {
@@ -46,7 +35,7 @@ struct ServicesOptions {
 Error with_hint(const Client& client, const std::string& name, Error error) {
   if (error.code != Errc::not_found) return error;
   const auto jobs = client.find_jobs(name).get();
-  if (!jobs) return error;
+  if (!jobs) return with_project_hint(client, name, error);
   for (const JobInfo& job : *jobs) {
     // A service that was removed may still have versions that stop.
     const bool is_submitted = job.kind == JobKind::service && job.service.empty();
@@ -57,23 +46,6 @@ Error with_hint(const Client& client, const std::string& name, Error error) {
     break;
   }
   return error;
-}
-
-int cmd_deploy(const DeployOptions& options) {
-  const auto spec = read_job_file(options.file, options.parameters);
-  if (!spec) return fail(spec.error());
-  auto client = CliClient::open(options.client);
-  if (!client) return fail(client.error());
-  if (!spec->schedule.times.empty())
-    return submit_schedule(**client, *spec, options.wait, options.json, options.change);
-  const auto deployed = (*client)->deploy(*spec, options.change).get();
-  if (!deployed) return fail(deployed.error());
-  std::printf("%s\n", (options.json ? record_to_json(*deployed, 2) : spec->name).c_str());
-  std::fflush(stdout);
-  for (const std::string& warning : deployed->warnings) complain("warning: " + warning);
-  if (deployed->is_unchanged)
-    complain("nothing has changed since version " + std::to_string(deployed->version));
-  return options.wait ? wait_for(**client, *deployed, options.wait.limit) : 0;
 }
 
 Op<Deployment> begin_service_change(const Client& client, const ChangeServiceOptions& options) {
@@ -98,24 +70,51 @@ int cmd_change_service(const ChangeServiceOptions& options) {
   return options.wait ? wait_for(**client, *begun, options.wait.limit) : 0;
 }
 
-Result<std::vector<ServiceInfo>> rows_of(const ServicesOptions& options) {
+Result<std::vector<ServiceInfo>> selected_services(const ServicesOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return std::move(client).error();
   if (options.name.empty()) return (*client)->services().get();
-  const auto service = (*client)->service(options.name).get();
+  const auto name = (*client)->name_to_read(options.name);
+  if (!name) return name.error();
+  const auto service = (*client)->service(*name).get();
   if (!service) return with_hint(**client, options.name, service.error());
   return std::vector{*service};
 }
 
 int cmd_services(const ServicesOptions& options) {
-  const auto services = rows_of(options);
+  const auto services = selected_services(options);
   if (!services) return fail(services.error());
   print(list_of(*services, wall_now()), options.json);
   return 0;
 }
 
-int cmd_versions(const ServicesOptions& options) {
-  const auto services = rows_of(options);
+struct VersionsOptions : ServicesOptions {
+  bool diff = false;
+  VersionDiffOptions versions;
+};
+
+int print_diff(const VersionsOptions& options) {
+  auto client = CliClient::open(options.client);
+  if (!client) return fail(client.error());
+  const auto name = (*client)->name_to_read(options.name);
+  if (!name) return fail(name.error());
+  const auto diff = (*client)->diff_versions(*name, options.versions).get();
+  if (!diff) return fail(diff.error());
+  if (options.json) {
+    std::printf("%s\n", to_json(*diff).c_str());
+  } else if (diff->from == 0) {
+    std::printf("version %u has no predecessor\n%s", diff->to, changes_text(diff->changes).c_str());
+  } else {
+    std::printf("version %u -> %u%s\n%s", diff->from, diff->to,
+                diff->changes.empty() ? ": no field differs" : "",
+                changes_text(diff->changes).c_str());
+  }
+  return 0;
+}
+
+int cmd_versions(const VersionsOptions& options) {
+  if (options.diff) return print_diff(options);
+  const auto services = selected_services(options);
   if (!services) return fail(services.error());
   print(versions_of(services->front(), wall_now()), options.json);
   return 0;
@@ -188,36 +187,20 @@ void add_services(CliCommand program) {
 }
 
 void add_versions(CliCommand program) {
-  const auto options = std::make_shared<ServicesOptions>();
+  const auto options = std::make_shared<VersionsOptions>();
   const CliCommand command = program.add("versions", "List the versions of a service",
                                          [options] { return cmd_versions(*options); });
   command.option("service", options->name, "Its name").not_empty().required();
   command.json(options->json);
   add_client(command, options->client);
-  command.footer("Examples:\n  cluster versions web");
-}
-
-void add_deploy(CliCommand program) {
-  const auto options = std::make_shared<DeployOptions>();
-  const CliCommand command =
-      program.add("deploy", "Deploy a service, or a new version of it without an interruption",
-                  [options] { return cmd_deploy(*options); });
-  command.option("file", options->file, "The job file of the service; -: standard input")
-      .required();
-  add_parameters(command, options->parameters);
-  command.flag("--force", options->change.force, force_help);
-  command.wait(options->wait,
-               "Show progress until the file's version runs with so many instances as it says");
-  command.json(options->json);
-  add_change_options(command, options->change);
-  add_client(command, options->client);
+  const CliOption diff =
+      command.flag("--diff", options->diff, "Show the fields that differ between two versions");
+  command.number("--from", options->versions.from, "Default: the version that --to replaced", 1)
+      .needs(diff);
+  command.number("--to", options->versions.to, "Default: the version deployed last", 1).needs(diff);
   command.footer(
-      "Examples:\n"
-      "  cluster deploy --wait web.toml\n"
-      "  cluster rollback web\n\n"
-      "The service has the name that the file gives. A deployment that fails goes back to the "
-      "version\n"
-      "before it; then the exit code is 1. docs/services.md describes the file.");
+      "Examples:\n  cluster versions web\n  cluster versions web --diff\n"
+      "  cluster versions web --diff --from 2 --to 5");
 }
 
 void add_service_changes(CliCommand program) {

@@ -25,7 +25,8 @@ struct TaskPath {
 // Returns none for a path on this machine: "./a:b" is one.
 std::optional<TaskPath> parse_task_path(const std::string& text) {
   const std::size_t colon = text.find(':');
-  if (colon == std::string::npos || !rules::is_id(text.substr(0, colon))) return std::nullopt;
+  if (colon == std::string::npos || !rules::is_id(unqualified_name(text.substr(0, colon))))
+    return std::nullopt;
   return TaskPath{.task = text.substr(0, colon), .path = text.substr(colon + 1)};
 }
 

@@ -47,7 +47,7 @@ Error unknown_kill_target(const Client& client, const std::string& name) {
 int kill_task(const Client& client, const std::string& name, const KillOptions& options) {
   auto task = client.kill_task(name, options.change).get();
   if (!task && task.error().code == Errc::not_found && !options.only_tasks)
-    return fail(unknown_kill_target(client, name));
+    return fail(with_project_hint(client, name, unknown_kill_target(client, name)));
   if (task && options.wait) task = client.wait(*task).get();
   if (!task) return fail(task.error());
   if (options.json) {

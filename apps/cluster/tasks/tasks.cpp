@@ -20,7 +20,11 @@ struct TasksOptions {
 int cmd_tasks(const TasksOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto tasks = (*client)->tasks(options.list).get();
+  const auto job = (*client)->name_to_read(options.list.job);
+  if (!job) return fail(job.error());
+  TaskListOptions wanted = options.list;
+  wanted.job = *job;
+  const auto tasks = (*client)->tasks(wanted).get();
   if (!tasks) return fail(tasks.error());
   print(list_of(*tasks, wall_now()), options.json);
   return 0;

@@ -26,8 +26,8 @@ struct TopOptions {
   bool json = false;
 };
 
-Result<std::vector<AgentUsage>> measure(const Client& client, const TopOptions& options) {
-  auto usage = client.usage({.job = options.job}).get();
+Result<std::vector<AgentUsage>> measure(const Client& client, const std::string& job) {
+  auto usage = client.usage({.job = job}).get();
   if (!usage) return usage.error();
   complain_of_agents(usage->skipped);
   return std::move(usage->agents);
@@ -57,13 +57,15 @@ int cmd_top(const TopOptions& options) {
   SignalWait signals;
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  auto before = measure(**client, options);
+  const auto job = (*client)->name_to_read(options.job);
+  if (!job) return fail(job.error());
+  auto before = measure(**client, *job);
   if (!before) return fail(before.error());
   for (;;) {
     // Rates need two measurements.
     const Duration pause = is_live ? options.interval : std::chrono::seconds(1);
     if (const int signal = signals.wait(pause)) return signal == SIGINT ? 0 : 128 + signal;
-    auto now = measure(**client, options);
+    auto now = measure(**client, *job);
     if (!now && is_live &&
         (now.error().code == Errc::unreachable || now.error().code == Errc::timed_out)) {
       complain(now.error().context);

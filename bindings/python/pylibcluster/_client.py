@@ -47,7 +47,12 @@ class Client(Calls, Part):
 
     def with_token(self, token: str) -> Client:
         """Returns a client on the same connections that has only the permissions of this access token."""
-        return Client(self._connection, token or "")
+        return Client(self._connection, token or "", self._project)
+
+    def with_project(self, project: str) -> Client:
+        """Returns a client on the same connections whose plain names, specs and lists concern this
+        project. Results have qualified names such as "shop~web"."""
+        return Client(self._connection, self._token, project)
 
     async def close(self) -> None:
         """Ends the calls and streams of a client that `connect` has returned. Others end with the

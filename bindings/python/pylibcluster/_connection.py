@@ -123,14 +123,16 @@ class Stream(AsyncIterator[_Value]):
 
 
 class Caller:
-    def __init__(self, connection: Connection, token: str | None = None) -> None:
+    def __init__(self, connection: Connection, token: str | None = None, project: str | None = None) -> None:
         self._connection = connection
         self._token = token
+        self._project = project
 
     def _start(self, function: Callable[..., int], method: str, timeout: float | None, given: bytes, last: Any) -> int:
         arguments = Arguments()
         options = arguments.struct("cluster_method_options")
         options.timeout_ms, options.token = milliseconds(timeout), arguments.chars(self._token)
+        options.project = arguments.chars(self._project)
         return function(self._connection.handle(), method.encode(), given, options, last)
 
     async def _call(self, kind: type[_Value], method: str, timeout: float | None, arguments: dict[str, object]) -> _Value:

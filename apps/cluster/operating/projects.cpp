@@ -1,0 +1,125 @@
+// `cluster projects`: lists, creates, changes and removes projects.
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cli.hpp"
+#include "client.hpp"
+#include "cluster/client/listings.hpp"
+#include "listing.hpp"
+#include "operating/change_output.hpp"
+#include "text.hpp"
+
+namespace cluster::app {
+namespace {
+
+struct ProjectCommandOptions {
+  ConnectOptions client;
+  ChangeOptions change;
+  std::string name;
+  std::string role;
+  ProjectChange rules;
+  RemoveProjectOptions removal;
+  WaitOption wait;
+  bool json = false;
+};
+
+int print_project(const Result<ProjectInfo>& project, bool as_json) {
+  if (!project) return fail(project.error());
+  const Listing list = list_of(std::vector{*project});
+  if (as_json) return print_changed_row(list);
+  print(list, false);
+  return 0;
+}
+
+int cmd_projects(const Client& client, const ProjectCommandOptions& options) {
+  const auto projects = client.projects().get();
+  if (!projects) return fail(projects.error());
+  print(list_of(*projects), options.json);
+  return 0;
+}
+
+int cmd_show_project(const Client& client, const ProjectCommandOptions& options) {
+  return print_project(client.project(options.name).get(), options.json);
+}
+
+int cmd_create_project(const Client& client, const ProjectCommandOptions& options) {
+  const ProjectOptions settings{.role = options.role, .allow_from = options.rules.allow};
+  return print_project(client.create_project(options.name, settings, options.change).get(),
+                       options.json);
+}
+
+int cmd_set_project(const Client& client, const ProjectCommandOptions& options) {
+  if (options.rules == ProjectChange())
+    return fail(Error{Errc::invalid_argument, "nothing to change; use --allow or --disallow"});
+  return print_project(client.change_project(options.name, options.rules, options.change).get(),
+                       options.json);
+}
+
+int cmd_remove_project(const Client& client, const ProjectCommandOptions& options) {
+  const std::string& name = options.name;
+  const auto done = client.with({.timeout = options.wait.limit})
+                        .remove_project(name, options.removal, options.change)
+                        .get();
+  if (!done) return fail(done.error());
+  if (options.json) return print_removed_name(name);
+  std::printf("removed project %s\n", name.c_str());
+  std::fflush(stdout);
+  if (client.project(name).get())
+    complain("its volumes and secrets are kept; `cluster projects remove --volumes " + name +
+             "` deletes them");
+  return 0;
+}
+
+}  // namespace
+
+void add_projects(CliCommand program) {
+  const auto options = std::make_shared<ProjectCommandOptions>();
+  const auto run = [options](decltype(&cmd_projects) command) {
+    return [options, command] {
+      auto client = CliClient::open(options->client);
+      return client ? command(**client, *options) : fail(client.error());
+    };
+  };
+  const auto describe = [options](CliCommand command) {
+    command.json(options->json);
+    add_client(command, options->client);
+  };
+  const CliCommand projects = program.add_kind(
+      "projects", "List projects, which keep applications apart", run(cmd_projects), describe);
+  const CliCommand show = projects.add("show", "Show one project", run(cmd_show_project));
+  const CliCommand create = projects.add("create", "Create a project, or bring back a removed one",
+                                         run(cmd_create_project));
+  const CliCommand set =
+      projects.add("set", "Change which projects may connect", run(cmd_set_project));
+  const CliCommand remove = projects.add(
+      "remove", "Stop everything in a project, and keep its data", run(cmd_remove_project));
+  create
+      .option("--role", options->role,
+              "Its role; default: the only one in which you may run tasks, else *")
+      .not_empty();
+  for (const CliCommand& command : {create, set}) {
+    command
+        .option("--allow", options->rules.allow, "Let tasks of this project connect; '*': of all")
+        .one_at_a_time();
+  }
+  set.option("--disallow", options->rules.disallow, "Undo --allow").one_at_a_time();
+  remove.flag("--volumes", options->removal.volumes, "Also delete its volumes and secrets");
+  remove.wait(options->wait, "It always waits for its tasks to end; a duration limits that");
+  for (const CliCommand& command : {create, set, remove})
+    add_change_options(command, options->change);
+  for (const CliCommand& command : {show, create, set, remove}) {
+    command.option("name", options->name, "The project's name").not_empty().required();
+    describe(command);
+  }
+  projects.footer(
+      "Examples:\n"
+      "  cluster projects create shop\n"
+      "  cluster deploy --project shop web.toml\n"
+      "  cluster scale shop~web 3                   # or --project shop, or CLUSTER_PROJECT\n"
+      "  cluster projects set shop --allow reports\n"
+      "  cluster projects remove shop");
+}
+
+}  // namespace cluster::app
