@@ -39,15 +39,20 @@ nav:
   - Guides:
       - Client API: client.md
       - Services: services.md
+      - Projects: projects.md
       - Service discovery: discovery.md
+      - Task network: network.md
       - Ingress: ingress.md
       - Batch jobs: batch.md
       - Stateful services: state.md
       - Snapshots and backups: backups.md
       - CSI volumes: storage.md
       - Databases and data systems: systems.md
+      - Deploying applications: applications.md
       - Importing files: import.md
       - Operating a cluster: operating.md
+      - Troubleshooting: troubleshooting.md
+      - Events and diffs: events.md
       - Partitions and cloned agents: partitions.md
       - Running under systemd: systemd.md
       - Ansible and cloud-init: provisioning.md
@@ -55,6 +60,8 @@ nav:
       - Security: security.md
       - Gangs: gangs.md
       - Files of jobs: files.md
+      - Mounts of applications: mounts.md
+      - Building images: builds.md
       - Quotas and priorities: sharing.md
       - Web UI: ui.md
       - Simulation testing: testing.md
@@ -65,6 +72,7 @@ nav:
       - Job files: jobfile.md
       - HTTP API: http-api.md
       - HTTP reference: http-reference.md
+      - Usage history and log search: usage-and-logs.md
       - Metrics: metrics.md
       - Mesos API: mesos.md
       - Marathon API: marathon.md

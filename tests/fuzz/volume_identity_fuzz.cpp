@@ -1,11 +1,13 @@
 // link: cluster::model
-// Identities, reports and claims of volumes: whatever is read can be written and judged.
+// Identities, reports and claims of volumes, and their projects: whatever is read can be written
+// and judged.
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
 
 #include "base/check.hpp"
+#include "model/project.hpp"
 #include "model/volume_identity.hpp"
 
 using namespace cluster;
@@ -15,6 +17,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto identity = parse_volume_identity(text)) {
     CLUSTER_CHECK(parse_volume_identity(to_json(*identity)).value() == *identity,
                   "it is read again");
+  }
+  if (const auto project = parse_project_record(text); project && problem_of(*project).empty()) {
+    CLUSTER_CHECK(parse_project_record(to_json(*project)).has_value(), "it is read again");
   }
   const auto report = parse_volume_report(text);
   const auto claims = parse_volume_claims(text);
@@ -31,6 +36,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 
 std::vector<std::string> fuzz_corpus() {
   return {
+      to_json(ProjectRecord{.name = "shop", .role = "web", .allow_from = {"*"}}),
       to_json(VolumeIdentity{.id = "5f0c", .generation = 2, .superseded_by = 3, .role = "a"}),
       R"({"copies":{"v":{"exists":true,"identity":{"id":"x","generation":1,"superseded_by":2}}},)"
       R"("volumes":{"v":{"id":"x","generation":2,"origin":"empty"},)"

@@ -104,6 +104,29 @@ class Operations(unittest.TestCase):
             ["deploy shop", "scale shop to 1"],
         )
 
+    def test_an_operator_creates_and_removes_a_project(self) -> None:
+        self.log_in("olga", "projects")
+        self.page.click_text("Create a project", "button")
+        self.page.type("dialog input", "blog")
+        self.page.press("Enter")
+        self.page.see("The project is created")
+        service = 'name = "web"\nkind = "service"\nshell = "exec sleep 1000"\nnetwork.mode = "host"'
+        self.cluster("deploy", "--project", "blog", "-", input=service, check=True)
+        self.page.click("//th/a[.='blog']")
+        self.page.click("//th/a[.='blog~web']")
+        self.page.click_text("Deploy a new version")
+        self.page.until(
+            lambda: "exec sleep" in self.page.run("return document.querySelector('#file').value"),
+            "the file of the present version",
+        )
+        self.page.click_text("Show the plan")
+        self.page.see("What happens when blog~web is deployed")
+        self.page.open(self.url + "projects")
+        self.page.click_text("Remove", "button")
+        self.page.click("dialog .danger")
+        self.page.see("blog is removed", 30)
+        self.assertEqual([row["name"] for row in self.cluster.json("projects")], ["default"])
+
     def test_a_viewer_is_refused(self) -> None:
         self.log_in("victor", "run")
         self.page.click_text("Run", "button")

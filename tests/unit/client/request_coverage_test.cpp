@@ -15,7 +15,9 @@ using RequestNames = std::set<std::string_view>;
 
 const RequestNames sent_only_by_daemons = {
     "readTaskInput",  // An agent fetches the uploads and inputs of its task.
+    "getAcmeSecret",  // An ingress fetches a certificate.
     "resolveImage",   // The leader asks an agent for the digest of an image.
+    "readImageBlob",  // An agent copies a built image.
 };
 
 template <class T>
@@ -26,6 +28,8 @@ void send_only(Op<T> op) {
 void call_for_tasks(const Client& client, const std::string& task) {
   value_of(client.task(task));
   value_of(client.usage());
+  value_of(client.usage_history());
+  value_of(client.search_logs().next());
   value_of(client.logs(task).next());
   value_of(client.files(task, "."));
   value_of(client.read_file(task, "stdout").next());
@@ -36,7 +40,7 @@ void call_for_tasks(const Client& client, const std::string& task) {
   send_only(client.close_exec(session));
 }
 
-void call_for_services(const Client& client) {
+void call_for_services(const Client& client, const std::string& folder) {
   const JobSpec web = value_of(JobSpec::parse(R"(
       name = "web"
       kind = "service"
@@ -52,6 +56,8 @@ void call_for_services(const Client& client) {
   const std::string task = value_of(client.tasks()).at(0).id;
   call_for_tasks(client, task);
   const std::string volume = value_of(client.volumes()).volumes.at(0).name;
+  value_of(client.back_up_volumes("web", folder + "/dump", {.command = {"echo", "data"}}));
+  value_of(client.volume_backups());
   value_of(client.copy_volume(volume, "copy"));
   send_only(client.assign_volume("copy", "eng"));
   send_only(client.remove_volume("copy"));
@@ -94,6 +100,8 @@ void call_for_access(const Client& client) {
   send_only(client.remove_token("1f0c9a3b"));
   value_of(client.who_am_i());
   value_of(client.audit());
+  value_of(client.event_history());
+  send_only(client.diff_versions("web"));
 }
 
 void call_for_identities(const Client& client) {
@@ -114,6 +122,7 @@ void call_for_masters(const Client& client, EmbeddedCluster& cluster) {
   value_of(client.back_up_masters(cluster.folder + "/backup"));
   value_of(client.set_backup_schedule(cluster.folder + "/backups"));
   value_of(client.backup_schedule());
+  value_of(client.create_project("shop"));
   value_of(client.remove_backup_schedule());
 }
 
@@ -157,7 +166,7 @@ TEST_CASE("every operator request is sent by a public call", "[client][coverage]
         intercepted_client(cluster, record).with({.timeout = std::chrono::minutes(1)});
     call_for_access(client);
     call_for_identities(client);
-    call_for_services(client);
+    call_for_services(client, cluster.folder);
     call_for_jobs(client, cluster.folder);
     call_for_masters(client, cluster);
     call_for_resources(client);
@@ -166,6 +175,8 @@ TEST_CASE("every operator request is sent by a public call", "[client][coverage]
                  .node_status());
   }
 
+  // These need buildah and root, so tests/system/test_mounts.py makes their calls.
+  sent.insert({"locateImages", "putImageBlob", "keepImage", "getHostPaths"});
   RequestNames without_call;
   for (const auto name : JoinedTypes<wire::MasterRequests, wire::AgentRequests>::names) {
     if (!sent.contains(name)) without_call.insert(name);
