@@ -32,6 +32,7 @@ struct RegisterAgentRequest {
   unreachedLeader @15 :Spec.Endpoint;  # Absent: no connection to a leader has failed.
   version @16 :Text;
   certificate @17 :Spec.CertificateExpiry;
+  network @18 :Registry.AgentNetwork;
 }
 
 struct AgentRegistered {
@@ -94,6 +95,9 @@ struct AccessQuestion {
   task @7 :Text;
   reader @8 :Text;                # Not empty: a task of a later stage gets what `task` has left.
   volume @9 :Text;                # Not empty: the agent to which this volume moves reads it.
+  job @10 :Text;                  # Not empty: it concerns stored data of this job and role.
+  role @11 :Text;
+  isFilter @12 :Bool;
 }
 
 struct AccessVerdict {

@@ -47,6 +47,17 @@ struct AgentHolder {
   log @3 :UInt64;
 }
 
+struct AgentNetwork {
+  subnet @0 :UInt32;
+  subnetBits @1 :UInt32;
+  rangeBits @2 :UInt32;
+  vxlanPort @3 :UInt16;
+  usesRoutes @4 :Bool;
+  wireguardPort @5 :UInt16;
+  wireguardKey @6 :Text;
+  site @7 :Text;
+}
+
 struct AgentRecord {
   id @0 :Text;
   hostname @1 :Text;
@@ -61,6 +72,7 @@ struct AgentRecord {
   maintenance @10 :MaintenanceWindow; # Absent: there is none.
   attributes @11 :List(Spec.Label);   # Since format 8.
   holder @12 :AgentHolder;            # Since format 10.
+  network @13 :AgentNetwork;          # Since format 10.
 
   enum State {
     registered @0;
@@ -128,6 +140,8 @@ struct TaskDetails {
   reserved @1 :List(Reservation);
   volumes @2 :List(Text);
   unreachableMax @3 :Int64;       # Since format 8.
+  address @4 :UInt32;             # Since format 10.
+  stop @5 :StopCause;             # Since format 10.
 }
 
 struct TaskKey {
@@ -310,6 +324,7 @@ struct LoseAgent {
 struct ResumeTasks {
   agent @0 :Text;
   tasks @1 :List(Text);
+  at @2 :Int64;
 }
 
 struct RemoveFramework {
@@ -351,6 +366,7 @@ struct BeginTerm {
   term @0 :UInt64;
   leader @1 :UInt64;
   cluster @2 :UInt64;
+  events @3 :List(EventFacts);    # Since format 10.
 }
 
 struct RaiseFormat {
@@ -450,6 +466,7 @@ struct SetDocument {
   replaces @2 :UInt64;
   jobs @3 :List(Spec.JobInfo);
   at @4 :Int64;
+  events @5 :List(EventFacts);    # Since format 10.
 }
 
 struct RemoveDocument {
@@ -467,6 +484,56 @@ struct SetInstances {
     count @1 :UInt32;
     isWanted @2 :Bool;
   }
+}
+
+# The event history and its commands exist since format 10.
+struct EventFacts {
+  at @0 :Int64;
+  kind @1 :Text;
+  reason @2 :Text;
+  message @3 :Text;
+  actor @4 :Text;
+  role @5 :Text;
+  service @6 :Text;
+  version @7 :UInt32;
+  job @8 :Text;
+  jobName @9 :Text;
+  framework @10 :Text;
+  task @11 :Text;
+  agent @12 :Text;
+  hostname @13 :Text;
+}
+
+struct EventRecord {
+  key @0 :Text;
+  first @1 :EventFacts;
+  position @2 :UInt64;
+  index @3 :UInt32;
+  count @4 :UInt64;
+  lastAt @5 :Int64;
+  lastTask @6 :Text;
+  revision @7 :UInt64;
+}
+
+struct RecordEvents {
+  events @0 :List(EventFacts);
+}
+
+struct StopCause {
+  reason @0 :Text;
+  message @1 :Text;
+  actor @2 :Text;
+  isEvent @3 :Bool;
+}
+
+struct StopTask {
+  key @0 :TaskKey;
+  cause @1 :StopCause;
+}
+
+struct ExplainLoss {
+  key @0 :TaskKey;
+  report @1 :Spec.TaskStatus;
 }
 
 struct Command {
@@ -510,6 +577,9 @@ struct Command {
     failJob @36 :FailJob;
     resumeTasks @37 :ResumeTasks;
     noChange @38 :Void;
+    recordEvents @39 :RecordEvents;
+    stopTask @40 :StopTask;
+    explainLoss @41 :ExplainLoss;
   }
 }
 
@@ -544,5 +614,6 @@ struct StatePart {
     grants @12 :List(GrantRecord);
     tokens @13 :List(TokenRecord);
     documents @14 :List(DocumentRecord);
+    events @15 :List(EventRecord); # Since format 10.
   }
 }

@@ -16,13 +16,15 @@ namespace {
 constexpr std::size_t listed_members_max = 1'024;
 constexpr std::size_t peers_size_max = 120u << 10;  // Linux allows 128 KiB for a variable.
 
-const std::string& address_of_member(const AgentRecord& agent) {
+std::string address_of_member(const AgentRecord& agent, const TaskSpec& task) {
+  if (const auto own = address_of_task(task)) return task_address_text(own->address);
   const std::string& host = agent.endpoint.host;
   return host.empty() || is_wildcard_host(host) ? agent.hostname : host;
 }
 
 // Returns 0 if the member has no port.
 std::uint16_t port_of_member(const TaskSpec& task) {
+  if (address_of_task(task)) return port_of({}, task.settings.network, task.resources);
   const std::vector<std::uint64_t> ports = first_ports(task.resources, 1);
   return static_cast<std::uint16_t>(ports.empty() ? 0 : ports.front());
 }
@@ -105,7 +107,7 @@ void add_gang_environment(const std::vector<GangMember>& members) {
   std::string peers;
   for (const auto& [agent, task] : members) {
     if (!peers.empty()) peers += ',';
-    peers += to_string(Endpoint{address_of_member(*agent), port_of_member(*task)});
+    peers += to_string(Endpoint{address_of_member(*agent, *task), port_of_member(*task)});
   }
   const bool is_listed = members.size() <= listed_members_max && peers.size() <= peers_size_max;
   const std::uint16_t first_port = port_of_member(*members.front().task);
@@ -113,7 +115,7 @@ void add_gang_environment(const std::vector<GangMember>& members) {
     TaskSpec& task = *members[rank].task;
     CLUSTER_CHECK(task.job && task.job->index == rank, "members are ordered by rank", task.id);
     NetworkSettings& network = task.settings.network;
-    const bool is_private = network.mode == NetworkMode::bridge || network.mode == NetworkMode::cni;
+    const bool is_private = is_private_network(network.mode);
     if (is_private && network.ports.empty() && port_of_member(task) != 0)
       network.ports.emplace_back();
     auto& environment = task.command.environment;
@@ -122,7 +124,8 @@ void add_gang_environment(const std::vector<GangMember>& members) {
     environment.try_emplace("RANK", std::to_string(rank));
     environment.try_emplace("WORLD_SIZE", std::to_string(members.size()));
     environment.try_emplace("LOCAL_RANK", "0");  // Each task sees only its own GPUs.
-    environment.try_emplace("MASTER_ADDR", address_of_member(*members.front().agent));
+    environment.try_emplace("MASTER_ADDR",
+                            address_of_member(*members.front().agent, *members.front().task));
     if (first_port != 0) environment.try_emplace("MASTER_PORT", std::to_string(first_port));
   }
 }

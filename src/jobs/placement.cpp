@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/task/extra_ports.hpp"
 #include "base/task/task_ports.hpp"
+#include "jobs/colocations.hpp"
 #include "jobs/compared_agents.hpp"
 #include "jobs/core.hpp"
 #include "jobs/gangs.hpp"
@@ -12,6 +14,24 @@
 #include "registry/state/task_secrets.hpp"
 
 namespace cluster::jobs {
+
+namespace {
+
+Resources all_published_ports(const ClusterState& state) {
+  Ranges ranges;
+  for (const auto& [id, job] : state.jobs()) {
+    if (job.state != JobState::active || job.spec.kind != JobKind::service) continue;
+    for (const PublishedPort& port :
+         published_ports_of(job.spec.service, job.spec.stages.front().settings.network)) {
+      ranges.push_back({port.port, port.port + 1u});
+    }
+  }
+  Resources ports;
+  ports.set("ports", std::move(ranges));
+  return ports;
+}
+
+}  // namespace
 
 // One pass over the jobs.
 struct JobCore::Round {
@@ -32,6 +52,8 @@ struct JobCore::Round {
     std::vector<JobLaunch> launches{};
   };
   std::map<std::string, Newcomers> newcomers{};
+  std::map<std::string, SetDocument> groups{};  // At most one change of each co-location document.
+  std::optional<Resources> published{};         // Computed when it is needed.
 };
 
 // An instance for which resources are claimed.
@@ -105,6 +127,7 @@ void JobCore::place(Time now, const Market& market, JobEffects& effects) {
   room_maker_.review(now, waiting_of, market, effects.evictions);
   if (!instances_.has_demand()) return;
   rooms_.begin(now, market);
+  addresses_.review();
   Round round{.market = market, .effects = effects, .were_starved = std::exchange(starved_, {})};
   for (auto& [importance, jobs] : jobs_in_turn()) serve(now, jobs, round);
   if (!is_limited_) {
@@ -112,6 +135,8 @@ void JobCore::place(Time now, const Market& market, JobEffects& effects) {
     round.next = std::min(round.next, hold_room(now, market));
     std::ranges::copy(holds_.limit_offers(market.allocator), std::back_inserter(effects.withdrawn));
   }
+  for (auto& [name, groups] : round.groups)
+    effects.first_launches.push_back({std::move(groups), {}});
   for (auto& [service, its] : round.newcomers) {
     effects.first_launches.push_back(
         {homes_.add(service, std::move(its.homes)), std::move(its.launches)});
@@ -316,11 +341,13 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
         "a more important task gets what the limit of role " + role_of(spec) + " leaves";
     return std::nullopt;
   }
-  const std::optional<AgentId> home = homes_.home_of(record.spec, index);
+  const std::optional<AgentId> home = homes_.home_of(record.spec, index, stage.second);
   const StageProgress& progress = instances_.jobs().at(stage.first).stages[stage.second];
+  std::vector<AgentRoom*> without_address;
   const auto next_agent = [&] {
     if (home) return choose_home(stage, *home);
-    const std::vector<AgentRoom*> kept = rooms_of_absent(record, progress, index, homes_, rooms_);
+    std::vector<AgentRoom*> kept = rooms_of_absent(record, progress, index, homes_, rooms_);
+    kept.insert(kept.end(), without_address.begin(), without_address.end());
     for (AgentRoom* room : kept) room->is_closed = true;
     const AgentRecord* best =
         choose_apart_from(progress.instances[index].avoided, now, stage, round);
@@ -328,11 +355,39 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     return best;
   };
   while (const AgentRecord* agent = next_agent()) {
-    const Resources& free = rooms_.find(agent->id)->free;
+    std::optional<SubnetAddress> address;
+    if (needs_address(spec, *agent) && !(address = addresses_.find_free(registry_, *agent))) {
+      refused_[stage] =
+          "agent " + agent->hostname +
+          (agent->network.subnet != 0 ? " has no free address in its subnet (--network-subnet-bits)"
+                                      : " has no subnet: its --network-range is exhausted, or not "
+                                        "all masters are upgraded");
+      if (home) return std::nullopt;
+      without_address.push_back(rooms_.find(agent->id));
+      continue;
+    }
+    if (auto groups = record_group_home(registry_, spec.settings, agent->id)) {
+      // The commit begins another round. The timer covers a refusal.
+      round.groups.emplace(spec.settings.project, *std::move(groups));
+      round.next = std::min(round.next, now + std::chrono::seconds(1));
+      return std::nullopt;
+    }
+    const Resources& offered = rooms_.find(agent->id)->free;
     const NetworkSettings& network = spec.settings.network;
+    // Published ports are open on every machine, so tasks get them only as a last resort.
+    std::optional<Resources> unpublished;
+    if (!network.ports.empty() || (network.mode == NetworkMode::cluster && !address)) {
+      if (!round.published) round.published = all_published_ports(registry_);
+      unpublished = offered - *round.published;
+      if (!with_mapped_ports(spec.resources, network, *unpublished)) unpublished.reset();
+    }
+    const Resources& free = unpublished ? *unpublished : offered;
     Resources need =
         network.ports.empty() ? spec.resources : *with_mapped_ports(spec.resources, network, free);
     if (is_batch_gang(record, stage.second)) need = with_gang_port(spec, need, free);
+    if (network.mode == NetworkMode::cluster && !address && record.spec.kind == JobKind::service) {
+      need = with_spare_ports(spec.settings, spec.resources, free);
+    }
     // No framework comes first on an agent that is kept from offers.
     if (is_reserved) round.market.allocator.set_kept(agent->id, true);
     const bool is_refused =
@@ -354,6 +409,9 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
                 registry_, rooms_.features_of(agent->id));
     images_.apply(registry_, record.spec, rooms_.features_of(agent->id), task);
     task.resources = std::move(need);
+    task.labels.erase(task_address_label);
+    if (address) give_address(task, *address, stage, index);
+    if (!without_address.empty()) refused_.erase(stage);
     if (const Executors executors = executors_of(record, spec)) {
       task.settings.executor = executors->at(agent->id).value();
     }
@@ -363,6 +421,25 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
                  .launch = {agent->id, std::move(task), account}};
   }
   return std::nullopt;
+}
+
+bool JobCore::needs_address(const StageSpec& stage, const AgentRecord& agent) const {
+  if (stage.settings.network.mode != NetworkMode::cluster) return false;
+  const std::vector<AgentFeature>* features = rooms_.features_of(agent.id);
+  return agent.network.subnet != 0 ||
+         (features != nullptr && unmet_need({need_of_task_address}, *features).empty());
+}
+
+void JobCore::give_address(TaskSpec& task, const SubnetAddress& address, const StageKey& stage,
+                           std::uint32_t index) {
+  task.labels[task_address_label] = address.text();
+  task.command.environment["CLUSTER_ADDRESS"] = task_address_text(address.address);
+  addresses_.reserve(address, [this, stage, index] {
+    const auto job = instances_.jobs().find(stage.first);
+    if (job == instances_.jobs().end() || job->second.stages.size() <= stage.second) return false;
+    const auto& all = job->second.stages[stage.second].instances;
+    return index < all.size() && all[index].state == Instance::State::launching;
+  });
 }
 
 void JobCore::launch(Time now, Place&& place, Round& round) {
@@ -385,6 +462,7 @@ void JobCore::give_back(const Place& place, Round& round) {
   const auto& [agent, task, account] = place.launch;
   round.market.allocator.recover(jobs_framework(), agent, task.resources, Time::min(), account);
   rooms_.give_back(agent, task.resources);
+  if (const auto address = address_of_task(task)) addresses_.release(*address);
   const JobSpec& job = instances_.record(place.stage.first).spec;
   round.agents.add_tasks(*registry_.find(agent), job, place.stage.second, -1);
 }
@@ -476,6 +554,8 @@ void JobCore::make_room(Time now, Round& round) {
         const StageSpec& spec = job.stages[i];
         const std::uint32_t waiting = JobInstances::launchable(book, book.stages[i]);
         if (waiting == 0) continue;
+        if (!spec.settings.colocate.empty() && round.groups.contains(spec.settings.project))
+          continue;
         const bool is_guaranteed =
             !spec.settings.role.empty() &&
             round.market.allocator.is_guaranteed(role_of(spec), spec.resources, "*");
@@ -489,6 +569,8 @@ void JobCore::make_room(Time now, Round& round) {
         }
         if (!registry::missing_secret(registry_, spec.settings).empty()) continue;
         std::set<AgentId> homes;
+        if (const auto group = find_group_home(registry_, spec.settings))
+          homes.insert(group->agent);
         std::map<std::pair<std::uint32_t, AgentId>, Resources> released;
         for (const std::uint32_t index : book.stages[i].ready) {
           if (volumes_of(job, index).empty()) break;

@@ -20,7 +20,9 @@
 #include "cluster/types.hpp"
 #include "model/access.hpp"
 #include "model/agent_holder.hpp"
+#include "model/agent_network.hpp"
 #include "model/change_guards.hpp"
+#include "model/event_record.hpp"
 #include "model/job.hpp"
 #include "model/job_tasks.hpp"
 #include "model/lazily_allocated.hpp"
@@ -59,9 +61,11 @@ struct AgentRecord {
   std::optional<MaintenanceWindow> maintenance;
   std::map<std::string, std::string> attributes{};  // "rack" -> "a7". Since format 8.
   AgentHolder holder{};                             // Who has registered last. Since format 10.
+  AgentNetwork network{};                           // Since format 10.
 
   CLUSTER_FIELDS(id, hostname, endpoint, total, isolation, state, since, service | added_later,
-                 reservations, volumes, maintenance, attributes | added_later, holder | added_later)
+                 reservations, volumes, maintenance, attributes | added_later, holder | added_later,
+                 network | added_later)
   friend bool operator==(const AgentRecord&, const AgentRecord&) = default;
 };
 constexpr AgentRecord::State last_value(AgentRecord::State) { return AgentRecord::State::gone; }
@@ -131,6 +135,8 @@ struct TaskDetails {
   std::vector<VolumeId> volumes;      // The volumes that it uses.
   // See `TaskSettings::unreachable_max`. Since format 8.
   Duration unreachable_max{};
+  std::uint32_t address = 0;          // On the task network; 0: it has none. Since format 10.
+  LazilyAllocated<StopCause> stop{};  // Why it is being killed. Since format 10.
 
   friend bool operator==(const TaskDetails&, const TaskDetails&) = default;
 };

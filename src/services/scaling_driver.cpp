@@ -45,6 +45,10 @@ std::vector<MeasuredInstance> ready_instances(const ClusterState& state,
                        .resources = *task->resources,
                        .port_names = ports,
                        .agent_id = task->agent});
+      if (task->details->address == 0) continue;
+      found.back().address = task_address_text(task->details->address);
+      for (const PortMapping& port : settings.network.ports)
+        found.back().own_ports.push_back(port.port);
     }
   }
   return found;

@@ -167,7 +167,8 @@ void ScalingSources::ask_instances(const std::shared_ptr<Round>& round, std::siz
                                               : "the instances have no port " + settings.port);
       continue;
     }
-    const std::string address = to_string(Endpoint{instance.agent.host, port});
+    const std::string address = to_string(
+        Endpoint{instance.address.empty() ? instance.agent.host : instance.address, port});
     const char* slash = settings.path.starts_with('/') ? "" : "/";
     ask_page(round, rule, "http://" + address + slash + settings.path, instance.task.value());
   }
@@ -206,6 +207,9 @@ std::uint16_t port_of(const MeasuredInstance& instance, const std::string& name)
     const auto found = std::ranges::find(instance.port_names, name);
     if (found == instance.port_names.end()) return 0;
     wanted = static_cast<std::size_t>(found - instance.port_names.begin());
+  }
+  if (wanted < instance.own_ports.size() && instance.own_ports[wanted] != 0) {
+    return instance.own_ports[wanted];
   }
   const std::vector<std::uint64_t> ports = first_ports(instance.resources, wanted + 1);
   return ports.size() > wanted ? static_cast<std::uint16_t>(ports[wanted]) : std::uint16_t{0};

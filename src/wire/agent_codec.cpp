@@ -59,6 +59,7 @@ void write_message(agent::AgentMessage::Builder out, const RegisterAgentRequest&
   if (message.unreached_leader) write(body.initUnreachedLeader(), *message.unreached_leader);
   if (!message.version.empty()) body.setVersion(to_text(message.version));
   if (message.certificate) write_fields(body.initCertificate(), *message.certificate);
+  if (message.network != AgentNetwork()) write_fields(body.initNetwork(), message.network);
   body.setRemovesVolumes(message.removes_volumes);
   write_items([&](unsigned n) { return body.initReserved(n); }, message.reserved);
 }
@@ -133,6 +134,9 @@ void write_message(agent::AgentMessage::Builder out, const AccessQuery& message)
   body.setFramework(to_text(message.framework.value()));
   body.setTask(to_text(message.task.value()));
   body.setReader(to_text(message.reader.value()));
+  body.setJob(to_text(message.job));
+  body.setRole(to_text(message.role));
+  body.setIsFilter(message.is_filter);
   body.setVolume(to_text(message.volume));
 }
 void write_message(agent::AgentMessage::Builder out, const AccessVerdict& message) {
@@ -179,6 +183,7 @@ RegisterAgentRequest read_register(Decoding& decoding, agent::RegisterAgentReque
   }
   if (in.hasUnreachedLeader()) request.unreached_leader = read(decoding, in.getUnreachedLeader());
   request.version = from_text(in.getVersion());
+  if (in.hasNetwork()) request.network = read_fields<AgentNetwork>(decoding, in.getNetwork());
   request.certificate = read_certificate_expiry(decoding, in);
   request.tasks.reserve(in.getTasks().size());
   for (auto task : in.getTasks()) request.tasks.push_back(read_agent_task(decoding, task));
@@ -242,7 +247,10 @@ AccessQuery read_access_query(Decoding& decoding, agent::AccessQuestion::Reader 
           .framework = read_optional_id<FrameworkId>(decoding, in.getFramework(), "framework"),
           .task = read_optional_id<TaskId>(decoding, in.getTask(), "task"),
           .reader = read_optional_id<TaskId>(decoding, in.getReader(), "reader"),
-          .volume = from_text(in.getVolume())};
+          .volume = from_text(in.getVolume()),
+          .job = from_text(in.getJob()),
+          .role = from_text(in.getRole()),
+          .is_filter = in.getIsFilter()};
 }
 
 AgentExecutorMessage read_executor_message(Decoding& decoding,

@@ -33,6 +33,7 @@
 #include "cluster/task.hpp"
 #include "cluster/types.hpp"
 #include "model/access.hpp"
+#include "model/agent_network.hpp"
 #include "model/reservations.hpp"
 #include "wire/agent_problem.hpp"
 #include "wire/task_span.hpp"
@@ -69,6 +70,7 @@ struct RegisterAgentRequest {
   std::optional<Endpoint> unreached_leader{};
   std::string version{};  // That of its program. Empty: unknown.
   std::optional<CertificateExpiry> certificate{};
+  AgentNetwork network{};
   friend bool operator==(const RegisterAgentRequest&, const RegisterAgentRequest&) = default;
 };
 
@@ -162,8 +164,14 @@ struct AccessQuery {
   // The caller is an agent that copies what `task` has left for this task of a later stage.
   TaskId reader{};
   std::string volume{};  // The caller is an agent that copies this volume, which moves to it.
+  // It concerns stored data of this job, which the masters may have forgotten. Without a role, they
+  // look up the task or else the job. Older masters decide by `task` alone.
+  std::string job{};
+  std::string role{};
+  bool is_filter = false;  // The caller has not named this object, so a refusal is not audited.
   friend bool operator==(const AccessQuery&, const AccessQuery&) = default;
 };
+inline constexpr const char* any_job = "*";  // Asks whether the caller has the right for anything.
 struct AccessVerdict {
   std::uint64_t id = 0;
   bool is_enforced = false;  // False: there is no grant, so everybody may do everything.

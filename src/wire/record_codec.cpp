@@ -118,7 +118,9 @@ void write(registry::TaskDetails::Builder out, const TaskDetails& value) {
   for (unsigned i = 0; i < reserved.size(); ++i) write_fields(reserved[i], value.reserved[i]);
   auto volumes = out.initVolumes(list_size(value.volumes));
   for (unsigned i = 0; i < volumes.size(); ++i) volumes.set(i, to_text(value.volumes[i].value()));
+  if (value.stop) write_fields(out.initStop(), *value.stop);
   out.setUnreachableMax(to_wire(value.unreachable_max));
+  out.setAddress(value.address);
 }
 
 TaskDetails read(Decoding& decoding, registry::TaskDetails::Reader in) {
@@ -130,6 +132,8 @@ TaskDetails read(Decoding& decoding, registry::TaskDetails::Reader in) {
     details.volumes.push_back(read_id<VolumeId>(decoding, id, "volume"));
   }
   details.unreachable_max = read_duration(decoding, in.getUnreachableMax(), "unreachable_max");
+  details.address = in.getAddress();
+  if (in.hasStop()) details.stop = read_fields<StopCause>(decoding, in.getStop());
   return details;
 }
 

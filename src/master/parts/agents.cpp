@@ -21,6 +21,7 @@
 #include "master/parts/validation.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/format.hpp"
+#include "registry/state/task_network.hpp"
 
 namespace cluster::master {
 namespace {
@@ -38,6 +39,7 @@ AgentRecord record_of(const wire::RegisterAgentRequest& request, const AgentHold
   // Masters that read only earlier formats would offer the resources to everybody.
   if (format >= registry::format_of_reservations) record.reservations = request.reserved;
   if (format >= registry::format_of_agent_holders) record.holder = holder;
+  if (format >= registry::format_of_task_network) record.network = request.network;
   return record;
 }
 
@@ -51,6 +53,7 @@ bool is_recorded(const ClusterState& state, const wire::RegisterAgentRequest& re
   if (!record) return false;
   AgentRecord said = record_of(request, holder, record->since, state.format());
   said.service = record->service;
+  said.network = registry::granted_network(state, request.agent, request.network);
   std::ranges::copy_if(record->reservations, std::back_inserter(said.reservations),
                        [](const Reservation& one) { return !is_static(one); });
   std::ranges::sort(said.reservations, {}, &Reservation::holders);
@@ -144,6 +147,7 @@ void Agents::on(Timestamp at, SessionId id, const wire::RegisterAgentRequest& re
   agent.features = request.features;
   agent.attributes = request.attributes;
   agent.reserved = request.reserved;
+  agent.network = request.network;
   agent.removes_volumes = request.removes_volumes;
   agent.health.report(request.problems, at.now);
   agent.health.end_pause(at.now);
@@ -196,6 +200,7 @@ void Agents::prepare_registration(Timestamp at, Agent& link, Effects& effects) {
   link.awaits_until = at.now + parts_.options.agent_timeout;
   ResumeTasks resume = tasks_to_resume(parts_, request);
   if (resume.tasks.empty()) return;
+  resume.at = at.wall;
   ++resumptions_;
   effects.propose(std::move(resume), [this](Timestamp later, const Result<void>&, Effects&) {
     --resumptions_;
@@ -220,7 +225,10 @@ void Agents::on_registered(Timestamp at, const AgentId& id, Effects& effects) {
   if (!record || record->state != AgentRecord::State::registered) return;
   auto [entry, is_new] = agents_.try_emplace(id);
   if (is_new) on_heard(at, id);
-  if (std::exchange(entry->second.is_storing_holder, false) && entry->second.reconciled) return;
+  if (std::exchange(entry->second.is_storing_holder, false) && entry->second.reconciled) {
+    if (record->network.subnet != 0) parts_.offers.on_change(at);  // Tasks may wait for it.
+    return;
+  }
   // Existing offers are based on the agent's old description.
   parts_.offers.rescind_of(at, id, effects);
   add_to_allocator(*record);
@@ -340,8 +348,9 @@ void Agents::on_format_raised(Timestamp at, Effects& effects) {
     if (parts_.state.format() >= registry::format_of_agent_holders) {
       described.holder = link.claimant.holder;
     }
+    if (parts_.state.format() >= registry::format_of_task_network) described.network = link.network;
     const bool is_described = record->attributes == link.attributes && !reserves;
-    if (is_described && described.holder == record->holder) continue;
+    if (is_described && described == *record) continue;
     link.is_storing_holder = is_described;
     described.attributes = link.attributes;
     if (reserves) described.reservations = link.reserved;  // The others stay.
@@ -389,6 +398,7 @@ void Agents::complete_registration(Timestamp at, const AgentId& id, Effects& eff
                     parts_.state.find(id)->holder == link.claimant.holder,
                 "only the committed holder of an id gets tasks", id);
   link.reconciled = true;
+  events_.on_present(id, at.wall);
   link.is_awaiting = awaits_neighbours(link, at.now);
   parts_.activity.on_agent(id);
   effects.send(link.session, wire::AgentMessage(wire::AgentRegistered{
@@ -430,6 +440,7 @@ void Agents::compare_tasks(Timestamp at, const AgentId& id,
 void Agents::on_away(Timestamp at, const AgentId& id, Effects& effects) {
   Agent& link = agents_.at(id);
   volumes_.remove(id);
+  events_.on_absent(id, at.wall, "its connection was closed");
   link.session = SessionId();
   link.reconciled = false;
   link.registering.reset();
@@ -505,6 +516,7 @@ void Agents::check(Timestamp at, Effects& effects) {
   check_maintenance(at, effects);
   check_unreachable(at, effects);
   check_returned(at);
+  events_.flush(effects);
   for (const AgentId& id : claims_.expire(at.now)) parts_.activity.on_agent(id);
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "master/history/agent_events.hpp"
 #include "master/live_view.hpp"
 #include "master/loss_policy.hpp"
 #include "master/parts/agent_claims.hpp"
@@ -102,6 +103,7 @@ class Agents {
     std::map<std::string, std::string> attributes;  // The same.
     std::vector<Reservation> reserved;              // The same.
     bool removes_volumes = false;                   // The same.
+    AgentNetwork network;                           // The same.
     bool is_held_back = false;  // None of its resources are offered, because of its health.
     bool has_caution = false;   // Others are preferable, as of the last `health_changed`.
     std::set<TaskKey> strays;   // See `on_stray`.
@@ -146,6 +148,7 @@ class Agents {
   const Parts& parts_;
   std::map<AgentId, Agent> agents_;
   VolumeReports volumes_;
+  AgentEvents events_{parts_.state};
   AgentClaims claims_{parts_.options.agent_timeout};
   std::set<AgentId> changing_holders_;  // Their new holders are being committed.
   LossPolicy losses_{parts_.options};

@@ -469,6 +469,7 @@ void Offers::begin(Timestamp at, const FrameworkId& framework, const AgentId& ag
                     .spec = std::move(encoded)};
   details.steps.clear();
   details.unreachable_max = unreachable_max_of(parts_.state, spec);
+  details.address = address_of_task(spec).value_or(SubnetAddress()).address;
   record.details = std::move(details);
   parts_.tasks.launch(at, std::move(record), account, effects);
 }

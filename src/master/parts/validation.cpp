@@ -20,6 +20,7 @@ std::string problem_of(const wire::RegisterAgentRequest& request) {
       !problem.empty()) {
     return problem;
   }
+  if (auto problem = cluster::problem_of(request.network); !problem.empty()) return problem;
   Resources rest = request.total;
   for (const Reservation& one : request.reserved) {
     if (one.holders.size() != 1 || !one.holders.front().is_static || one.resources.empty()) {
@@ -52,6 +53,9 @@ std::string problem_of_launch(const TaskSpec& spec, const FrameworkId& framework
   if (std::string problem = wire::problem_of(spec); !problem.empty()) return problem;
   if (spec.job && framework != jobs_framework()) {
     return "only the job scheduler's tasks belong to jobs";
+  }
+  if (spec.settings.network.mode == NetworkMode::cluster && framework != jobs_framework()) {
+    return "network.mode is \"cluster\", which only the tasks of jobs can have; use \"bridge\"";
   }
   // The job scheduler follows these settings itself, and gives its tasks none of them.
   if (!spec.settings.placement.empty()) {

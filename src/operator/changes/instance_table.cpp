@@ -36,6 +36,7 @@ void InstanceTable::mark(const JobId& id) {
 }
 
 void InstanceTable::mark(const AgentId& agent) {
+  network_.mark(agent);
   const TasksOfAgent* tasks = is_listed_ ? state_.tasks_of(agent) : nullptr;
   if (tasks == nullptr) return;
   for (const TaskKey& key : tasks->keys) {
@@ -94,13 +95,16 @@ void InstanceTable::list(const std::string& group, const InstanceSources& source
 void InstanceTable::refresh(const InstanceSources& sources) {
   if (!std::exchange(is_listed_, true)) {
     for (const auto& [id, job] : state_.jobs()) mark(id);
-  } else if (marked_.empty()) {
+  } else if (marked_.empty() && !network_.is_marked()) {
     return;
   }
   ClientMachines clients(sources);
   for (const std::string& group : std::exchange(marked_, {})) list(group, sources, clients);
+  if (network_.refresh(sources, revision_ + 1)) ++revision_;
   if (empty_ > empty_groups_max) forget_empty_groups();
-  cursor_ = std::to_string(term_) + "-" + std::to_string(revision_) + "-" + cursor_of(digest_);
+  registry::Digest all = digest_;
+  registry::add(all, network_.digest());
+  cursor_ = std::to_string(term_) + "-" + std::to_string(revision_) + "-" + cursor_of(all);
 }
 
 // Clients that do not know the latest changes get the whole list then.
@@ -119,7 +123,9 @@ wire::InstanceRows InstanceTable::since(const std::string& cursor) const {
     std::from_chars(cursor.data() + own.size(), cursor.data() + cursor.size(), known);
   }
   wire::InstanceRows answer{.cursor = cursor_};
+  answer.cluster = std::to_string(state_.cluster().value());
   answer.is_change = known >= oldest_ && known <= revision_;
+  answer.network = network_.since(answer.is_change ? known : 0);
   const auto add = [&](const Group& group) {
     answer.rows.insert(answer.rows.end(), group.rows.begin(), group.rows.end());
   };

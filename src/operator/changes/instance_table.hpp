@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "operator/changes/network_table.hpp"
 #include "operator/queries/instance_rows.hpp"
 #include "registry/state/cluster_state.hpp"
 
@@ -22,12 +23,14 @@ namespace cluster::operators {
 class InstanceTable {
  public:
   // `state` must outlive this object. No two terms have the same `term`.
-  InstanceTable(const ClusterState& state, std::uint64_t term) : state_(state), term_(term) {}
+  InstanceTable(const ClusterState& state, std::uint64_t term)
+      : state_(state), term_(term), network_(state) {}
 
   // These note what may have changed.
   void mark(const JobId&);
   void mark(const AgentId&);
   void mark(const std::string& group) { marked_.insert(group); }
+  bool mark_network(const ClusterEvent& event) { return network_.mark(event); }
   // True if instances accept connections from the machines of this job's tasks.
   bool is_client(const JobRecord& job) const { return allowing_.contains(group_of(job)); }
 
@@ -54,6 +57,7 @@ class InstanceTable {
 
   const ClusterState& state_;
   const std::uint64_t term_;
+  NetworkTable network_;
   bool is_listed_ = false;
   std::uint64_t revision_ = 1;
   registry::Digest digest_{};                     // The sum of those of all groups.

@@ -48,6 +48,9 @@ void InstanceWaits::on(Time now, Request request, Reply reply) {
 void InstanceWaits::on(const std::vector<ClusterEvent>& events) {
   using Kind = ClusterEvent::Kind;
   for (const ClusterEvent& event : events) {
+    if (table_.mark_network(event)) {
+      for (Wait& wait : waits_) wait.has_changed = wait.has_changed || has_changes(wait.request);
+    }
     if (event.kind == Kind::agent_registered || event.kind == Kind::agent_lost ||
         event.kind == Kind::access_changed) {
       // A machine may have another address or none, and callers may see other services.
@@ -99,7 +102,7 @@ std::vector<InstanceAnswer> InstanceWaits::answer_due(Time now, const InstanceSo
     std::vector<Reply> replies;
   };
   // Clients that see everything share the answers.
-  std::map<std::tuple<std::string, bool, bool, bool>, Listed> lists;
+  std::map<std::tuple<std::string, bool, bool, bool, bool>, Listed> lists;
   std::vector<InstanceAnswer> answers;
   const registry::AccessControl access(state_);
   // A request between two rounds must not postpone the next one, or waiting clients would starve.
@@ -111,7 +114,7 @@ std::vector<InstanceAnswer> InstanceWaits::answer_due(Time now, const InstanceSo
     wait.is_new = wait.has_changed = false;
 
     const auto key = std::tuple(wait.request.service, wait.request.addressed, wait.request.exposed,
-                                wait.request.changes);
+                                wait.request.routes, wait.request.changes);
     const registry::CallerRights rights = is_for_agent(wait.caller, wait.request)
                                               ? registry::CallerRights::everything()
                                               : access.rights_of(wait.caller);

@@ -8,6 +8,7 @@
 #include "base/check.hpp"
 #include "registry/state/apply.hpp"
 #include "registry/state/holdings.hpp"
+#include "registry/state/task_network.hpp"
 
 namespace cluster {
 
@@ -47,6 +48,7 @@ void RegistryApply::on(const RegisterAgent& command) {
   AgentRecord row = agent;
   if (!has_format_8()) row.attributes.clear();
   if (!has_format_10()) row.holder = {};
+  row.network = registry::granted_network(state_, agent.id, agent.network);
   row.state = State::registered;
   row.service = known == nullptr ? Service::active : known->service;
   row.maintenance = known == nullptr ? std::nullopt : known->maintenance;
@@ -71,6 +73,7 @@ void RegistryApply::on(const RegisterAgent& command) {
   if (!problem.empty()) return refuse({.agent = agent.id}, std::move(problem));
   if (known == nullptr) {
     insert(tables_.agents, std::move(row));
+    record_agent(agent.id, "agent_joined", agent.since);
   } else {
     change_agent(agent.id, [&](AgentRecord& old) { old = std::move(row); });
   }
@@ -88,6 +91,7 @@ void RegistryApply::on(const LoseAgent& command) {
     row.since = command.at;
   });
   tell(Kind::agent_lost, command.agent);
+  record_agent(command.agent, "agent_unreachable", command.at, command.reason);
   lose_tasks(command.agent, "agent_lost", command.reason, command.at);
   trim_agents(state_.unreachable_agents_, state_.limits_.unreachable_agents_kept);
 }
@@ -105,8 +109,10 @@ void RegistryApply::on(const DeclareGone& command) {
     row.reservations.clear();
     row.volumes.clear();
     row.maintenance.reset();
+    row.network = {};
   });
   tell(Kind::agent_lost, command.agent);
+  record_agent(command.agent, "agent_removed", command.at, command.reason);
   lose_tasks(command.agent, "agent_gone", command.reason, command.at);
   state_.draining_.erase(command.agent);
   fail_operations_on(command.agent, command.at);
@@ -146,7 +152,12 @@ void RegistryApply::on(const SetService& command) {
   }
   change_agent(command.agent, [&](AgentRecord& row) { row.service = command.service; });
   tell(Kind::agent_changed, command.agent);
-  if (command.service != Service::draining) return;
+  if (command.service != Service::draining) {
+    const bool is_active = command.service == Service::active;
+    return record_agent(command.agent, is_active ? "agent_activated" : "agent_deactivated",
+                        command.at);
+  }
+  record_agent(command.agent, "agent_draining", command.at);
 
   std::size_t open = 0;
   for (const TaskKey& key : keys_of(state_, command.agent)) {
@@ -159,7 +170,7 @@ void RegistryApply::on(const SetService& command) {
     tell(Kind::task_kill_requested, *state_.find(key));
   }
   state_.draining_[command.agent] = open + 1;
-  count_drained(command.agent);  // Ends the draining immediately if no task runs.
+  count_drained(command.agent, command.at);  // Ends the draining immediately if no task runs.
 }
 
 // True for a wanted instance of a service. The engine of services starts another one before it
@@ -170,13 +181,14 @@ bool RegistryApply::is_replaced_first(const TaskRecord& task) const {
          is_wanted(job->tasks[task.job->stage][task.job->index]);
 }
 
-void RegistryApply::count_drained(const AgentId& agent) {
+void RegistryApply::count_drained(const AgentId& agent, WallTime at) {
   if (state_.draining_.empty()) return;
   auto open = state_.draining_.find(agent);
   if (open == state_.draining_.end() || --open->second > 0) return;
   state_.draining_.erase(open);
   if (state_.find(agent)->service != Service::draining) return;
   change_agent(agent, [](AgentRecord& row) { row.service = Service::drained; });
+  record_agent(agent, "agent_drained", at);
   tell(Kind::agent_changed, agent);
 }
 

@@ -1,0 +1,74 @@
+#include "base/task/extra_ports.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+#include <utility>
+
+#include "base/task/task_ports.hpp"
+
+namespace cluster {
+
+Resources with_spare_ports(const TaskSettings& settings, const Resources& need,
+                           const Resources& free) {
+  constexpr std::size_t exposed_ports_max = 8;
+  const std::uint64_t wanted = settings.network.ports.size() +
+                               extra_ports(settings.network, {}).size() +
+                               (settings.image.empty() ? 0 : exposed_ports_max);
+  NetworkSettings all;
+  all.ports.resize(std::min(wanted, count_ports(free)));
+  // The highest ports are the least likely to be published by a service that is deployed later.
+  const std::vector<std::uint64_t> ports = first_ports(free, UINT16_MAX);
+  Resources highest = free;
+  if (!all.ports.empty() && all.ports.size() < ports.size()) {
+    Resources lower;
+    lower.set("ports", Ranges{{ports.front(), ports[ports.size() - all.ports.size()]}});
+    highest = free - lower;
+  }
+  return with_mapped_ports(need, all, highest).value_or(need);
+}
+
+std::vector<PortMapping> extra_ports(const NetworkSettings& network, std::string_view exposed) {
+  std::set<std::pair<std::uint16_t, std::string>> known;
+  for (const PortMapping& port : network.ports) known.emplace(port.port, port.protocol);
+  std::vector<PortMapping> ports;
+  const auto add = [&](std::uint16_t port, const std::string& protocol) {
+    if (port == 0 || !known.emplace(port, protocol).second) return;
+    ports.push_back({.port = port, .protocol = protocol});
+  };
+  for (const PublishedPort& port : network.publish) {
+    add(port.target != 0 ? port.target : port.port, port.protocol);
+  }
+  for (const ServiceAlias& alias : network.aliases) {
+    for (const ServiceAliasPort& port : alias.ports) {
+      add(port.target != 0 ? port.target : port.port, port.protocol);
+    }
+  }
+  for (const PortMapping& port : parse_extra_ports(exposed)) add(port.port, port.protocol);
+  return ports;
+}
+
+std::string extra_ports_text(const std::vector<PortMapping>& ports) {
+  std::string text;
+  for (const PortMapping& port : ports) {
+    if (!text.empty()) text += ' ';
+    text += std::to_string(port.port) + "/" + port.protocol;
+  }
+  return text;
+}
+
+std::vector<PortMapping> parse_extra_ports(std::string_view text) {
+  std::vector<PortMapping> ports;
+  while (!text.empty()) {
+    const std::string_view word = text.substr(0, text.find(' '));
+    text.remove_prefix(std::min(word.size() + 1, text.size()));
+    std::uint16_t port = 0;
+    const char* const end = word.data() + word.size();
+    const std::string_view rest(std::from_chars(word.data(), end, port).ptr, end);
+    if (port == 0 || !(rest.empty() || rest == "/tcp" || rest == "/udp")) continue;
+    ports.push_back({.port = port, .protocol = rest == "/udp" ? "udp" : "tcp"});
+  }
+  return ports;
+}
+
+}  // namespace cluster
