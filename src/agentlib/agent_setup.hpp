@@ -11,6 +11,7 @@
 #include "agentlib/process/task_scope.hpp"
 #include "base/task/task_needs.hpp"
 #include "cluster/agent.hpp"
+#include "model/agent_network.hpp"
 
 namespace cluster::agentlib {
 
@@ -39,9 +40,10 @@ Resources resources_of(const AgentOptions& options, const Gpus& gpus);
 struct AgentSupport {
   std::vector<AgentFeature> features;  // One for each of `all_needs()`.
   TaskFilesOptions files;
+  AgentNetwork network{};
 };
 // Tries what the machine supports, which takes some milliseconds.
-AgentSupport find_support(const AgentOptions& options, const std::string& supervisor,
-                          const AgentIsolation& isolation);
+AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
+                          const std::string& supervisor, const AgentIsolation& isolation);
 
 }  // namespace cluster::agentlib

@@ -15,6 +15,8 @@ class LaunchObserver {
  public:
   virtual ~LaunchObserver() = default;
   virtual void on_task_started(const TaskKey&) = 0;
+  // Lists the task's extra ports (base/task/extra_ports.hpp). Called before `on_task_started`.
+  virtual void on_task_ports(const TaskKey&, const std::string& /*ports*/) {}
   // Says what a task that has not started waits for: "pulling alpine:3, 40 of 61 MB". Called at
   // most every few seconds for each task.
   virtual void on_task_progress(const TaskKey&, const std::string& /*message*/) {}

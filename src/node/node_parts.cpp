@@ -1,5 +1,7 @@
 #include "node/node_parts.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <system_error>
@@ -188,10 +190,18 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
   if (options.service_addresses == "none") {
     // The proxy of an earlier agent would lead clients to instances that are gone.
     proxy::remove_local_services(AgentParts::directory(*started));
+    proxy::remove_task_network(AgentParts::directory(*started));
     // Templates would name them for ever.
     std::error_code ignored;
     std::filesystem::remove_all(agentlib::service_files_directory(AgentParts::directory(*started)),
                                 ignored);
+  }
+  if (::geteuid() == 0 && !with.launcher && outer.disks() == nullptr) {
+    network = std::make_unique<proxy::TaskNetwork>(
+        proxy::TaskNetworkSetup{.agent_directory = AgentParts::directory(*started),
+                                .agent = started->id().value(),
+                                .mtu = with.network.mtu},
+        outer.logger());
   }
   runtime::run_on_node(outer, [&] {
     agent = std::make_shared<Agent>(*std::move(started));
@@ -212,7 +222,8 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
                                               .rack = attribute("rack"),
                                               .zone = attribute("zone")},
                                      .masters = with.masters,
-                                     .token = options.token});
+                                     .token = options.token,
+                                     .network = network.get()});
     }
     if (options.service_addresses == "none") {
       static_cast<void>(agentlib::set_name_problems(AgentParts::directory(*agent),
@@ -286,7 +297,10 @@ void Node::Impl::close_services() {
     if (services && has_ended_tasks) directory = AgentParts::directory(*agent);
   });
   services.reset();
-  if (!directory.empty()) proxy::remove_local_services(directory);
+  network.reset();
+  if (directory.empty()) return;
+  proxy::remove_local_services(directory);
+  proxy::remove_task_network(directory);
 }
 
 void Node::Impl::close() {
@@ -298,6 +312,7 @@ void Node::Impl::close() {
     inner.reset();
     runtime::leave_to_parent(std::move(agent));
     static_cast<void>(state.release());
+    static_cast<void>(network.release());
     static_cast<void>(services.release());
     static_cast<void>(master.release());
     static_cast<void>(socket.release());

@@ -13,6 +13,7 @@
 #include "node/deferred_log.hpp"
 #include "node/enrolled_node.hpp"
 #include "node/master_node.hpp"
+#include "proxy/network/task_network.hpp"
 #include "proxy/service_proxy.hpp"
 #include "registry/driver.hpp"
 #include "runtime/host.hpp"
@@ -78,6 +79,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   bool is_opening = false;  // The log of the new member is being opened on the background thread.
   std::unique_ptr<node::MasterNode> master;
   std::shared_ptr<Agent> agent;
+  std::unique_ptr<proxy::TaskNetwork> network;    // Null without root. Must outlive `services`.
   std::unique_ptr<proxy::ServiceProxy> services;  // Leads the agent's tasks to services.
   bool has_ended_tasks = false;                   // Nobody needs the services here any more.
   std::unique_ptr<node::AdminSocket> socket;

@@ -7,11 +7,15 @@
 namespace cluster::proxy {
 namespace {
 
+// The task network decides who reaches such an instance. It needs the guard only to recognize
+// allowed clients that have no address on that network.
+bool is_on_task_network(const wire::InstanceRow& row) { return !row.machine.empty(); }
+
 // The instances of a service reach each other.
 std::set<std::string> clients_of(const wire::InstanceRow& row) {
   std::set<std::string> names(row.allow_from.begin(), row.allow_from.end());
   names.insert(wire::group_of(row));
-  std::erase_if(names, [](const std::string& name) { return !rules::is_id(name); });
+  std::erase_if(names, [](const std::string& name) { return !rules::is_scoped_id(name); });
   return names;
 }
 
@@ -46,7 +50,7 @@ void AllowedClients::update(const wire::InstanceRows& instances) {
     is_all_ = true;
   }
   for (const wire::InstanceRow& row : instances.rows) {
-    if (row.allow_from.empty()) continue;
+    if (row.allow_from.empty() || row.task.empty()) continue;
     const std::string& group = wire::group_of(row);
     groups_[group].push_back(row);
     changed_.insert(group);
@@ -75,6 +79,7 @@ agentlib::GuardPlaces AllowedClients::places_of(const std::string& client,
         (is_allowed ? places.addresses : refused).insert(std::move(gate));
       }
       if (!is_allowed) continue;
+      if (is_on_task_network(row)) places.addresses.insert(row.address);
       for (const wire::InstancePort& port : row.ports) places.ports.emplace(row.address, port.port);
     }
   }
@@ -106,6 +111,7 @@ agentlib::GuardNews AllowedClients::news(const AddressOf& address_of) const {
     if (changed_.contains(group)) add_machines(rows, news);
     const std::string* last = nullptr;
     for (const wire::InstanceRow& row : rows) {
+      if (is_on_task_network(row)) continue;
       if (!row.index && last != nullptr && *last == row.service) continue;
       last = &row.service;
       for (std::string& gate : gates_of(row, address_of)) {

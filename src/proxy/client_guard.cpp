@@ -30,7 +30,7 @@ void ClientGuard::update(const wire::InstanceRows& instances) {
 }
 
 std::string ClientGuard::directory_of(const wire::InstanceRow& row) const {
-  if (!rules::is_id(row.task)) return {};
+  if (!rules::is_scoped_id(row.task)) return {};
   const std::string directory =
       agentlib::task_directory(directory_, TaskKey{jobs_framework(), TaskId(row.task)});
   return ::access(directory.c_str(), F_OK) == 0 ? directory : std::string();
@@ -39,12 +39,13 @@ std::string ClientGuard::directory_of(const wire::InstanceRow& row) const {
 std::string ClientGuard::tell(const AddressBook* book) {
   if (std::exchange(has_new_addresses_, false)) clients_.forget_addresses();
   const auto now = std::chrono::steady_clock::now();
-  if (!clients_.has_news() && (now < look_at_ || !has_rules())) return {};
+  if (!clients_.has_news() && !has_rules()) return {};
+  const bool is_lost = !has_inet_table(agentlib::guard_table(directory_));
+  if (!clients_.has_news() && now < look_at_ && !is_lost) return {};
   const agentlib::GuardNews news = clients_.news([book](const std::string& name) {
     const auto address = book == nullptr ? std::nullopt : book->find(name);
     return address ? ipv4_text(*address) : std::string();
   });
-  const bool is_lost = !has_inet_table(agentlib::guard_table(directory_));
   std::string problem = agentlib::update_guard(directory_, news, is_lost);
   if (!problem.empty()) return problem;
   clients_.mark_told();

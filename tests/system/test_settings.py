@@ -48,7 +48,7 @@ class SettingsTest(ClusterTest):
         for arguments, problem in (
                 (("--set", "imgae=alpine"), "imgae: there is no such setting; did you mean image?"),
                 (("--port", "http:80"), "write a port, \"NAME=PORT\" or a table"),
-                (("--network", "nat"), 'write "host", "none", "bridge" or "cni"'),
+                (("--network", "nat"), 'write "host", "none", "bridge", "cni" or "cluster"'),
                 (("--set", "image"), "write KEY=VALUE"),
                 (("--check-http", "x/health"), "checks[0].port: write a whole number")):
             with self.subTest(arguments=arguments):

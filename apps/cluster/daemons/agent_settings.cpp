@@ -56,6 +56,47 @@ void add_agent_files(CliCommand command, AgentSettings& options) {
       .under(group);
 }
 
+void add_agent_network(CliCommand command, TaskNetworkOptions& options) {
+  constexpr const char* group = "Networks of tasks";
+  command
+      .option("--network-range", options.range,
+              "The block from which the agent gets its subnet; none: map ports instead")
+      .shows_default()
+      .under(group);
+  command
+      .number("--network-subnet-bits", options.subnet_bits,
+              "The prefix length of its subnet; 24 allows 253 tasks", 16, 24)
+      .shows_default()
+      .under(group);
+  command
+      .option("--network-backend", options.backend,
+              "vxlan, or routes: no encapsulation between machines on one link")
+      .shows_default()
+      .under(group);
+  command.number("--vxlan-port", options.vxlan_port, "The UDP port of VXLAN", 1, 65535)
+      .shows_default()
+      .under(group);
+  command
+      .number("--wireguard-port", options.wireguard_port,
+              "Encrypt traffic to other sites with WireGuard, at this UDP port", 0, 65535)
+      .under(group);
+  command
+      .option("--network-site", options.site,
+              "Agents of one site do not use WireGuard between them")
+      .under(group);
+  command
+      .number("--network-mtu", options.mtu,
+              "The MTU of tasks; default: the machine's minus the encapsulation, and 1500 on the "
+              "bridge",
+              0, 65000)
+      .under(group);
+  command
+      .option("--bridge-range", options.bridge_range,
+              "The addresses of tasks with the network mode bridge")
+      .shows_default()
+      .under(group);
+}
+
 }  // namespace
 
 void add_agent_settings(CliCommand command, AgentSettings& options) {
@@ -76,6 +117,7 @@ void add_agent_settings(CliCommand command, AgentSettings& options) {
             "part (64MiB, 1GiB); 0: all")
       .shows_default("64MiB");
   add_agent_files(command, options);
+  add_agent_network(command, options.network);
   command.flag("--no-cgroups", options.no_cgroups,
                "Do not enforce the limits of tasks with cgroups");
   command.flag("--no-cpu-quota", options.no_cpu_quota,
@@ -100,6 +142,7 @@ Result<AgentOptions> agent_options_of(const AgentSettings& settings) {
                      .download_bytes_max = settings.download_bytes_max,
                      .offer_unused = settings.offer_unused,
                      .csi_plugins = settings.csi_plugins};
+  agent.network = settings.network;
   agent.cached_images_on_auth_error = settings.cached_images_on_auth_error;
   for (const std::string& attribute : settings.attributes) {
     const std::size_t equals = attribute.find('=');

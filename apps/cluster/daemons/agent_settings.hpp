@@ -29,6 +29,7 @@ struct AgentSettings {
   bool no_cgroups = false;
   bool no_cpu_quota = false;
   std::string service_addresses;
+  TaskNetworkOptions network;
 };
 
 void add_agent_settings(CliCommand, AgentSettings&);

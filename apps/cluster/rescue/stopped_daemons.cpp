@@ -6,6 +6,7 @@
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "proxy/local_services.hpp"
+#include "proxy/network/task_network.hpp"
 #include "replog/recovery/inspection.hpp"
 #include "replog/recovery/moved_members.hpp"
 
@@ -68,6 +69,7 @@ void destroy_task(const Process& supervisor) { send_signal(supervisor, agentlib:
 
 void remove_service_routes(const std::string& agent_directory) {
   proxy::remove_local_services(agent_directory);
+  proxy::remove_task_network(agent_directory);
 }
 
 bool remove_daemon_files(const std::string& path) { return agentlib::remove_tree(path); }

@@ -10,6 +10,7 @@
 #include "agentlib/container/network_plugins.hpp"
 #include "agentlib/guard/guard.hpp"
 #include "agentlib/process/run_files.hpp"
+#include "network/veth_link.hpp"
 
 using namespace cluster::agentlib;
 
@@ -36,6 +37,9 @@ bool NetworkLink::connect(pid_t process, const std::string& run_directory, std::
     why = user_network_.connect(plan_.plugins.front(), process, run_directory);
     if (!why.empty()) return false;
     result_ = UserNetwork::result;
+  } else if (is_veth_network(plan_)) {
+    why = connect_veth(plan_.plugins.front(), process, network_, result_);
+    if (!why.empty()) return false;
   } else if (!add_network(plan_, path(), result_, why)) {
     return false;
   }
@@ -47,6 +51,10 @@ bool NetworkLink::connect(pid_t process, const std::string& run_directory, std::
     why = TaskGuard(run_directory).enter_network(network_);
     if (!why.empty()) error = EPERM;
   }
+  if (error == 0) {
+    why = resolver_.start(network_, run_directory, address());
+    if (!why.empty()) error = EIO;
+  }
   errno = error;
   return error == 0;
 }
@@ -55,6 +63,7 @@ std::string NetworkLink::address() const { return address_in(result_); }
 
 void NetworkLink::disconnect() {
   if (network_ < 0) return;
+  resolver_.stop();
   user_network_.disconnect();
   remove_network(plan_, path(), result_);
   ::close(network_);

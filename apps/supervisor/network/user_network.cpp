@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdint>
 #include <cstdio>
@@ -31,6 +32,15 @@ namespace {
 constexpr const char* log_name = "network.log";
 constexpr const char* socket_name = "network.sock";
 constexpr std::uint32_t gateway_address = 10u << 24 | 2u << 8 | 2u;
+
+// The program builds its sandbox as root of the task's user namespace, and fails if there is none.
+bool has_root(pid_t process) {
+  return std::ranges::all_of(std::array{"/uid_map", "/gid_map"}, [&](const char* name) {
+    const std::string map = read_file("/proc/" + std::to_string(process) + name).value_or("");
+    const std::size_t first = map.find_first_not_of(' ');
+    return first != map.npos && map[first] == '0';
+  });
+}
 
 // It reports on descriptor 3 that it is ready, and ends when descriptor 4 does.
 [[noreturn]] void run_slirp(const std::string& program, pid_t process, const std::string& run,
@@ -49,8 +59,9 @@ constexpr std::uint32_t gateway_address = 10u << 24 | 2u << 8 | 2u;
   ::sigemptyset(&none);
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
   ::execl(program.c_str(), program.c_str(), "--configure", "--mtu=65520", "--disable-host-loopback",
-          "--ready-fd=3", "--exit-fd=4", "--api-socket", socket_name,
-          std::to_string(process).c_str(), "eth0", nullptr);
+          "--enable-seccomp", "--ready-fd=3", "--exit-fd=4", "--api-socket", socket_name,
+          std::to_string(process).c_str(), "eth0", has_root(process) ? "--enable-sandbox" : nullptr,
+          nullptr);
   std::perror(program.c_str());
   ::_exit(127);
 }

@@ -19,10 +19,15 @@ namespace {
 constexpr const char* usual_plugin_path = "/opt/cni/bin:/usr/lib/cni:/usr/libexec/cni";
 
 // The network of the mode `bridge`. Tasks reach other machines with the address of their own.
-constexpr std::string_view bridge_list = R"({"cniVersion": "0.4.0", "name": "cluster", "plugins": [
-  {"type": "bridge", "bridge": "cluster0", "isGateway": true, "ipMasq": true, "hairpinMode": true,
-   "ipam": {"type": "host-local", "ranges": [[{"subnet": "10.87.0.0/16"}]], "routes": [{"dst": "0.0.0.0/0"}]}},
+std::string bridge_list(const NetworkContext& context) {
+  const std::string mtu = context.mtu == 0 ? "" : " \"mtu\": " + std::to_string(context.mtu) + ",";
+  return R"({"cniVersion": "0.4.0", "name": "cluster", "plugins": [
+  {"type": "bridge", "bridge": "cluster0", "isGateway": true, "ipMasq": true, "hairpinMode": true,)" +
+         mtu + R"(
+   "ipam": {"type": "host-local", "ranges": [[{"subnet": ")" +
+         context.bridge_range + R"("}]], "routes": [{"dst": "0.0.0.0/0"}]}},
   {"type": "portmap", "snat": true, "capabilities": {"portMappings": true}}]})";
+}
 
 // Returns the end of the JSON value at `from`, or npos.
 std::size_t end_of_value(std::string_view json, std::size_t from) {
@@ -92,8 +97,9 @@ std::string_view text_of(std::string_view value) {
                                                   : value.substr(1, value.size() - 2);
 }
 
-std::vector<PluginConfig> find_network(const NetworkSettings& network) {
-  if (network.mode == NetworkMode::bridge) return plugins_in(bridge_list, "cluster");
+std::vector<PluginConfig> find_network(const NetworkSettings& network,
+                                       const NetworkContext& context) {
+  if (network.mode != NetworkMode::cni) return plugins_in(bridge_list(context), "cluster");
   std::error_code error;
   for (std::filesystem::directory_iterator at(cni_config_directory, error), end;
        !error && at != end; at.increment(error)) {
@@ -132,8 +138,9 @@ std::vector<PluginConfig> plugins_in(std::string_view json, std::string_view net
 }
 
 Result<std::vector<NetworkPlugin>> network_plugins(const NetworkSettings& network,
-                                                   const Resources& resources) {
-  const std::vector<PluginConfig> found = find_network(network);
+                                                   const Resources& resources,
+                                                   const NetworkContext& context) {
+  const std::vector<PluginConfig> found = find_network(network, context);
   if (found.empty()) {
     return Error{Errc::unsupported,
                  "network: there is no network '" + network.name + "' in " + cni_config_directory};
@@ -165,11 +172,12 @@ Result<std::vector<NetworkPlugin>> network_plugins(const NetworkSettings& networ
 }
 
 Result<std::vector<NetworkPlugin>> user_network_plugins(const NetworkSettings& network,
-                                                        const Resources& resources) {
+                                                        const Resources& resources,
+                                                        const NetworkContext& context) {
   const auto lacks = [](const std::string& what) {
     return Error{Errc::unsupported, "network: the agent does not run as root, and " + what};
   };
-  if (network.mode != NetworkMode::bridge) return lacks("only root can use networks of CNI");
+  if (network.mode == NetworkMode::cni) return lacks("only root can use networks of CNI");
   NetworkPlugin plugin{.program = find_program(user_network_program)};
   if (plugin.program.empty()) return lacks("slirp4netns is not installed (package slirp4netns)");
   if (::access("/dev/net/tun", R_OK | W_OK) != 0) return lacks("it may not open /dev/net/tun");
@@ -177,10 +185,16 @@ Result<std::vector<NetworkPlugin>> user_network_plugins(const NetworkSettings& n
   for (std::size_t i = 0; i < ports.size(); ++i) {
     const PortMapping& port = network.ports[i];
     plugin.config += R"({"execute": "add_hostfwd", "arguments": {"proto": ")" + port.protocol +
+                     R"(", "host_addr": ")" +
+                     (context.host_address.empty() ? "0.0.0.0" : context.host_address) +
                      R"(", "host_port": )" + std::to_string(ports[i]) + R"(, "guest_port": )" +
                      std::to_string(port.port == 0 ? ports[i] : port.port) + "}}\n";
   }
   return std::vector{std::move(plugin)};
+}
+
+std::string_view plugin_setting(const NetworkPlugin& plugin, std::string_view name) {
+  return member(plugin.config, name);
 }
 
 std::string plugin_path() {

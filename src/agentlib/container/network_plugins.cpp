@@ -117,6 +117,21 @@ bool is_user_network(const ContainerPlan& plan) {
          plan.plugins.front().program.ends_with(std::string("/") + user_network_program);
 }
 
+bool is_veth_network(const ContainerPlan& plan) {
+  return !plan.plugins.empty() &&
+         plan.plugins.front().program.ends_with(std::string("/") + veth_program);
+}
+
+bool uses_cni(const ContainerPlan& plan) {
+  return !plan.plugins.empty() && !is_user_network(plan) && !is_veth_network(plan);
+}
+
+bool add_again(const ContainerPlan& plan, const NetworkPlugin& plugin, const std::string& path,
+               const std::string& result, std::string& why) {
+  const BridgeLock lock(plan, LOCK_EX);
+  return run(plan, plugin.program, {"ADD", path, with_result(plugin.config, result)}, why);
+}
+
 bool add_network(const ContainerPlan& plan, const std::string& path, std::string& result,
                  std::string& why) {
   BridgeLock lock(plan, LOCK_SH);
@@ -141,7 +156,7 @@ bool add_network(const ContainerPlan& plan, const std::string& path, std::string
 }
 
 void remove_network(const ContainerPlan& plan, const std::string& path, const std::string& result) {
-  if (is_user_network(plan)) return;
+  if (!uses_cni(plan)) return;
   std::string ignored;
   for (auto plugin = plan.plugins.rbegin(); plugin != plan.plugins.rend(); ++plugin) {
     const bool has_result = takes_result_to_remove(plugin->config);
@@ -155,8 +170,10 @@ std::string network_name(const ContainerPlan& plan) {
   return plan.plugins.empty() ? "" : string_after(plan.plugins.front().config, "name");
 }
 
+std::string subnet_address_in(const std::string& result) { return string_after(result, "address"); }
+
 std::string address_in(const std::string& result) {
-  const std::string address = string_after(result, "address");
+  const std::string address = subnet_address_in(result);
   return address.substr(0, address.find('/'));
 }
 

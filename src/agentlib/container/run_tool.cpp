@@ -29,6 +29,7 @@ pid_t start(const Tool& tool, int input, int output) {
   ::posix_spawn_file_actions_adddup2(&files, input, 0);
   ::posix_spawn_file_actions_adddup2(&files, output, 1);
   ::posix_spawn_file_actions_addopen(&files, 2, "/dev/null", O_WRONLY, 0);
+  if (tool.has_errors) ::posix_spawn_file_actions_adddup2(&files, output, 2);
   ::posix_spawn_file_actions_addclosefrom_np(&files, 3);
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);

@@ -13,6 +13,7 @@ struct Tool {
   std::vector<std::string> arguments{};
   std::vector<std::string> environment{};  // "NAME=value"; it also gets a PATH.
   std::string input{};                     // It must read this before it writes.
+  bool has_errors = false;                 // Its output includes stderr.
 };
 
 // Returns false if the program failed. `output` is what it wrote, or says why it did not run.

@@ -20,6 +20,7 @@
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/seccomp.hpp"
 #include "agentlib/container/users.hpp"
+#include "agentlib/network/task_link.hpp"
 #include "agentlib/process/record_fields.hpp"
 
 namespace cluster::agentlib {
@@ -115,10 +116,14 @@ class Translator {
 
   Result<void> set_network() {
     if (!has_private_network(settings_.network)) return {};
-    const auto find = is_root_ ? network_plugins : user_network_plugins;
-    auto plugins = find(settings_.network, request_.spec.resources);
-    if (!plugins) return std::move(plugins).error();
-    plan_.plugins = *std::move(plugins);
+    if (const auto address = address_of_task(request_.spec)) {
+      plan_.plugins = {veth_plugin(request_.network.directory, *address)};
+    } else {
+      const auto find = is_root_ ? network_plugins : user_network_plugins;
+      auto plugins = find(settings_.network, request_.spec.resources, request_.network);
+      if (!plugins) return std::move(plugins).error();
+      plan_.plugins = *std::move(plugins);
+    }
     plan_.plugin_path = plugin_path();
     plan_.network_id = network_id_of(order_.sandbox);
     plan_.name_of_address = decision_.name_of_address;
@@ -217,12 +222,18 @@ class Translator {
         return Error{Errc::invalid_argument,
                      "limits: there is no limit '" + name + "'; setrlimit(2) lists them"};
       }
-      if (const auto highest = highest_limit(number->second); limit.hard > highest) {
+      const std::uint64_t highest = highest_limit(number->second);
+      const auto resolved = [&](std::uint64_t value) {
+        return value == unlimited_process_limit ? highest : value;
+      };
+      if (resolved(limit.hard) > highest) {
         return Error{Errc::invalid_argument, "limits: " + name + " can be at most " +
                                                  std::to_string(highest) + " on this agent, not " +
                                                  std::to_string(limit.hard)};
       }
-      plan_.limits.push_back({.resource = number->second, .soft = limit.soft, .hard = limit.hard});
+      plan_.limits.push_back({.resource = number->second,
+                              .soft = std::min(resolved(limit.soft), highest),
+                              .hard = resolved(limit.hard)});
     }
     return {};
   }
@@ -275,7 +286,8 @@ class Translator {
     if (!is_isolated(settings_) || tasks.filename() != "tasks") return false;
     plan_.mounts.push_back(
         {.target = tasks.string(), .type = "tmpfs", .options = "mode=755,size=4k"});
-    for (const char* name : {"volumes", "downloads", "removed", "checkpoint"}) {
+    for (const char* name :
+         {"volumes", "downloads", "removed", "checkpoint", "built-images", "host-paths"}) {
       plan_.masked.push_back((tasks.parent_path() / name).string());
     }
     return true;
@@ -311,6 +323,7 @@ bool needs_container(const TaskSettings& settings) {
 
 TaskLimits limits_of(const TaskSpec& spec) {
   TaskLimits limits(spec.resources);
+  limits.cpu_burst = spec.settings.cpu_burst;
   limits.processes_max = spec.settings.processes_max;
   if (limits.processes_max == 0 && is_isolated(spec.settings)) {
     limits.processes_max = processes_max_of_containers;

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "agentlib/container/network.hpp"
 #include "agentlib/container/plan.hpp"
 #include "agentlib/image/image.hpp"
 #include "agentlib/limits/cgroup.hpp"
@@ -24,6 +25,7 @@ struct ContainerRequest {
   bool has_overlay = true;
   bool owns_sandbox = true;  // False: the sandbox keeps its owner, who is another container's user.
   std::string service_names{};  // The file with the names of services; empty: none.
+  NetworkContext network{};
 };
 
 // Adds a container to an order that `make_order` has composed. It also changes the order's command

@@ -45,6 +45,9 @@ class LauncherLayer : public Launcher, protected LaunchObserver {
 
  protected:
   void on_task_started(const TaskKey& key) override { observer_->on_task_started(key); }
+  void on_task_ports(const TaskKey& key, const std::string& ports) override {
+    observer_->on_task_ports(key, ports);
+  }
   void on_task_progress(const TaskKey& key, const std::string& message) override {
     observer_->on_task_progress(key, message);
   }

@@ -21,6 +21,7 @@ std::string encode(const GuardSetup& setup) {
   put_field(out, "mount", setup.mount);
   put_field(out, "tasks", setup.tasks);
   put_field(out, "agent", setup.agent);
+  put_field(out, "bridge_range", setup.bridge_range);
   return out;
 }
 
@@ -32,6 +33,7 @@ GuardSetup decode_guard_setup(std::string_view text) {
     if (name == "mount") setup.mount = value;
     if (name == "tasks") setup.tasks = value;
     if (name == "agent") setup.agent = value;
+    if (name == "bridge_range") setup.bridge_range = value;
   }
   return setup;
 }

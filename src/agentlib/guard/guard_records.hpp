@@ -17,6 +17,8 @@
 #include <string_view>
 #include <utility>
 
+#include "agentlib/container/network_plugins.hpp"
+
 namespace cluster::agentlib {
 
 inline constexpr const char* guarded_task_file = "guard";
@@ -31,6 +33,7 @@ struct GuardSetup {
   std::string mount{};  // The root of the cgroups.
   std::string tasks{};  // The cgroup around all tasks.
   std::string agent{};  // That of the agent, and so of health checks.
+  std::string bridge_range = task_subnet;
 };
 
 struct GuardedTask {

@@ -157,10 +157,10 @@ std::string postrouting_chain() {
 }
 
 // Packets between two tasks on the bridge need not pass the machine's other rules.
-std::string bridge_table(const std::string& table) {
+std::string bridge_table(const std::string& table, const std::string& range) {
   return "table bridge " + table +
          " {\n  chain prerouting {\n    type filter hook prerouting priority -200;\n    ip daddr " +
-         task_subnet + " ip dscp " + vouching_dscp + " ip dscp set 0\n  }\n}\n";
+         range + " ip dscp " + vouching_dscp + " ip dscp set 0\n  }\n}\n";
 }
 
 }  // namespace
@@ -168,7 +168,7 @@ std::string bridge_table(const std::string& table) {
 std::string guard_rules(const std::string& table, const GuardFacts& facts) {
   return guard_removal(table) + "table inet " + table + " {\n" + client_chains(facts) +
          output_chain(facts) + prerouting_chain(facts) + input_chain(facts) + postrouting_chain() +
-         "}\n" + (facts.has_private_instances ? bridge_table(table) : "");
+         "}\n" + (facts.has_private_instances ? bridge_table(table, facts.setup.bridge_range) : "");
 }
 
 std::string guard_removal(const std::string& table) {

@@ -16,6 +16,7 @@
 #include "agentlib/process/task_directory.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
+#include "cluster/project_names.hpp"
 #include "model/job.hpp"
 
 namespace cluster::agentlib {
@@ -53,7 +54,9 @@ std::string client_name_of(const TaskKey& key, const TaskSpec& spec) {
   if (stage != spec.labels.end() && name.ends_with("/" + stage->second)) {
     name.resize(name.size() - stage->second.size() - 1);
   }
-  return rules::is_id(name) ? name : std::string();
+  // The name of a job in the default project is free text, and may look qualified.
+  const bool is_own = project_of_name(name) == spec.settings.project;
+  return is_own && rules::is_scoped_id(name) ? name : std::string();
 }
 
 }  // namespace
@@ -69,11 +72,16 @@ void expect_guard_news(const std::string& agent_directory, bool is_expected) {
   }
 }
 
+bool expects_guard_news(const std::string& agent_directory) {
+  return read_file(guard_directory(agent_directory) + "/" + news_mark).has_value();
+}
+
 std::string open_guard(const std::string& agent_directory, const std::string& cgroup_root,
-                       const std::string& slice, bool has_cgroups) {
+                       const std::string& slice, bool has_cgroups,
+                       const std::string& bridge_range) {
   const std::string directory = guard_directory(agent_directory);
   if (::geteuid() != 0) return "the agent does not run as root";
-  if (!read_file(directory + "/" + news_mark)) return "the agent gives services no addresses";
+  if (!expects_guard_news(agent_directory)) return "the agent gives services no addresses";
   if (!has_cgroups) return "the agent cannot use cgroups";
   const std::vector<CgroupPlace> places = own_places();
   const auto place = std::ranges::find_if(places, is_real_cgroup_root, &CgroupPlace::mount);
@@ -82,7 +90,8 @@ std::string open_guard(const std::string& agent_directory, const std::string& cg
       .nft = find_program("nft"),
       .mount = place->mount.directory,
       .tasks = slice.empty() ? delegated_group(*place) + "/" + cgroup_root : slice,
-      .agent = place->directory};
+      .agent = place->directory,
+      .bridge_range = bridge_range};
   if (setup.nft.empty()) return "nft is not installed (package nftables)";
   if (auto problem = try_guard_rules(setup, directory); !problem.empty()) return problem;
   if (const int error = write_file(directory, guard_setup_file, encode(setup), {})) {
@@ -95,7 +104,9 @@ std::string open_guard(const std::string& agent_directory, const std::string& cg
 
 Result<void> describe_to_guard(const std::string& agent_directory, const TaskKey& key,
                                const TaskSpec& spec, LaunchOrder& order) {
-  const std::vector<std::string>& allow_from = spec.settings.allow_from;
+  std::vector<std::string> allow_from = spec.settings.allow_from;
+  // The task network protects its tasks itself.
+  if (spec.settings.network.mode == NetworkMode::cluster) allow_from.clear();
   GuardedTask task{.name = client_name_of(key, spec),
                    .allow_from = {allow_from.begin(), allow_from.end()}};
   if (task.name.empty() && allow_from.empty()) return {};

@@ -68,7 +68,7 @@ TEST_CASE("a wrong setting is refused with its place and what would be right", "
         "restart.restarts: there is no such setting; write one of delay, delay_max, on_success, "
         "restarts_max");
   CHECK(refusal_of_settings(R"({"network":{"mode":"brigde"}})") ==
-        R"(network.mode: write "host", "none", "bridge" or "cni", not "brigde")");
+        R"(network.mode: write "host", "none", "bridge", "cni" or "cluster", not "brigde")");
   CHECK(refusal_of_settings(R"({"read_only":"yes"})") ==
         "read_only: write true or false, not \"yes\"");
   CHECK(refusal_of_settings(R"({"volumes":["/data"]})") ==

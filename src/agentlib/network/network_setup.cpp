@@ -1,0 +1,154 @@
+#include "agentlib/network/network_setup.hpp"
+
+#include <arpa/inet.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <bit>
+#include <functional>
+#include <optional>
+#include <sstream>
+
+#include "agentlib/container/run_tool.hpp"
+#include "agentlib/files/subprocess.hpp"
+#include "agentlib/files/whole_file.hpp"
+#include "agentlib/guard/guard_setup.hpp"
+#include "cluster/text.hpp"
+
+namespace cluster::agentlib {
+namespace {
+
+std::optional<SubnetAddress> parse_address_range(const std::string& text) {
+  const auto range = parse_subnet_address(text);
+  return range && range->first() == range->address ? range : std::nullopt;
+}
+
+AgentNetwork network_in(const SubnetAddress& range, const TaskNetworkOptions& options) {
+  return {.subnet = range.address,
+          .subnet_bits = options.subnet_bits,
+          .range_bits = range.bits,
+          .vxlan_port = options.vxlan_port,
+          .uses_routes = options.backend == "routes",
+          .site = options.site};
+}
+
+// The search begins at a place that depends on the id, so agents rarely want the same subnet, also
+// if they belong to two clusters on one machine.
+std::uint32_t preferred_subnet(AgentNetwork network, const std::string& directory,
+                               const AgentId& agent) {
+  const SubnetAddress range{.address = network.subnet, .bits = network.range_bits};
+  const auto last = parse_address_range(read_file(directory + "/" + subnet_file).value_or(""));
+  if (last && last->bits == network.subnet_bits && last->overlaps(range)) return last->address;
+  network.subnet +=
+      static_cast<std::uint32_t>(std::hash<std::string>()(agent.value()) % range.size());
+  network.subnet = subnet_of(network).first();
+  std::vector<SubnetAddress> taken;
+  for (const MachineRoute& route : read_machine_routes()) {
+    if (route.destination.bits >= range.bits) taken.push_back(route.destination);
+  }
+  return first_free_subnet(network, taken);
+}
+
+// Returns the public key; empty if `wg` fails. The private one never leaves the directory.
+std::string open_wireguard_key(const std::string& directory) {
+  const std::string program = find_program("wg");
+  std::string secret = read_file(directory + "/" + wireguard_key_file).value_or("");
+  if (secret.empty() &&
+      (!run_tool({.program = program, .arguments = {"genkey"}}, secret) ||
+       write_file(directory, wireguard_key_file, secret, {.durable = true}) != 0)) {
+    return {};
+  }
+  ::chmod((directory + "/" + wireguard_key_file).c_str(), 0600);
+  std::string key;
+  if (!run_tool({.program = program, .arguments = {"pubkey"}, .input = secret}, key)) return {};
+  return key.substr(0, key.find('\n'));
+}
+
+}  // namespace
+
+std::string problem_of_network_options(const TaskNetworkOptions& options) {
+  const auto bridge = parse_address_range(options.bridge_range);
+  if (!bridge || bridge->bits > 30) {
+    return "the bridge's range is \"" + options.bridge_range +
+           "\"; write a block such as 10.87.0.0/16";
+  }
+  if (options.mtu != 0 && (options.mtu < 576 || options.mtu > 65000)) {
+    return "the MTU of tasks is " + std::to_string(options.mtu) + "; write 576 to 65000";
+  }
+  if (options.backend != "vxlan" && options.backend != "routes") {
+    return "the network backend is \"" + options.backend + "\"; write vxlan or routes";
+  }
+  if (options.range == "none") return {};
+  const auto range = parse_address_range(options.range);
+  if (!range) {
+    return "the task network's range is \"" + options.range +
+           "\"; write a block such as 10.112.0.0/12, or none";
+  }
+  if (range->overlaps(*bridge)) {
+    return "the task network's range " + options.range + " overlaps the bridge's, " +
+           options.bridge_range + "; change one of them";
+  }
+  if (options.wireguard_port != 0 && options.wireguard_port == options.vxlan_port) {
+    return "WireGuard and VXLAN need different ports";
+  }
+  return cluster::problem_of(network_in(*range, options));
+}
+
+NetworkSupport find_network_support(const AgentOptions& agent, const AgentId& id) {
+  const TaskNetworkOptions& options = agent.network;
+  if (::geteuid() != 0) return {.missing = "the agent does not run as root", .maps_ports = true};
+  const auto range = parse_address_range(options.range);
+  if (!range) return {.missing = "the agent runs with --network-range none", .maps_ports = true};
+  if (!expects_guard_news(agent.directory)) {
+    return {.missing = "the agent gives services no addresses", .maps_ports = true};
+  }
+  if (!has_program("nft")) return {.missing = "nft is not installed (package nftables)"};
+  if (!has_program("ip")) return {.missing = "ip is not installed (package iproute2)"};
+  const std::string directory = network_directory(agent.directory);
+  ::mkdir(directory.c_str(), 0700);
+  AgentNetwork network = network_in(*range, options);
+  network.subnet = preferred_subnet(network, directory, id);
+  if (network.subnet == 0) {
+    return {.missing = "the machine has routes to all of " + options.range +
+                       "; choose another --network-range"};
+  }
+  if (options.wireguard_port == 0) return {.network = network};
+  if (!has_program("wg")) return {.missing = "wg is not installed (package wireguard-tools)"};
+  network.wireguard_port = options.wireguard_port;
+  network.wireguard_key = open_wireguard_key(directory);
+  if (cluster::problem_of(network).empty()) return {.network = network};
+  return {.missing = "cannot create or read the key " + directory + "/" + wireguard_key_file};
+}
+
+std::string mapped_ports_address(const AgentOptions& options) {
+  if (!options.advertise.host.empty() || !parse_subnet_address(options.listen.host + "/32"))
+    return {};
+  // With the default, the agent advertises the address from which it reaches remote masters.
+  const bool is_local =
+      !options.masters.empty() && std::ranges::all_of(options.masters, [](const Endpoint& master) {
+        return is_loopback(master);
+      });
+  return is_local || options.listen != AgentOptions().listen ? options.listen.host : std::string();
+}
+
+std::vector<MachineRoute> read_machine_routes() {
+  std::vector<MachineRoute> routes;
+  std::istringstream lines(read_file("/proc/thread-self/net/route").value_or(""));
+  for (std::string line; std::getline(lines, line);) {
+    std::istringstream words(line);
+    std::string skipped;
+    std::uint32_t destination = 0;
+    std::uint32_t metric = 0;
+    std::uint32_t mask = 0;
+    words >> skipped >> std::hex >> destination >> skipped >> skipped >> skipped >> skipped >>
+        std::dec >> metric >> std::hex >> mask;
+    if (!words || mask == 0) continue;
+    routes.push_back({.destination = {.address = ntohl(destination),
+                                      .bits = static_cast<std::uint32_t>(std::popcount(mask))},
+                      .metric = metric});
+  }
+  return routes;
+}
+
+}  // namespace cluster::agentlib

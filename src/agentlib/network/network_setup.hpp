@@ -1,0 +1,42 @@
+// Finds out at an agent's start whether it joins the task network, and with which subnet.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "cluster/agent.hpp"
+#include "model/agent_network.hpp"
+
+namespace cluster::agentlib {
+
+// Files in `network_directory`.
+inline constexpr const char* subnet_file = "subnet";  // Exists while the kernel is set up for it.
+inline constexpr const char* wireguard_key_file = "wireguard.key";
+
+inline std::string network_directory(const std::string& agent_directory) {
+  return agent_directory + "/network";
+}
+
+// Returns one line that says what is wrong and how to correct it, or an empty text.
+std::string problem_of_network_options(const TaskNetworkOptions&);
+
+struct NetworkSupport {
+  AgentNetwork network{};  // The agent registers with it.
+  std::string missing{};   // Why tasks get no addresses here; empty: they do.
+  // True: that is intended, and tasks with the mode `cluster` run with mapped ports instead.
+  bool maps_ports = false;
+};
+NetworkSupport find_network_support(const AgentOptions&, const AgentId&);
+
+// Returns the address at which a rootless agent opens the ports of tasks; empty: all.
+std::string mapped_ports_address(const AgentOptions&);
+
+struct MachineRoute {
+  SubnetAddress destination{};
+  std::uint32_t metric = 0;
+};
+// Returns the main routing table without default routes.
+std::vector<MachineRoute> read_machine_routes();
+
+}  // namespace cluster::agentlib

@@ -1,0 +1,277 @@
+#!/usr/bin/env python3
+"""Tasks with the mode `cluster` have addresses, which only their project reaches.
+
+The tests share their tasks. Those are asked through a FIFO, which needs no daemon.
+"""
+import hashlib
+import io
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import tarfile
+import unittest
+
+from harness import Cluster, until
+from machines import Machines, on
+from namespaces import address, command, run_in_namespaces
+from service_probes import PROGRAMS, placed
+
+CONNECT = """
+import socket
+def connect(place):
+    host, _, port = place.partition(':')
+    try:
+        with socket.create_connection((host, int(port or 7000)), 3) as one:
+            return one.recv(100).decode().strip() or 'refused'
+    except ConnectionError: return 'refused'
+    except OSError as error: return type(error).__name__
+"""
+# Tells each client its address, and connects to the places that it is asked for.
+PEER = CONNECT + """
+import os, threading
+listener = socket.create_server(('', 7000))
+def serve():
+    while True:
+        client, origin = listener.accept()
+        with client:
+            try: client.sendall(origin[0].encode())
+            except ConnectionError: pass
+os.mkfifo('ask'), os.mkfifo('answer')
+threading.Thread(target=serve).start()
+while True:
+    answers = ' '.join(map(connect, open('ask').read().split()))
+    with open('answer', 'w') as out: out.write(answers)
+"""
+ONCE = CONNECT + "import sys; print(*map(connect, sys.argv[1:]))"
+READY = 'checks = [{ kind = "tcp", port = 7000, purpose = "readiness", interval = "300ms" }]\n'
+SERVICES = {
+    "shop~web": (1, 'network = { segments = ["default", "back"] }'),
+    "shop~db": (2, 'network = { segments = ["back"], internal = true }'),
+    "shop~cache": (2, 'network = { mode = "cluster", ports = ["tcp=7000"] }'),
+    "shop~vault": (2, 'allow_from = ["web", "default~plain"]'),
+    "blog~web": (1, 'network = { publish = ["7200:7000"] }'),
+    "plain": (1, 'network = { mode = "host", names = true }'),
+    "bridged": (2, 'network = { mode = "bridge", ports = ["tcp=7000"] }'),
+}
+
+
+def output(*arguments):
+    return subprocess.run(arguments, capture_output=True, text=True, check=True).stdout
+
+
+def connect_from(start, *places):
+    return output(*start, "python3", "-c", ONCE, *places).split()
+
+
+def write_image(directory, config):
+    """Writes an OCI layout that has only busybox."""
+    def blob(kind, data):
+        digest = hashlib.sha256(data).hexdigest()
+        (directory / "blobs/sha256" / digest).write_bytes(data)
+        return {"mediaType": f"application/vnd.oci.image.{kind}", "digest": f"sha256:{digest}", "size": len(data)}
+
+    (directory / "blobs/sha256").mkdir(parents=True)
+    archive = io.BytesIO()
+    with tarfile.open(fileobj=archive, mode="w", dereference=True) as files:
+        files.add(shutil.which("busybox"), "busybox")
+    layer = blob("layer.v1.tar", archive.getvalue())
+    config = {"os": "linux", "config": config, "rootfs": {"type": "layers", "diff_ids": [layer["digest"]]}}
+    manifest = {"schemaVersion": 2, "config": blob("config.v1+json", json.dumps(config).encode()), "layers": [layer]}
+    index = {"schemaVersion": 2, "manifests": [blob("manifest.v1+json", json.dumps(manifest).encode())]}
+    (directory / "index.json").write_text(json.dumps(index))
+    (directory / "oci-layout").write_text('{"imageLayoutVersion": "1.0.0"}')
+
+
+@unittest.skipUnless(os.getuid() == 0 and all(map(shutil.which, PROGRAMS)), f"needs root and {', '.join(PROGRAMS)}")
+class TaskNetworkTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        command("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", "/dev/net")
+        command("mknod", "-m", "666", "/dev/net/tun", "c", "10", "200")
+        cluster = cls.cluster = Machines(3, without_root=[3])
+        cls.addClassCleanup(cluster.remove)
+        cluster.commands["m2"] += ["--network-mtu", "1300", "--bridge-range", "10.99.0.0/24"]
+        cls.commands = dict(cluster.commands)
+        for machine in (1, 2):
+            command(*on(machine), "sh", "-c", "echo 1 > /proc/sys/net/ipv4/conf/all/rp_filter")
+        command(*on(1), "iptables", "-P", "FORWARD", "DROP")
+        cluster.start()
+        for project in ("shop", "blog"):
+            cls.run_cluster("projects", "create", project)
+        for key, (machine, settings) in SERVICES.items():
+            project, _, name = key.rpartition("~")
+            text = placed(name, machine, [PEER]) + f'kind = "service"\n{READY}{settings}'
+            cls.run_cluster("deploy", "--project", project or "default", cluster.file(text))
+
+        def ready():
+            rows = {row["service"]: row for row in json.loads(cls.run_cluster("instances", "--json")) if row["ready"]}
+            return len(rows) == len(SERVICES) and rows
+
+        cls.rows = until(ready, 30, "all services are ready")
+        cls.web, cls.db, cls.cache, cls.vault, cls.blog = (cls.rows[key]["address"] for key in list(SERVICES)[:5])
+        until(lambda: cls.ask("shop~web", "web", "db", "cache", "vault")[1:] == [cls.web] * 3, 30, "all names work")
+
+    @classmethod
+    def run_cluster(cls, *arguments):
+        return cls.cluster(*arguments, check=True).stdout
+
+    @classmethod
+    def ask(cls, service, *places):
+        [sandbox] = pathlib.Path(cls.cluster.base).glob(f"m*/tasks/*/{cls.rows[service]['task']}/sandbox")
+        (sandbox / "ask").write_text(" ".join(places))
+        return (sandbox / "answer").read_text().split()
+
+    def gateway(self, task):
+        return task.rpartition(".")[0] + ".1"
+
+    def restart_agents(self, *options):
+        for name in ("m1", "m2"):
+            self.cluster.kill(name)
+            self.cluster.commands[name] = self.commands[name] + list(options)
+        self.cluster.start()
+
+    def await_route(self, part):
+        for machine, peer in ((1, self.db), (2, self.web)):
+            subnet = peer.rpartition(".")[0] + ".0/24"
+            until(lambda at=machine, to=subnet: part in output(*on(at), "ip", "route", "show", to), 15, part)
+        until(lambda: self.ask("shop~web", self.db) == [self.web], 15, "the route works")
+
+    def test_undeclared_ports_work_and_servers_see_the_clients_address(self):
+        self.assertEqual(self.ask("shop~web", self.db, "db", "web"), [self.web, self.web, self.gateway(self.web)])
+        self.assertEqual(self.ask("shop~db", self.web), [self.db])
+        subnets = {agent["hostname"]: agent["subnet"] for agent in json.loads(self.run_cluster("agents", "--json"))}
+        self.assertEqual((subnets["m2"], subnets["m3"]), (self.db.rpartition(".")[0] + ".0/24", ""))
+
+    def test_a_new_job_connects_at_once(self):
+        answer = self.run_cluster("run", "--project", "shop", "--set", 'placement=[{value="m1"}]', "--", "sh", "-c",
+                                  'python3 -c "$0" cache; echo $CLUSTER_ADDRESS; hostname -i', ONCE).split()
+        self.assertEqual(answer, [answer[1]] * 3)
+
+    def test_only_published_ports_are_open_to_other_machines(self):
+        command("ip", "route", "replace", self.cache, "via", address(2))
+        mapped = self.rows["bridged"]["ports"][0]["port"]
+        closed = [f"{address(2)}:{port}" for port in (7000, 31000, 31001) if port != mapped] + [self.cache]
+        self.assertEqual(set(connect_from([], *closed)), {"refused"})
+        self.assertEqual(connect_from([], f"{address(1)}:7200", f"{address(2)}:7200"),
+                         [address(254), self.gateway(self.db)])
+
+    def test_programs_of_machines_reach_tasks(self):
+        self.assertEqual(connect_from(on(1), self.web, self.db), [self.gateway(self.web)] * 2)
+
+    def test_projects_are_isolated_unless_they_allow_it(self):
+        self.assertEqual(self.ask("blog~web", self.web, self.cache), ["refused"] * 2)
+        self.assertEqual(self.ask("bridged", self.web, self.cache), ["refused"] * 2)
+        self.assertIn("does not allow connections from the project blog",
+                      self.cluster("why", "--from", "blog~web", "shop~cache").stdout)
+
+        self.run_cluster("projects", "set", "shop", "--allow", "blog")
+        until(lambda: self.ask("blog~web", self.web, self.cache) == [self.blog] * 2, 10, "blog is admitted")
+        self.assertEqual(self.ask("blog~web", self.vault) + self.ask("shop~web", self.blog), ["refused"] * 2)
+        self.run_cluster("projects", "set", "shop", "--disallow", "blog")
+        until(lambda: self.ask("blog~web", self.cache) == ["refused"], 10, "blog is refused again")
+
+    def test_segments_and_internal_tasks(self):
+        self.assertEqual(self.ask("shop~cache", self.db, self.web, address(1)), ["refused", self.cache, address(2)])
+        self.assertEqual(self.ask("shop~db", self.cache, address(1), f"{address(2)}:7002"), ["refused"] * 3)
+
+    def test_allow_from_needs_no_dscp(self):
+        command(*on(2), "nft", "table ip clear { chain wan { type filter hook prerouting priority -400; ip dscp set 0; }; }")
+        self.addCleanup(command, *on(2), "nft", "delete table ip clear")
+        self.assertEqual(self.ask("shop~web", self.vault, "vault"), [self.web] * 2)
+        self.assertEqual(self.ask("shop~cache", self.vault, "vault"), ["refused"] * 2)
+        self.assertEqual(connect_from(on(1), self.vault) + connect_from(on(2), self.vault), ["refused"] * 2)
+        self.assertEqual(self.ask("plain", self.vault), [self.gateway(self.web)])
+
+    def test_range_and_mtu_are_options(self):
+        def interface(service):
+            return self.run_cluster("exec", service, "--", "ip", "address", "show", "eth0")
+
+        self.assertIn("mtu 1450", interface("shop~web"))
+        self.assertIn("mtu 1300", interface("shop~db"))
+        self.assertRegex(interface("bridged"), r"(?s)mtu 1300.*inet 10\.99\.0\.")
+
+    def test_rules_need_no_daemon_and_are_repaired_without_masters(self):
+        mapped = f"{address(2)}:{self.rows['bridged']['ports'][0]['port']}"
+
+        def works():
+            return (self.ask("shop~web", self.db, self.blog) == [self.web, "refused"]
+                    and connect_from([], mapped) == [address(254)]
+                    and self.ask("shop~cache", address(1)) + self.ask("bridged", address(1)) == [address(2)] * 2)
+
+        for name in ("master", "m1", "m2"):
+            self.cluster.kill(name)
+        self.addCleanup(self.cluster.start)
+        self.assertTrue(works())
+
+        for machine in (1, 2):
+            command(*on(machine), "nft", "flush", "ruleset")
+        command(*on(1), "nft", "table inet filter { chain forward { type filter hook forward priority 0; policy drop; }; }")
+        command(*on(1), "ip", "route", "flush", "root", self.db.rpartition(".")[0] + ".0/24")
+        for name in ("m1", "m2"):
+            self.cluster.processes[name] = subprocess.Popen(self.commands[name], stderr=subprocess.DEVNULL)
+        until(works, 10, "all rules are back")
+        self.cluster.start()
+        until(lambda: self.ask("shop~web", "db") == [self.web], 15, "service addresses are back")
+
+    def test_with_plain_routes(self):
+        self.restart_agents("--network-backend", "routes")
+        self.await_route("dev eth0")
+        self.assertEqual(self.ask("blog~web", self.cache), ["refused"])
+
+    @unittest.skipUnless(shutil.which("wg") and shutil.which("wireguard-go"), "needs wg and wireguard-go")
+    def test_with_wireguard(self):
+        self.restart_agents("--wireguard-port", "51820")
+        self.await_route("dev clw")
+        self.assertEqual(self.ask("blog~web", self.cache), ["refused"])
+        self.restart_agents()
+        self.await_route("dev clv")
+        self.assertNotIn("clw", output(*on(1), "ip", "link"))
+
+    @unittest.skipUnless(shutil.which("busybox") and shutil.which("skopeo"), "needs busybox and skopeo")
+    def test_rootless_agents_map_exposed_ports_and_name_their_limits(self):
+        image = pathlib.Path(self.cluster.base, "image")
+        write_image(image, {"ExposedPorts": {"6379/tcp": {}},
+                            "Cmd": ["/busybox", "nc", "-ll", "-p", "6379", "-e", "/busybox", "echo", "hello"]})
+        text = f'kind = "service"\nimage = "oci:{image}"\ncpus = 0.1\nmem = 64\nplacement = [{{ value = "m3" }}]\n'
+        self.run_cluster("deploy", "--project", "shop", "--wait", self.cluster.file(text + 'name = "redis"'))
+        until(lambda: self.ask("shop~web", "redis:6379") == ["hello"], 15, "the exposed port works")
+        [port] = self.cluster.instances("shop~redis")[0]["ports"]
+        self.assertEqual(connect_from(on(3), f"{address(3)}:{port['port']}", f"127.0.0.1:{port['port']}"),
+                         ["hello", "refused"])
+        self.assertIn("projects are not isolated", self.run_cluster("why", "shop~redis"))
+        self.assertRegex(self.run_cluster("agents", "--features"), "network.address .*does not run as root")
+
+
+@unittest.skipUnless(os.getuid() == 0 and all(map(shutil.which, PROGRAMS)), f"needs root and {', '.join(PROGRAMS)}")
+class OneMachineTest(unittest.TestCase):
+    def test_agents_share_a_machine_and_leave_nothing_behind(self):
+        command("ip", "link", "set", "lo", "up")
+        command("iptables", "-P", "FORWARD", "DROP")
+        self.addCleanup(command, "iptables", "-P", "FORWARD", "ACCEPT")
+        cluster = Cluster("--masters", "1", "--agents", "2")
+        self.addCleanup(cluster.remove)
+        cluster.up()
+
+        def traces():
+            return output("sh", "-c", "ip route; ip address show lo; nft list ruleset | grep cluster-net || true")
+
+        before = traces()
+        cluster.submit(f'name = "peer"\nkind = "service"\ninstances = 2\ncpus = 0.1\n{READY}'
+                       f'command = {json.dumps(["python3", "-c", PEER])}\nnetwork = {{ mode = "cluster" }}')
+        until(lambda: sum(row["ready"] for row in cluster.json("instances")) == 2, 30, "both are ready")
+        peers = [row["address"] for row in cluster.json("instances")]
+        self.assertEqual(len({peer.rpartition(".")[0] for peer in peers}), 2)
+
+        # The task fails once, and keeps its address in the restart.
+        seen = cluster("run", "--cpus", "0.1", "--network", "cluster", "--set", 'restart={restarts_max=1,delay="1ms"}', "--",
+                       "sh", "-c", 'python3 -c "$0" "$@"; echo $CLUSTER_ADDRESS; test "$CLUSTER_RESTARTS"', ONCE, *peers,
+                       check=True).stdout.split()
+        self.assertEqual(seen, [seen[-1]] * 6)
+        cluster("down", check=True)
+        until(lambda: traces() == before, 10, "the machine is as before")
+
+
+if __name__ == "__main__":
+    run_in_namespaces("--net")
