@@ -1,6 +1,10 @@
 // Measures how fast the registry applies entries: the whole life of a batch job's tasks (launch,
 // end, acknowledgement) in the order in which a leader sees it, with and without decoding the
 // entries.
+//
+//   registry_apply_bench [TASKS [FORMAT [failed]]]
+//
+// The state formats 9 and 10 show the cost of the event history. With `failed`, every task fails.
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -22,7 +26,7 @@ std::vector<ClusterCommand> bench_setup(std::uint32_t tasks) {
     commands.push_back(RegisterAgent{{.id = AgentId("agent-" + std::to_string(i))}});
   }
   commands.push_back(RegisterFramework{{.id = FrameworkId("jobs"), .name = "jobs"}});
-  StageSpec stage{.name = "map", .instances = 10'000};
+  StageSpec stage{.name = "map", .instances = 10'000, .attempts_max = 2};
   stage.command.argv = {"true"};
   stage.resources.set("cpus", Scalar::whole(1));
   for (std::uint32_t first = 0, n = 0; first < tasks; first += stage.instances, ++n) {
@@ -32,7 +36,7 @@ std::vector<ClusterCommand> bench_setup(std::uint32_t tasks) {
   return commands;
 }
 
-std::vector<ClusterCommand> bench_lives(std::uint32_t tasks) {
+std::vector<ClusterCommand> bench_lives(std::uint32_t tasks, bool is_failing) {
   std::vector<ClusterCommand> commands;
   const Bytes spec(std::string(400, 's'));
   Resources resources;
@@ -56,6 +60,7 @@ std::vector<ClusterCommand> bench_lives(std::uint32_t tasks) {
     }
     if (i < open_at_once) continue;
     TaskStatus status{.state = TaskState::finished, .sequence = 3, .exit = TaskExit{}};
+    if (is_failing) status = {.state = TaskState::failed, .sequence = 3, .exit = TaskExit{1}};
     commands.push_back(EndTask{.key = key(i - open_at_once), .status = status});
     commands.push_back(AcknowledgeTask{.key = key(i - open_at_once)});
   }
@@ -71,8 +76,9 @@ void measure(const char* what, std::size_t commands, Apply apply) {
               static_cast<double>(commands) / took.count(), commands, took.count());
 }
 
-ClusterState prepared(std::uint32_t tasks, Position& at) {
+ClusterState prepared(std::uint32_t tasks, std::uint32_t format, Position& at) {
   ClusterState state;
+  state.apply(at = at.next(), RaiseFormat{.format = format});
   for (const auto& command : bench_setup(tasks)) state.apply(at = at.next(), command);
   return state;
 }
@@ -81,10 +87,12 @@ ClusterState prepared(std::uint32_t tasks, Position& at) {
 
 int main(int argc, char** argv) {
   std::uint32_t tasks = argc > 1 ? static_cast<std::uint32_t>(std::atoi(argv[1])) : 100'000;
-  const auto commands = bench_lives(tasks);
+  const auto format =
+      argc > 2 ? static_cast<std::uint32_t>(std::atoi(argv[2])) : state_format_first;
+  const auto commands = bench_lives(tasks, argc > 3 && std::string(argv[3]) == "failed");
 
   Position at;
-  ClusterState state = prepared(tasks, at);
+  ClusterState state = prepared(tasks, format, at);
   std::size_t refused = 0;
   measure("apply", commands.size(), [&] {
     for (const auto& command : commands) {
@@ -97,7 +105,7 @@ int main(int argc, char** argv) {
   entries.reserve(commands.size());
   for (const auto& command : commands) entries.push_back(encode(command));
   Position replica_at;
-  ClusterState replica = prepared(tasks, replica_at);
+  ClusterState replica = prepared(tasks, format, replica_at);
   measure("decode and apply", entries.size(), [&] {
     for (const auto& entry : entries) {
       auto command = decode_registry_command(entry.view());

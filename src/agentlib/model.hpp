@@ -60,7 +60,12 @@ struct TaskEnd {
   std::string reason;
   std::string message;
   std::string data{};  // The result of a task of a job that has succeeded.
-  friend bool operator==(const TaskEnd&, const TaskEnd&) = default;
+  WallTime at{};       // Set if it has ended while no agent ran.
+  std::optional<TaskTotals> totals{};
+  // Compares how the tasks ended. The time and totals differ from run to run.
+  friend bool operator==(const TaskEnd& a, const TaskEnd& b) {
+    return a.exit == b.exit && a.reason == b.reason && a.message == b.message && a.data == b.data;
+  }
 };
 
 // True if a launch failed because of the agent and not because of the task: "disk", "supervisor",

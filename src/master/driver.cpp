@@ -7,6 +7,7 @@
 #include "cluster/text.hpp"
 #include "master/follower.hpp"
 #include "master/handover.hpp"
+#include "master/history/annotator.hpp"
 #include "master/parts/access.hpp"
 #include "master/parts/proposals.hpp"
 #include "master/parts/sessions.hpp"
@@ -204,6 +205,7 @@ struct MasterDriver::Impl {
       };
     }
     if (writer) {
+      annotator.annotate(registry.state(), host.wall_now(), propose.command);
       Bytes entry = encode_entry(propose.command, entry_size_max, registry.state().format());
       // The log would refuse it, and a refused entry ends the term.
       if (entry.size() <= entry_size_max) {
@@ -261,8 +263,14 @@ struct MasterDriver::Impl {
     }
     writer.emplace(*std::move(current));
     ++epoch;
-    const BeginTerm first{
-        .term = writer->term(), .leader = options.self, .cluster = options.cluster};
+    const EventFacts election{
+        .at = host.wall_now(),
+        .kind = "leader_elected",
+        .message = "master " + std::to_string(options.self.value()) + " leads"};
+    const BeginTerm first{.term = writer->term(),
+                          .leader = options.self,
+                          .cluster = options.cluster,
+                          .events = {election}};
     append({encode(first)}, [this](const std::vector<Position>& at) {
       barrier = at.front();
       start();
@@ -473,6 +481,7 @@ struct MasterDriver::Impl {
   Proposals proposals{[this](std::vector<Bytes> entries, Proposals::Appended appended) {
     append(std::move(entries), std::move(appended));
   }};
+  Annotator annotator;
   bool is_flush_due = false;
   std::unique_ptr<Core> core;  // Set once everything of earlier terms is applied.
   Counters counters;           // Totals of the previous cores.

@@ -77,7 +77,8 @@ struct BeginTerm {
   std::uint64_t term = 0;
   NodeId leader;
   ClusterUid cluster;
-  CLUSTER_FIELDS(term, leader, cluster)
+  std::vector<EventFacts> events{};  // The election. Since format 10.
+  CLUSTER_FIELDS(term, leader, cluster, events)
 };
 // Proposed by the leader when every master that stores the state reads this format. Later commands
 // and rows may be unknown to older versions.
@@ -189,7 +190,8 @@ struct SetDocument {
   std::uint64_t replaces = 0;  // The revision of the stored document. 0: there is none.
   std::vector<JobSpec> jobs;   // Their instances are not wanted until `SetInstances` says so.
   WallTime at;
-  CLUSTER_FIELDS(name, value, replaces, jobs, at)
+  std::vector<EventFacts> events{};  // They describe this change. Since format 10.
+  CLUSTER_FIELDS(name, value, replaces, jobs, at, events)
 };
 struct RemoveDocument {
   std::string name;
@@ -235,13 +237,34 @@ struct FailJob {
 struct ResumeTasks {
   AgentId agent;
   std::vector<TaskId> tasks;
-  CLUSTER_FIELDS(agent, tasks)
+  WallTime at{};
+  CLUSTER_FIELDS(agent, tasks, at)
 };
 // The event of a resumed task is `task_launched` with this message.
 inline constexpr const char* launch_is_resumed = "resumed";
 
 // Changes nothing. Inside `Audited`, it leaves a row with a receipt. Since format 10.
 struct NoChange {};
+
+// The following three commands exist since format 10.
+
+// Stores events that change nothing else.
+struct RecordEvents {
+  std::vector<EventFacts> events{};
+  CLUSTER_FIELDS(events)
+};
+// Does the same as `KillTask`, and stores the cause unless the task is being killed already.
+struct StopTask {
+  TaskKey key;
+  StopCause cause{};
+  CLUSTER_FIELDS(key, cause)
+};
+// Adds to a task that was lost with its agent how it had failed, as the agent has reported since.
+struct ExplainLoss {
+  TaskKey key;
+  TaskStatus report;
+  CLUSTER_FIELDS(key, report)
+};
 
 struct AnyCommand;
 // A command that somebody requested. If it changes something, it is recorded in the audit trail.
@@ -273,7 +296,8 @@ struct Audited {
       F("removeToken", RemoveToken), F("recordRefusal", RecordRefusal),                        \
       F("setDocument", SetDocument), F("removeDocument", RemoveDocument),                      \
       F("setInstances", SetInstances), F("retryJob", RetryJob), F("failJob", FailJob),         \
-      F("resumeTasks", ResumeTasks), F("noChange", NoChange)
+      F("resumeTasks", ResumeTasks), F("noChange", NoChange), F("recordEvents", RecordEvents), \
+      F("stopTask", StopTask), F("explainLoss", ExplainLoss)
 
 #define CLUSTER_NAMED(name, Type) Named<name, Type>
 using ClusterCommands = NamedTypes<CLUSTER_COMMANDS(CLUSTER_NAMED)>;
@@ -309,7 +333,7 @@ struct ClusterEvent {
     operation_changed,
     secret_changed,     // It was set or removed.
     access_changed,     // A grant or a token was set or removed.
-    audit_recorded,     // A refused request was recorded.
+    audit_recorded,     // Only the audit trail or another history has changed.
     document_changed,   // It was set or removed.
     instances_changed,  // Other instances of a job are wanted than before.
     refused,  // The command did not fit the state and changed nothing; `message` says why.

@@ -17,13 +17,16 @@ inline bool is_stopped_by_shutdown(const TaskStatus& status) {
   return status.reason == "machine_restarted" && status.message.starts_with(stopped_by_shutdown);
 }
 
+inline std::string exit_sentence(const TaskExit& exit) {
+  return exit.signal != 0 ? "died of signal " + std::to_string(exit.signal)
+                          : "exited with code " + std::to_string(exit.code);
+}
+
 // Returns what the message adds to the reason and the exit status.
 inline std::string detail_of(const TaskStatus& status) {
   if (status.message == status.reason) return {};
   if (!status.exit) return status.message;
-  const std::string known = status.exit->signal != 0
-                                ? "died of signal " + std::to_string(status.exit->signal)
-                                : "exited with code " + std::to_string(status.exit->code);
+  const std::string known = exit_sentence(*status.exit);
   if (status.message == known) return {};
   const std::string prefix = known + "; ";
   return status.message.substr(status.message.starts_with(prefix) ? prefix.size() : 0);

@@ -13,6 +13,7 @@
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/worker.hpp"
 #include "agentlib/health/task_policy.hpp"
+#include "agentlib/network/task_link.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
@@ -285,7 +286,7 @@ void ProcessLauncher::attach(const TaskKey& key, Run& run, const ProcessMark& su
 }
 
 // The supervisor is gone; the files that it left show how the task ended.
-void ProcessLauncher::settle(const TaskKey& key, Run& run) {
+void ProcessLauncher::settle(const TaskKey& key, Run& run, WallTime ended_at) {
   std::string directory = run_directory(options_.directory, key);
   const auto record = read_exit(directory);
   if (auto recorded = to_task_end(record)) {
@@ -308,6 +309,7 @@ void ProcessLauncher::settle(const TaskKey& key, Run& run) {
       recorded->reason = reason_machine_restarted;
       recorded->message = stopped_by_shutdown;
     }
+    recorded->at = ended_at;
     blame_volumes(run, *recorded);
     look_at_results(key, run, *recorded);
     return end(key, run, std::move(*recorded));
@@ -332,7 +334,8 @@ void ProcessLauncher::look_at_results(const TaskKey& key, const Run& run, TaskEn
   if (!end.reason.empty()) return;
   std::string problem = check_stage_outputs(task_directory(options_.directory, key));
   if (problem.empty()) return;
-  end = {.exit = end.exit, .reason = "outputs", .message = std::move(problem)};
+  end = {
+      .exit = end.exit, .reason = "outputs", .message = std::move(problem), .totals = end.totals};
 }
 
 // A program rarely says that it has failed because of a disk.
@@ -375,6 +378,9 @@ void ProcessLauncher::tell_stages(const TaskKey& key, Run& run) {
 void ProcessLauncher::tell_start(const TaskKey& key, Run& run) {
   if (std::exchange(run.has_told_start, true)) return;
   tell_stages(key, run);
+  if (auto ports = read_file(run_directory(options_.directory, key) + "/" + extra_ports_file)) {
+    tell([key, text = *std::move(ports)](LaunchObserver& to) { to.on_task_ports(key, text); });
+  }
   tell([key](LaunchObserver& to) { to.on_task_started(key); });
 }
 

@@ -161,7 +161,7 @@ class ProcessLauncher final : public Launcher {
   void on_readable(std::uint64_t token);
   void on_answer(const TaskKey& key, Run& run, std::optional<SupervisorAnswer> answer);
   void attach(const TaskKey& key, Run& run, const ProcessMark& supervisor);
-  void settle(const TaskKey& key, Run& run);
+  void settle(const TaskKey& key, Run& run, WallTime ended_at = {});
   void look_at_results(const TaskKey& key, const Run& run, TaskEnd& end) const;
   void blame_volumes(const Run& run, TaskEnd& end) const;
   void tell_stages(const TaskKey& key, Run& run);

@@ -102,7 +102,7 @@ void ProcessLauncher::recover(const TaskRow& row) {
     run.written_volumes = written_volumes(spec->settings);
   }
   run.was_told_to_end = row.kill_requested;
-  if (read_end(directory)) return settle(row.key, run);
+  if (read_end(directory)) return settle(row.key, run, time_of_end(directory));
   if (auto supervisor = read_mark(directory, supervisor_file)) {
     if (is_alive(*supervisor)) limit_again(row, run.cgroup);
     return attach(row.key, run, *supervisor);

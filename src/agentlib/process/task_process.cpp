@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <spawn.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -24,6 +25,7 @@
 #include "base/text/hex.hpp"
 #include "base/text/lower_case.hpp"
 #include "base/text/signal_name.hpp"
+#include "model/agent_network.hpp"
 #include "model/stage_results.hpp"
 
 namespace cluster::agentlib {
@@ -91,11 +93,17 @@ std::map<std::string, std::string> make_environment(const TaskKey& key, const Ag
   const Scalar mem = resources.mem() + resources.scalar("revocable_mem");
   if (cpus > Scalar()) environment["CLUSTER_CPUS"] = cpus.to_string();
   if (mem > Scalar()) environment["CLUSTER_MEM"] = mem.to_string();
+  if (const auto label = spec.labels.find(task_address_label); label != spec.labels.end()) {
+    environment["CLUSTER_ADDRESS"] = label->second.substr(0, label->second.find('/'));
+  }
   if (spec.job) environment[result_variable] = sandbox + "/" + result_file;
   if (has_host_file(spec)) environment[host_file_variable] = sandbox + "/" + host_file_name;
   if (!spec.settings.results_from.empty())
     environment[results_variable] = sandbox + "/" + results_directory;
   add_ports(spec, environment);
+  if (spec.settings.network.mode == NetworkMode::cluster && ::geteuid() != 0) {
+    environment["CLUSTER_ADDRESS"] = "10.0.2.100";  // slirp4netns gives it to every task.
+  }
   for (const auto& [name, value] : spec.command.environment) environment[name] = value;
   return environment;
 }
@@ -167,8 +175,10 @@ Result<LaunchOrder> make_order(const TaskKey& key, const AgentId& agent, const T
     order.stop_signal = signal_number(spec.settings.stop_signal).value_or(SIGTERM);
   }
   for (const SecretUse& secret : spec.settings.secrets) {
-    order.secrets.push_back(
-        {.name = secret.name, .variable = secret.variable, .file = secret.file});
+    order.secrets.push_back({.name = secret.name,
+                             .variable = secret.variable,
+                             .file = secret.file,
+                             .mode = secret.mode});
   }
   for (const TaskContainer& one : spec.settings.containers) {
     order.containers.push_back({.name = one.name,
@@ -291,6 +301,13 @@ std::optional<TaskEnd> read_end(const std::string& run_directory) {
   return to_task_end(read_exit(run_directory));
 }
 
+WallTime time_of_end(const std::string& run_directory) {
+  struct stat file {};
+  if (::stat((run_directory + "/" + exit_file).c_str(), &file) != 0) return {};
+  return WallTime(std::chrono::seconds(file.st_mtim.tv_sec) +
+                  std::chrono::milliseconds(file.st_mtim.tv_nsec / 1'000'000));
+}
+
 std::optional<TaskEnd> to_task_end(std::optional<ExitRecord> record) {
   if (!record) return std::nullopt;
   TaskEnd end;
@@ -301,6 +318,11 @@ std::optional<TaskEnd> to_task_end(std::optional<ExitRecord> record) {
       end.reason = record->agent_problem.empty() ? "launch_failed" : record->agent_problem;
       end.message = std::move(record->message);
       return end;
+  }
+  if (record->memory_peak_bytes != 0) {
+    // A task without isolation can write this file, so the time is limited to 35 years.
+    const std::chrono::microseconds cpu(std::min(record->cpu_microseconds, std::uint64_t{1} << 50));
+    end.totals = TaskTotals{record->memory_peak_bytes, cpu};
   }
   end.reason = std::move(record->reason);
   end.message = std::move(record->message);
@@ -334,7 +356,7 @@ void kill_leftovers(const std::string& run_directory, const std::string& sandbox
     kill_all_of({started, has_plugins ? supervisor : std::nullopt}, variable, cgroup);
   }
   TaskGuard(run_directory).leave();
-  if (!has_plugins || is_user_network(*order->container)) return;
+  if (!has_plugins || !uses_cni(*order->container)) return;
   const std::string result = read_file(run_directory + "/" + network_file).value_or("");
   remove_network(*order->container, {}, result);
   remove_packet_rules(network_name(*order->container), order->container->network_id);

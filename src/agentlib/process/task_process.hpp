@@ -52,6 +52,8 @@ std::optional<ProcessMark> read_mark(const std::string& run_directory, const cha
 std::optional<wire::TaskSpan> read_network_stage(const std::string& run_directory);
 // Returns none if no end is recorded.
 std::optional<TaskEnd> read_end(const std::string& run_directory);
+// Returns when the supervisor recorded the end, or no time if it has not.
+WallTime time_of_end(const std::string& run_directory);
 // The two steps of `read_end`.
 std::optional<ExitRecord> read_exit(const std::string& run_directory);
 std::optional<TaskEnd> to_task_end(std::optional<ExitRecord> record);

@@ -54,6 +54,12 @@ void Agents::check_silence(Timestamp at, Effects& effects) {
   std::vector<SessionId> silent;
   for (auto& [id, link] : agents_) {
     health_changed(at, id, effects);  // A pause may have ended.
+    if (is_silent(link, at.now)) {
+      const auto silence = std::chrono::floor<WallTime::duration>(at.now - link.last_message);
+      events_.on_absent(id, at.wall - silence, "it stopped answering");
+    } else if (link.reconciled) {
+      events_.on_present(id, at.wall);
+    }
     const bool is_overdue = link.heard + parts_.options.agent_timeout <= at.now;
     if (link.session && is_overdue) {
       silent.push_back(link.session);

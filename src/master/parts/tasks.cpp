@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "master/history/annotator.hpp"
+#include "master/history/task_reports.hpp"
 #include "master/parts/activity.hpp"
 #include "master/parts/agents.hpp"
 #include "master/parts/frameworks.hpp"
@@ -136,7 +138,15 @@ void Tasks::on_update(Timestamp at, const AgentId& agent, const FrameworkId& fra
   LivingTask* known = find_alive(key);
   if (!known || known->agent != agent || !known->committed) {
     // The task has ended here, or was never committed for this agent: the record is authoritative.
-    effects.send(session, acknowledgement);
+    if (auto late = explanation_of_loss(parts_, at.wall, agent, key, said)) {
+      // The agent repeats its report to the next leader until it is acknowledged.
+      effects.propose(*std::move(late), [session, acknowledgement](
+                                            Timestamp, const Result<void>& result, Effects& then) {
+        if (result || result.error().outcome != Outcome::maybe) then.send(session, acknowledgement);
+      });
+    } else {
+      effects.send(session, acknowledgement);
+    }
     // An agent answers a repeated kill with its status, so a task that is ending gets no other one.
     if (!is_terminal(said.state) && said.state != TaskState::killing) {
       effects.send(session, wire::AgentMessage(wire::KillAgentTask{framework, said.task}));
@@ -165,11 +175,8 @@ void Tasks::on_update(Timestamp at, const AgentId& agent, const FrameworkId& fra
     // An acknowledgement needs a sequence number, which starts at 1.
     status.sequence = std::max<std::uint64_t>(status.sequence, 1);
     if (status.at == WallTime{}) status.at = at.wall;
-    const AgentRecord* record = parts_.state.find(agent);
-    const bool is_drained = record && record->service == AgentRecord::Service::draining;
-    if (is_drained && status.state == TaskState::killed && status.reason.empty()) {
-      status.reason = "agent_draining";
-    }
+    if (const TaskRecord* record = parts_.state.find(key))
+      explain_kill(parts_.state, *record, status);
     if (!status.data.empty() && parts_.state.format() < registry::format_of_status_data) {
       ends_with_data_[key] = status;
     }
@@ -183,6 +190,7 @@ void Tasks::on_update(Timestamp at, const AgentId& agent, const FrameworkId& fra
   if (task.end_proposed || (task.latest && task.latest->sequence >= status.sequence)) return;
   parts_.agents.on_launch_news(at, agent, status, effects);
   add_step(task, status);
+  if (task.latest) record_restart(parts_.state, key, *task.latest, status, effects);
   task.latest = status;
   parts_.activity.on_report(at, key, status);
   if (parts_.options.on_report) parts_.options.on_report(key, status);

@@ -48,6 +48,7 @@ enum class RowKind : std::uint64_t {
   token = 21,
   document = 22,
   stage = 23,
+  event = 24,
 };
 
 // Uses the mixing function of MurmurHash3 x64 128 (Appleby, public domain), and mixes each word

@@ -8,6 +8,7 @@
 #include "registry/state/format.hpp"
 #include "registry/state/holdings.hpp"
 #include "registry/state/revisions.hpp"
+#include "registry/state/task_network.hpp"
 
 namespace cluster {
 
@@ -71,6 +72,7 @@ void RegistryApply::refuse(ClusterEvent named, std::string message) {
 void RegistryApply::on(const BeginTerm& command) {
   if (!state_.cluster_) state_.cluster_ = command.cluster;
   skip_attempts_if_restored(command.cluster);
+  for (const EventFacts& event : command.events) record_event(event);
 }
 
 void RegistryApply::on(const RaiseFormat& command) {
@@ -88,6 +90,7 @@ void RegistryApply::on(const Audited& command) {
     std::string conflict = registry::conflict_of(state_, *command.expected);
     if (!conflict.empty()) return refuse({}, std::move(conflict));
   }
+  actor_ = command.who;
   std::visit([this](const auto& body) { on(body); }, command.command->command);
   if (events_.empty() || events_.front().kind == Kind::refused) return;
   add_audit({.position = at_.value(),
@@ -244,6 +247,9 @@ std::string RegistryApply::problem_of_launch(const TaskRecord& task) const {
   }
   if (task.status.state != TaskState::staging) return "a launch begins as staging";
   if (std::string problem = problem_of_use(task, *agent); !problem.empty()) return problem;
+  if (auto problem = registry::problem_of_address(state_, task, *agent); !problem.empty()) {
+    return problem;
+  }
   return task.job ? problem_of_ref(*task.job) : std::string();
 }
 
@@ -260,6 +266,7 @@ void RegistryApply::on(const LaunchTask& command) {
   row.status.task = task.key.task;
   row.status.agent = task.agent;
   row.status.data = Bytes();
+  row.status.totals.reset();
   row.acknowledged = false;
   row.kill_requested = false;
   if (!has_format_8() && row.details->unreachable_max > Duration::zero()) {
@@ -351,6 +358,7 @@ void RegistryApply::end(const TaskKey& key, TaskEvent event, const TaskStatus& s
     row.status.task = row.key.task;
     row.status.agent = row.agent;
     if (!has_format_8()) row.status.data = Bytes();
+    if (state_.format_ < registry::format_of_task_totals) row.status.totals.reset();
     if (steps.empty()) return;
     TaskDetails details = *row.details;
     const std::size_t kept = std::min(steps.size(), state_.limits_.task_steps_max);
@@ -362,9 +370,10 @@ void RegistryApply::end(const TaskKey& key, TaskEvent event, const TaskStatus& s
   state_.ended_tasks_.insert(task.key);
   const AgentId agent = task.agent;
   tell(Kind::task_ended, task, std::move(account));
+  record_end(task, task.status);
   if (task.job) instance_ended(task);
   if (*next == TaskPhase::history) to_history(key);
-  count_drained(agent);
+  count_drained(agent, status.at);
 }
 
 // Removes the spec and the data of the status, because nobody runs the task again and the history

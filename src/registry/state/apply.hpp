@@ -69,7 +69,7 @@ struct RegistryApply {
   void change_agent(const AgentId&, auto change);
   void lose_tasks(const AgentId&, const std::string& reason, const std::string& message, WallTime);
   bool is_replaced_first(const TaskRecord&) const;
-  void count_drained(const AgentId&);  // Called when one of its tasks has ended.
+  void count_drained(const AgentId&, WallTime);  // Called when one of its tasks has ended.
 
   // Tasks.
   registry::TaskPhase phase(const TaskRecord&) const;
@@ -153,6 +153,12 @@ struct RegistryApply {
   // True if somebody other than the holder of this grant can change permissions.
   bool has_other_admin(const std::string& grant) const;
 
+  // The event history (apply_events.cpp). These do nothing before format 10.
+  void record_event(EventFacts, std::string_view detail = {});
+  void record_end(const TaskRecord&, const TaskStatus&);
+  void record_agent(const AgentId&, const char* kind, WallTime, std::string message = {});
+  void record_job(const JobId&, const char* kind, WallTime);
+
   // Limits.
   void add_audit(AuditRecord);
   void trim_refusals();
@@ -194,6 +200,8 @@ struct RegistryApply {
   ClusterState::Tables& tables_;
   Position at_;
   std::vector<ClusterEvent> events_;
+  std::string_view actor_;      // Who has asked for the command.
+  std::uint32_t recorded_ = 0;  // The command has added so many rows to the event history.
 };
 
 }  // namespace cluster

@@ -40,6 +40,7 @@ void RegistryApply::on(const SetDocument& command) {
          DocumentRecord{.name = command.name, .value = command.value, .revision = at_.value()});
   state_.ended_jobs_.on_document(command.name, true);
   events_.push_back(ClusterEvent{.kind = Kind::document_changed, .document = command.name});
+  for (const EventFacts& event : command.events) record_event(event);
   for (const JobSpec& job : command.jobs) {
     add_job(job, command.at, job.kind != JobKind::service);
     if (job.kind == JobKind::service) skip_attempts_of_version(job.id);

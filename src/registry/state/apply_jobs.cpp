@@ -250,6 +250,7 @@ void RegistryApply::end_job(const JobId& id, JobState state, WallTime now) {
   });
   state_.ended_jobs_.insert({now, id});
   state_.job_counts_.erase(id);
+  if (state == JobState::failed) record_job(id, "job_failed", now);
 }
 
 void RegistryApply::on(const SubmitJob& command) {
@@ -384,6 +385,7 @@ void RegistryApply::on(const StopJob& command) {
       row.state = JobState::stopping;
       row.message = command.reason;
     });
+    record_job(command.job, "job_stopped", command.at);
     settle(command.job, command.at);
   }
   tell(Kind::job_changed, command.job);

@@ -5,6 +5,7 @@
 
 #include "model/task_ends.hpp"
 #include "registry/state/apply.hpp"
+#include "registry/state/event_rules.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/resumption.hpp"
 
@@ -79,6 +80,9 @@ void RegistryApply::on(const ResumeTasks& command) {
     });
     tell(Kind::task_launched, task, std::move(account));
     events_.back().message = launch_is_resumed;
+    EventFacts event = registry::event_about(state_, task, {.at = command.at});
+    event.kind = "task_resumed";
+    record_event(std::move(event));
     instance_launched(ref, task);
   }
   if (events_.empty()) refuse({.agent = command.agent}, "none of these tasks can be resumed");

@@ -43,6 +43,7 @@ struct RegistryLimits {
   std::size_t grants_max = 10'000;      // More are refused.
   std::size_t documents_max = 100'000;  // More are refused.
   std::size_t tokens_max = 50'000;      // If there are more, those that expire first are removed.
+  std::size_t events_kept = 10'000;     // event_rules.hpp chooses the rows to remove.
 };
 
 // The format with which every state begins; registry/state/format.hpp describes them all.
@@ -73,6 +74,7 @@ class ClusterState {
   using Secrets = RowTable<SecretRecord>;
   using Grants = RowTable<GrantRecord>;
   using Tokens = RowTable<TokenRecord>;
+  using Events = RowTable<EventRecord>;
   using Documents = RowTable<DocumentRecord>;
 
   explicit ClusterState(RegistryLimits limits = {});
@@ -98,6 +100,7 @@ class ClusterState {
   const Grants& grants() const { return tables_.grants; }
   const Tokens& tokens() const { return tables_.tokens; }
   const Documents& documents() const { return tables_.documents; }
+  const Events& events() const { return tables_.events; }
   const AuditTrail& audit() const { return tables_.audit; }
 
   const AgentRecord* find(const AgentId&) const;

@@ -55,6 +55,7 @@ void add_to(RowHash& hash, const TaskStatus& status) {
   add_to(hash, status.exit);
   hash.add(status.reason).add(status.message).add(status.agent).add(status.at);
   if (!status.data.empty()) hash.add(status.data.view());
+  if (status.totals) hash.add(status.totals->memory_peak_bytes).add(status.totals->cpu_time);
 }
 
 // Returns how many fields of a record are hashed: those of the first format, and of all later ones
@@ -145,6 +146,8 @@ void add_to(RowHash& hash, const TaskDetails& details) {
   hash.add(std::uint64_t{details.volumes.size()});
   for (const VolumeId& id : details.volumes) hash.add(id);
   if (details.unreachable_max > Duration::zero()) hash.add(details.unreachable_max);
+  if (details.address != 0) hash.add(true).add(std::uint64_t{details.address});
+  if (details.stop) add_fields(hash, *details.stop);
 }
 
 void add_to(RowHash& hash, const TaskRecord& task) {
@@ -241,6 +244,7 @@ Digest row_of(const SecretRecord& row) { return hash_of(RowKind::secret, row); }
 Digest row_of(const GrantRecord& row) { return hash_of(RowKind::grant, row); }
 Digest row_of(const TokenRecord& row) { return hash_of(RowKind::token, row); }
 Digest row_of(const DocumentRecord& row) { return hash_of(RowKind::document, row); }
+Digest row_of(const EventRecord& row) { return hash_of(RowKind::event, row); }
 Digest row_of(const AuditRecord& row) { return hash_of(RowKind::audit, row); }
 
 Digest frameworks_made_row_of(std::uint64_t count) {

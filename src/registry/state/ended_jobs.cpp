@@ -7,12 +7,9 @@
 #include "model/schedule.hpp"
 
 namespace cluster {
-namespace {
 
-// Returns "report" for "report.20260131T020000Z", and nothing for an id of another form.
-std::string schedule_of_ended(const JobId& job) {
+std::string schedule_of_run_id(std::string_view id) {
   constexpr std::string_view form = ".00000000T000000Z";
-  const std::string_view id = job.value();
   if (id.size() <= form.size()) return {};
   const std::size_t length = id.size() - form.size();
   const bool is_run = std::ranges::equal(id.substr(length), form, [](char c, char wanted) {
@@ -20,8 +17,6 @@ std::string schedule_of_ended(const JobId& job) {
   });
   return is_run ? std::string(id.substr(0, length)) : std::string();
 }
-
-}  // namespace
 
 std::optional<std::size_t> parse_job_history(std::string_view text) {
   std::size_t count = 0;
@@ -50,7 +45,7 @@ void EndedJobs::change_schedule(const std::string& name, auto change) {
 void EndedJobs::insert(const Entry& job) {
   const bool is_new = all_.insert(job).second;
   CLUSTER_CHECK(is_new, "a job ends once", job.second);
-  const std::string name = schedule_of_ended(job.second);
+  const std::string name = schedule_of_run_id(job.second.value());
   if (name.empty()) {
     unscheduled_.insert(job);
     return;
@@ -65,7 +60,7 @@ void EndedJobs::erase(const Entry& job) {
   const bool was_known = all_.erase(job) > 0;
   CLUSTER_CHECK(was_known, "an ended job is in the index", job.second);
   if (unscheduled_.erase(job) > 0) return;
-  change_schedule(schedule_of_ended(job.second), [&](Schedule& schedule) {
+  change_schedule(schedule_of_run_id(job.second.value()), [&](Schedule& schedule) {
     schedule.runs.erase(job);
     older_runs_.erase(job);
   });

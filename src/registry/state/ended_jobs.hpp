@@ -23,6 +23,9 @@ using rules::job_history_max;
 // Returns none unless the text is a number from 1 to `job_history_max`.
 std::optional<std::size_t> parse_job_history(std::string_view);
 
+// Returns "report" for "report.20260131T020000Z", and nothing for an id of another form.
+std::string schedule_of_run_id(std::string_view id);
+
 class EndedJobs {
  public:
   using Entry = std::pair<WallTime, JobId>;  // The time is that of the job's end.

@@ -1,6 +1,7 @@
 // Finds the job behind a task or a service. `tables` are those of a state or of a view.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 
 #include "model/job.hpp"
@@ -24,6 +25,20 @@ const JobRecord* job_of(const Tables& tables, const ServiceRecord& service) {
   const ServiceVersion* version = find_version(service, service.current);
   if (version == nullptr && !service.versions.empty()) version = &service.versions.back();
   return version == nullptr ? nullptr : tables.jobs.get(JobId(version->job));
+}
+
+// See `ServiceInfo::restarts`.
+template <class Tables>
+std::uint64_t restarts_of(const Tables& tables, const ServiceRecord& service) {
+  std::uint64_t count = 0;
+  for (const ServiceVersion& version : service.versions) {
+    const bool is_latest = service.deployment && service.deployment->to == version.number;
+    if (version.number != service.current && !is_latest) continue;
+    const JobRecord* job = tables.jobs.get(JobId(version.job));
+    if (job == nullptr) continue;
+    for (const JobTask& task : job->tasks.front()) count += task.failures + task.losses;
+  }
+  return count;
 }
 
 }  // namespace cluster::registry

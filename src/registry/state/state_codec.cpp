@@ -40,6 +40,8 @@ struct Encoded<TokenRecord> : std::type_identity<schema::TokenRecord> {};
 template <>
 struct Encoded<DocumentRecord> : std::type_identity<schema::DocumentRecord> {};
 template <>
+struct Encoded<EventRecord> : std::type_identity<schema::EventRecord> {};
+template <>
 struct Encoded<AuditRecord> : std::type_identity<schema::AuditRecord> {};
 template <class Row>
 using EncodedList = capnp::List<typename Encoded<Row>::type>;

@@ -433,7 +433,8 @@ struct RegistrySnapshot {
     StatePart part;
     for_each_table(
         [&]<class Row>(const TableInfo&, const auto& rows, auto& table, std::vector<Row>& some) {
-          if constexpr (std::is_same_v<decltype(table), RowTable<Row>&>) {  // No history.
+          if constexpr (std::is_same_v<decltype(table), RowTable<Row>&> &&
+                        !std::is_same_v<Row, EventRecord>) {  // No history.
             for_each_row(rows, [&](const Row& row) {
               some.push_back(row);
               if (some.size() < rows_at_once) return;

@@ -31,6 +31,7 @@ struct KeyOfRecord {
   const std::string& operator()(const GrantRecord& grant) const { return grant.id; }
   const std::string& operator()(const TokenRecord& token) const { return token.id; }
   const std::string& operator()(const DocumentRecord& document) const { return document.name; }
+  const std::string& operator()(const EventRecord& event) const { return event.key; }
   const std::uint64_t& operator()(const AuditRecord& row) const { return row.position; }
 };
 
@@ -73,6 +74,12 @@ class RowHistory {
 
   void push_back(Row row) { rows_.push_back(std::make_shared<const Row>(std::move(row))); }
   void pop_front() { rows_.pop_front(); }
+  // `old` must be one of the rows. Copies of the history keep it.
+  void replace(const Row* old, Row row) {
+    const auto is_old = [old](const auto& one) { return one.get() == old; };
+    *std::find_if(rows_.rbegin(), rows_.rend(), is_old) =
+        std::make_shared<const Row>(std::move(row));
+  }
   RowHistory view() const { return *this; }
 
   friend bool operator==(const RowHistory& a, const RowHistory& b) {
@@ -102,6 +109,7 @@ struct ClusterTables {
   Rows<TokenRecord> tokens;
   Rows<DocumentRecord> documents;
   PastRows<AuditRecord> audit;
+  Rows<EventRecord> events;
 
   friend bool operator==(const ClusterTables&, const ClusterTables&) = default;
 };
@@ -129,6 +137,7 @@ void for_each_table(Use use, Tables&... of) {
   use(Info{"tokens", "Tokens, expired ones included."}, of.tokens...);
   use(Info{"documents", "Documents of controllers, such as services."}, of.documents...);
   use(Info{"audit", "Rows kept of who changed what.", "audit_rows"}, of.audit...);
+  use(Info{"events", "Rows of the event history."}, of.events...);
 }
 
 // Calls `use(row)` for each row of a table, a view or a history.

@@ -42,6 +42,7 @@ void TaskChecker::on_entry(Position at, const std::vector<ClusterEvent>& events,
     if (event.kind == ClusterEvent::Kind::task_ended) ended(event.task, state);
   }
   std::string problem = batches_.problem_of(events, state);
+  if (problem.empty()) problem = history_.problem_of(events, state);
   if (!problem.empty()) violated(std::move(problem));
 }
 
@@ -67,6 +68,7 @@ void TaskChecker::on_restore(const TaskChecker& backup) {
   digests_ = backup.digests_;
   newest_ = backup.newest_;
   batches_ = backup.batches_;
+  history_ = backup.history_;
   jobs_ = backup.jobs_;
   for (auto& [key, life] : lives_) {
     const auto saved = backup.lives_.find(key);

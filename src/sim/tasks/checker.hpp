@@ -11,6 +11,7 @@
 //   7. Rule 2 also holds with cloned agents, and for the jobs in a backup that is restored.
 //   8. If agents are only cut off all together, they lose no tasks. A single agent does, but those
 //      of jobs are not killed when it returns.
+//   9. The event history counts each failure once, and kills have a cause (history_rules.hpp).
 //
 // The checker learns of entries as soon as the first master has applied them.
 #pragma once
@@ -28,6 +29,7 @@
 #include "model/commands.hpp"
 #include "registry/state/cluster_state.hpp"
 #include "sim/tasks/batches.hpp"
+#include "sim/tasks/history_rules.hpp"
 
 namespace cluster::sim {
 
@@ -95,6 +97,7 @@ class TaskChecker {
   Position newest_;
   std::map<TaskKey, Life> lives_;
   BatchRules batches_;
+  HistoryRules history_;
   std::uint64_t ended_ = 0;
   std::uint64_t evicted_ = 0;
   std::set<TaskKey> resumed_;

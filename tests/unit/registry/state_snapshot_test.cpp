@@ -392,6 +392,18 @@ std::vector<ClusterCommand> commands_of_format_10() {
   guarded.receipt = ChangeReceipt{.key = 7, .request = 8, .response = Bytes("response")};
   guarded.expected = ExpectedRevision{.table = ExpectedRevision::Table::secrets, .name = "none"};
   commands.emplace_back(guarded);
+  const TaskKey task = key("jobs", "resumed");
+  const EventFacts event{.at = wall(11'004), .kind = "agent_returned", .agent = "agent-held"};
+  commands.insert(commands.end(),
+                  {RegisterAgent{held}, RecordEvents{{event, event}},
+                   StopTask{.key = task, .cause = {"operator", "killed by alice", "alice", true}},
+                   LoseAgent{.agent = held.id, .reason = "silent", .at = wall(11'005)},
+                   ExplainLoss{.key = task,
+                               .report = {.task = task.task,
+                                          .state = TaskState::failed,
+                                          .reason = "memory_limit",
+                                          .agent = held.id,
+                                          .at = wall(11'004)}}});
   return commands;
 }
 

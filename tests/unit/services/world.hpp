@@ -42,6 +42,8 @@ struct ServiceWorld {
     lead();
   }
 
+  std::function<void(ClusterCommand&)> before_apply;
+
   // A new leader has a new engine on the same state.
   void lead() { core.emplace(state, now, Logger(), tuning); }
 
@@ -56,7 +58,8 @@ struct ServiceWorld {
     apply(SetService{AgentId(agent), AgentRecord::Service::draining, wall});
   }
 
-  std::vector<ClusterEvent> apply(const ClusterCommand& command) {
+  std::vector<ClusterEvent> apply(ClusterCommand command) {
+    if (before_apply) before_apply(command);
     position = position.next();
     auto events = state.apply(position, command);
     if (core) core->on(now, events);

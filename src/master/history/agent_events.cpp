@@ -1,0 +1,65 @@
+#include "master/history/agent_events.hpp"
+
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "registry/state/event_rules.hpp"
+#include "registry/state/format.hpp"
+
+namespace cluster::master {
+namespace {
+
+constexpr const char* kind_disconnected = "agent_disconnected";
+constexpr const char* kind_returned = "agent_returned";
+constexpr std::size_t events_per_entry_max = 500;
+
+}  // namespace
+
+AgentEvents::AgentEvents(const ClusterState& state) : state_(state) {
+  const auto order_of = [](const EventRecord& row) {
+    return std::tuple(row.revision, row.last_at, row.first.kind == kind_returned);
+  };
+  std::map<std::string, const EventRecord*> latest;
+  for (const auto& [key, row] : state.events()) {
+    if (row.first.kind != kind_disconnected && row.first.kind != kind_returned) continue;
+    const EventRecord*& known = latest[row.first.agent];
+    if (known == nullptr || order_of(*known) < order_of(row)) known = &row;
+  }
+  for (const auto& [agent, row] : latest) {
+    if (row->first.kind == kind_disconnected) absent_.emplace(agent);
+  }
+  for (const auto& [since, agent] : state.unreachable_agents()) absent_.insert(agent);
+}
+
+void AgentEvents::on_absent(const AgentId& id, WallTime since, const char* why) {
+  const AgentRecord* agent = state_.find(id);
+  if (agent == nullptr || agent->state != AgentRecord::State::registered) return;
+  if (absent_.insert(id).second) add(*agent, since, kind_disconnected, why);
+}
+
+void AgentEvents::on_present(const AgentId& id, WallTime at) {
+  if (absent_.erase(id) == 0) return;
+  if (const AgentRecord* agent = state_.find(id)) add(*agent, at, kind_returned, "");
+}
+
+void AgentEvents::add(const AgentRecord& agent, WallTime at, const char* kind,
+                      const char* message) {
+  if (state_.format() < registry::format_of_events) return;
+  EventFacts& event = pending_.emplace_back(registry::event_about(agent));
+  event.at = at;
+  event.kind = kind;
+  event.message = message;
+}
+
+void AgentEvents::flush(Effects& effects) {
+  std::erase_if(absent_, [this](const AgentId& id) { return state_.find(id) == nullptr; });
+  RecordEvents batch;
+  for (EventFacts& event : std::exchange(pending_, {})) {
+    batch.events.push_back(std::move(event));
+    if (batch.events.size() == events_per_entry_max) effects.propose(std::exchange(batch, {}));
+  }
+  if (!batch.events.empty()) effects.propose(std::move(batch));
+}
+
+}  // namespace cluster::master

@@ -1,0 +1,41 @@
+#include "master/history/task_reports.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "registry/state/event_rules.hpp"
+#include "registry/state/format.hpp"
+
+namespace cluster::master {
+
+std::optional<ExplainLoss> explanation_of_loss(const Parts& parts, WallTime now,
+                                               const AgentId& agent, const TaskKey& key,
+                                               const TaskStatus& report) {
+  if (report.state != TaskState::failed || parts.state.format() < registry::format_of_events) {
+    return std::nullopt;
+  }
+  ExplainLoss command{.key = key, .report = report};
+  command.report.agent = agent;
+  command.report.data = Bytes();
+  if (report.at == WallTime{}) command.report.at = now;
+  for (std::string* text : {&command.report.reason, &command.report.message}) {
+    text->resize(std::min(text->size(), parts.options.limits.status_text_max));
+  }
+  const TaskRecord* task = registry::find_latest_task(parts.state, key);
+  if (task == nullptr || !registry::explains_lost_task(*task, command.report)) return std::nullopt;
+  return command;
+}
+
+void record_restart(const ClusterState& state, const TaskKey& key, const TaskStatus& last,
+                    const TaskStatus& report, Effects& effects) {
+  if (report.reason != "restarting" || state.format() < registry::format_of_events) return;
+  if (last.reason == report.reason && last.message == report.message) return;
+  const TaskRecord* task = state.find(key);
+  if (task == nullptr) return;
+  EventFacts event = registry::event_about(state, *task, report);
+  event.kind = "task_restarted";
+  event.reason.clear();
+  effects.propose(RecordEvents{{std::move(event)}});
+}
+
+}  // namespace cluster::master

@@ -1,0 +1,58 @@
+#include "sim/tasks/history_rules.hpp"
+
+#include "registry/state/event_rules.hpp"
+#include "registry/state/format.hpp"
+
+namespace cluster::sim {
+
+std::string HistoryRules::problem_of(const std::vector<ClusterEvent>& events,
+                                     const ClusterState& state) {
+  using Kind = ClusterEvent::Kind;
+  if (state.format() < registry::format_of_events) {
+    return state.events().empty() ? "" : "there are events that older masters cannot read";
+  }
+  bool has_news = false;
+  const auto expect = [&](const char* kind) {
+    ++expected_[kind];
+    has_news = true;
+  };
+  for (const ClusterEvent& event : events) {
+    if (event.kind == Kind::task_launched) launched_.insert(event.task);
+    if (event.kind == Kind::agent_lost) expect("agent_unreachable");
+    if (event.kind != Kind::task_ended) continue;
+    const TaskRecord* task = registry::find_latest_task(state, event.task);
+    if (task == nullptr) continue;
+    const TaskStatus& end = task->status;
+    const bool needs_cause = launched_.erase(event.task) > 0;
+    if (end.state == TaskState::killed) {
+      if (needs_cause && end.reason.empty())
+        return end.task.value() + " was killed without a cause";
+    } else if (end.state == TaskState::lost) {
+      expect("task_lost");
+    } else if (end.state != TaskState::finished) {
+      expect("task_failed");
+    }
+  }
+  return has_news ? problem_of_counts(state) : "";
+}
+
+std::string HistoryRules::problem_of_counts(const ClusterState& state) {
+  const std::size_t kept = RegistryLimits().events_kept;
+  if (state.events().size() > kept) return "the event history exceeds its size";
+  may_have_evicted_ |= state.events().size() > kept / 2;
+  if (may_have_evicted_) return {};
+  std::map<std::string, std::uint64_t> counted;
+  for (const auto& [key, row] : state.events()) counted[row.first.kind] += row.count;
+  counted["agent_unreachable"] += counted["agent_removed"];
+  counted["task_failed"] += counted["task_preempted"];
+  for (const auto& [kind, least] : expected_) {
+    // A lost task may turn out to have failed.
+    const std::uint64_t most = least + (kind == "task_failed" ? counted["task_lost"] : 0);
+    if (counted[kind] >= least && counted[kind] <= most) continue;
+    return "the event history counts " + kind + " " + std::to_string(counted[kind]) +
+           " times, but it happened " + std::to_string(least) + " times";
+  }
+  return {};
+}
+
+}  // namespace cluster::sim

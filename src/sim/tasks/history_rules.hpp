@@ -1,0 +1,29 @@
+// Compares the event history with the committed entries: whatever fails, it counts each lost,
+// preempted or failed task and each lost agent, and every killed task has a cause.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "registry/state/cluster_state.hpp"
+
+namespace cluster::sim {
+
+class HistoryRules {
+ public:
+  // Returns what an entry violates, as a sentence; empty: nothing. `state` includes the entry, and
+  // no later one.
+  std::string problem_of(const std::vector<ClusterEvent>&, const ClusterState& state);
+
+ private:
+  std::string problem_of_counts(const ClusterState&);
+
+  std::map<std::string, std::uint64_t> expected_;  // By kind.
+  std::set<TaskKey> launched_;                     // Since the state has events.
+  bool may_have_evicted_ = false;
+};
+
+}  // namespace cluster::sim
