@@ -1,6 +1,7 @@
 // Writes job files (docs/jobfile.md).
 #pragma once
 
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 
 #include "model/job.hpp"
@@ -11,5 +12,8 @@ namespace cluster::jobfile {
 
 // Leaves out what has its default value.
 std::string job_toml(const JobSpec&, const ServiceSettings&, const ScheduleSettings& = {});
+
+// Returns the keys and values of that file.
+nlohmann::ordered_json job_table(const JobSpec&, const ServiceSettings&, const ScheduleSettings&);
 
 }  // namespace cluster::jobfile

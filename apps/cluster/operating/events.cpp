@@ -1,4 +1,5 @@
-// `cluster events`: prints the cluster's state and its changes.
+// `cluster events`: prints the event history, or the cluster's state and its changes.
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
@@ -10,7 +11,9 @@
 
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/client/listings.hpp"
 #include "json.hpp"
+#include "listing.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -22,6 +25,11 @@ struct EventsOptions {
   bool all = false;  // With `follow`: begin with all rows.
   std::string from;  // A cursor.
   bool json = false;
+  EventHistoryOptions filter;
+  Duration since{};  // 0: no limit.
+  Duration until{};
+  std::string severity;
+  std::vector<std::string> given;
 };
 
 std::string short_value(const Json& value) {
@@ -92,9 +100,81 @@ std::optional<int> write_out(const std::string& text) {
   return 1;
 }
 
+bool wants_history(const EventsOptions& options) {
+  for (const char* name :
+       {"--since", "--until", "--service", "--job", "--agent", "--kind", "--severity", "--limit"}) {
+    if (std::ranges::count(options.given, name) > 0) return true;
+  }
+  return !options.client.project.empty() && !options.all && options.from.empty();
+}
+
+Result<EventHistoryOptions> history_filter(const CliClient& client, const EventsOptions& options) {
+  EventHistoryOptions filter = options.filter;
+  const auto ago = [](Duration age) {
+    return wall_now() - std::chrono::ceil<WallTime::duration>(age);
+  };
+  if (options.since > Duration{}) filter.since = ago(options.since);
+  if (options.until > Duration{}) filter.until = ago(options.until);
+  for (const EventSeverity one : {EventSeverity::warning, EventSeverity::error}) {
+    if (options.severity == word_of(one)) filter.severity = one;
+  }
+  for (std::string* name : {&filter.service, &filter.job}) {
+    auto resolved = client.name_to_read(*name);
+    if (!resolved) return std::move(resolved).error();
+    *name = *std::move(resolved);
+  }
+  return filter;
+}
+
+int follow_history(const Client& client, const EventHistoryOptions& filter, bool json) {
+  auto stream = client.watch_event_history(filter);
+  for (bool is_first = true;; is_first = false) {
+    const auto history = stream.next().get();
+    if (!history) return fail(history.error());
+    if (!*history) return 0;
+    const Listing list = list_of((*history)->events);
+    std::string text = json ? "" : list.table();
+    if (!json && !is_first) text.erase(0, text.find('\n') + 1);  // The headings.
+    for (std::size_t i = 0; json && i < list.size(); ++i) text += list.json_row(i) + "\n";
+    if (const auto code = write_out(text)) return *code;
+  }
+}
+
+int print_history(const CliClient& client, const EventsOptions& options) {
+  const auto filter = history_filter(client, options);
+  if (!filter) return fail(filter.error());
+  if (options.follow) return follow_history(client, *filter, options.json);
+  const auto history = client.event_history(*filter).get();
+  if (!history) return fail(history.error());
+  print(list_of(history->events), options.json);
+  if (history->omitted > 0) {
+    complain("--limit leaves out " + count_of(history->omitted, "earlier event"));
+  }
+  return 0;
+}
+
+std::vector<CliOption> add_history_filters(CliCommand command, EventsOptions& options) {
+  const DurationLimits past{.takes_zero = true, .takes_time = true};
+  EventHistoryOptions& filter = options.filter;
+  return {command.duration("--since", options.since,
+                           "Events since this long ago, or since a time; 0s: all", past),
+          command.duration("--until", options.until, "Events until this long ago, or until a time",
+                           past),
+          command.option("--service", filter.service, "Events of this service").not_empty(),
+          command.option("--job", filter.job, "Events of this job or schedule").not_empty(),
+          command.option("--agent", filter.agent, "Events of this agent and its tasks").not_empty(),
+          command.option("--kind", filter.kind, "Events of one kind, or a group such as deployment")
+              .not_empty(),
+          command.option("--severity", options.severity, "Events that are at least this severe")
+              .one_of({"info", "warning", "error"}),
+          command.number("--limit", filter.limit, "At most this many events, the latest ones")
+              .shows_default()};
+}
+
 int cmd_events(const EventsOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
+  if (wants_history(options)) return print_history(**client, options);
   EventPrinter printer(options.json);
   std::string cursor = options.from;
   if (cursor.empty() && options.follow && !options.all) cursor = "now";
@@ -112,20 +192,30 @@ int cmd_events(const EventsOptions& options) {
 void add_events(CliCommand program) {
   const auto options = std::make_shared<EventsOptions>();
   const CliCommand command =
-      program.add("events", "Print agents, frameworks, jobs and tasks as they change",
+      program.add("events", "List past deployments, failures and elections, or follow changes",
                   [options] { return cmd_events(*options); });
-  const CliOption follow = command.flag("--follow", options->follow, "Print changes until Ctrl-C");
+  const CliOption follow =
+      command.flag("-f,--follow", options->follow, "Print changes until Ctrl-C");
   const CliOption all =
       command.flag("--all", options->all, "With --follow: begin with all rows").needs(follow);
-  command
-      .option("--from", options->from,
-              "Print what has changed since this cursor, which --json prints")
-      .excludes(all);
+  const CliOption from =
+      command
+          .option("--from", options->from,
+                  "Print what has changed since this cursor, which --json prints")
+          .excludes(all);
+  for (const CliOption filter : add_history_filters(command, *options)) {
+    filter.excludes(all).excludes(from);
+  }
+  command.note_given(options->given);
   command.json(options->json);
   add_client(command, options->client);
   command.footer(
-      "Without options it prints all rows once. --json prints one object on each line.\n\n"
-      "Examples:\n  cluster events --follow\n  cluster events --follow --all --json");
+      "With --since, --project or another filter, it prints the event history. Otherwise it "
+      "prints\n"
+      "the present agents, frameworks, jobs and tasks. --json prints one object on each line, but\n"
+      "an array for the history without --follow.\n\n"
+      "Examples:\n  cluster events --since 1h\n  cluster events --service web --severity error -f\n"
+      "  cluster events --follow\n  cluster events --follow --all --json");
 }
 
 }  // namespace cluster::app

@@ -1,6 +1,7 @@
-// The results of `Client::plan` and `Client::why`.
+// The results of `Client::plan`, `Client::diff_versions` and `Client::why`.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -29,10 +30,38 @@ struct PlannedStep {
   friend bool operator==(const PlannedStep&, const PlannedStep&) = default;
 };
 
+// A field of a job file that differs. Values look like JSON, but long ones are cut around their
+// first difference. An empty value means that the field is not set.
+struct SpecChange {
+  std::string field{};  // "env.MODE"
+  std::string before{};
+  std::string after{};
+  // The values read "(hidden)", because they may be credentials or the caller may not see them.
+  bool is_hidden = false;
+  CLUSTER_FIELDS(field, before, after, is_hidden)
+  friend bool operator==(const SpecChange&, const SpecChange&) = default;
+};
+
+struct VersionDiffOptions {
+  std::uint32_t from = 0;  // Default: the version that `to` has replaced.
+  std::uint32_t to = 0;    // Default: the version that was deployed last.
+  CLUSTER_FIELDS(from, to)
+};
+
+struct VersionDiff {
+  std::uint32_t from = 0;  // 0: there is no earlier version, so all fields are new.
+  std::uint32_t to = 0;
+  std::vector<SpecChange> changes{};
+  CLUSTER_FIELDS(from, to, changes)
+  friend bool operator==(const VersionDiff&, const VersionDiff&) = default;
+};
+
 struct ChangePlan {
   std::string summary{};
   std::vector<PlannedStep> steps{};
-  CLUSTER_FIELDS(summary, steps)
+  // How the spec differs from the service or schedule that it would replace.
+  std::vector<SpecChange> changes{};
+  CLUSTER_FIELDS(summary, steps, changes)
   friend bool operator==(const ChangePlan&, const ChangePlan&) = default;
 };
 

@@ -29,8 +29,10 @@ struct ServiceInfo {
   std::vector<ServiceVersion> versions{};         // The oldest first.
   std::vector<std::string> exposed{};  // The hosts, paths or ports at which the ingress serves it.
   bool is_stopping = false;            // It is being removed.
+  // So many tasks of the serving and the latest version have failed, or were lost or preempted.
+  std::uint64_t restarts = 0;
   CLUSTER_FIELDS(name, revision, version, instances, running, ready, counts, role, task_class,
-                 priority, deployment, versions, exposed, is_stopping)
+                 priority, deployment, versions, exposed, is_stopping, restarts)
 };
 
 enum class DeploymentGoal : std::uint8_t {

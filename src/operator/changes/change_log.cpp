@@ -39,6 +39,10 @@ void ChangeLog::add(const ClusterState& state, const ClusterEvent& event) {
     case Kind::role_changed: return push({.role = RoleName(event.role)});
     case Kind::task_launched:
     case Kind::task_ended:
+      if (const JobRecord* job = event.kind == Kind::task_ended ? state.find(event.job) : nullptr) {
+        // The row of a service counts restarts.
+        if (!job->spec.service.empty()) add(ServiceName(job->spec.service));
+      }
       // It may use what is reserved.
       if (const auto reserved = reserved_.find(event.agent); reserved != reserved_.end()) {
         for (const RoleName& role : reserved->second) push({.role = role});

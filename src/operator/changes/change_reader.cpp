@@ -153,6 +153,7 @@ class ChangeReader::Rows {
     }
     wire::ServiceRow row{.record = *std::move(record), .revision = document->revision};
     row.standing = standing_of(state_.tables(), row.record);
+    row.restarts = registry::restarts_of(state_.tables(), row.record);
     if (reader_.count_service_) row.counts = reader_.count_service_(name.value());
     put(name, std::move(row));
   }

@@ -114,7 +114,10 @@ std::string to_json(const ChangePlan& plan) {
     return operators::Json{{"action", step.action}, {"job", step.job}, {"task", step.task},
                            {"from", step.from},     {"to", step.to},   {"why", step.why}};
   });
-  return operators::text_of({{"summary", plan.summary}, {"steps", steps}});
+  return operators::text_of(
+      {{"summary", plan.summary},
+       {"steps", steps},
+       {"changes", json_from<operators::Json>(list_of(plan.changes).json())}});
 }
 
 }  // namespace cluster

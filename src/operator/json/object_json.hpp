@@ -45,6 +45,7 @@ Json json_of(const ServiceRecord&);
 Json json_of(const DocumentRecord&);
 Json json_of(const SecretRecord&);  // Without its value.
 Json json_of(const AuditRecord&);
+Json json_of(const EventRecord&);
 Json json_of(const GrantRecord&);
 Json json_of(const TokenRecord&);  // Without its hash.
 

@@ -102,6 +102,7 @@ Json json_of(const TaskRecord& task) {
   }
   json["state"] = to_string(status.state);
   json["launched_at"] = iso_text(task.launched_at);
+  if (task.details->address != 0) json["address"] = task_address_text(task.details->address);
   json["kill_requested"] = task.kill_requested;
   json["acknowledged"] = task.acknowledged;
   if (is_terminal(status.state)) json["ended_at"] = iso_text(status.at);
@@ -165,6 +166,15 @@ Json json_of(const AuditRecord& row) {
   if (!row.from.empty()) json["from"] = row.from;
   if (!row.refused.empty()) json["refused"] = row.refused;
   return json;
+}
+
+Json json_of(const EventRecord& row) {
+  const EventFacts& event = row.first;
+  return {{"at", iso_text(event.at)}, {"last_at", iso_text(row.last_at)},
+          {"count", row.count},       {"kind", event.kind},
+          {"reason", event.reason},   {"message", event.message},
+          {"actor", event.actor},     {"job", event.job},
+          {"task", event.task},       {"agent", event.agent}};
 }
 
 Json json_of(const GrantRecord& grant) {

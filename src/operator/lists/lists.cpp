@@ -44,7 +44,9 @@ Cell why_cell(const wire::TaskRow& row) {
   if (row.status.message.empty() || row.status.message == row.status.reason) {
     return row.status.reason;
   }
-  if (row.status.reason.empty()) return row.status.message;
+  // The message "replaced by version 3" includes its reason.
+  if (row.status.reason.empty() || row.status.message.starts_with(row.status.reason + " "))
+    return row.status.message;
   return row.status.reason + ": " + row.status.message;
 }
 

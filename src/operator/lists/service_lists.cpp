@@ -1,5 +1,6 @@
 #include "operator/lists/service_lists.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster/client/listings.hpp"
@@ -23,11 +24,14 @@ ServiceInfo service_summary(const wire::ServiceRow& row) {
                    .priority = row.standing.priority,
                    .deployment = service.deployment,
                    .is_stopping = service.is_stopping};
+  info.restarts = row.restarts;
   for (const VersionCount& count : row.counts) {
     info.running += count.running;
     info.ready += count.ready;
   }
-  if (const ExposeSettings* expose = exposure_of(service)) info.exposed = outside_places(*expose);
+  for (const ExposeSettings& route : ingress_routes(service)) {
+    for (std::string& place : outside_places(route)) info.exposed.push_back(std::move(place));
+  }
   return info;
 }
 
@@ -78,6 +82,8 @@ operators::Json count_json(const VersionCount& count) {
 Listing list_of(const std::vector<ServiceInfo>& services, WallTime now) {
   work_cells::StandingColumns columns;
   for (const ServiceInfo& service : services) columns.add(service);
+  const bool has_restarts =
+      std::ranges::any_of(services, [](const ServiceInfo& one) { return one.restarts > 0; });
   Listing list({{"name", "SERVICE"},
                 columns.role(),
                 columns.task_class(),
@@ -86,6 +92,7 @@ Listing list_of(const std::vector<ServiceInfo>& services, WallTime now) {
                 {"instances", "WANTED"},
                 {"running", "RUNNING"},
                 {"ready", "READY"},
+                {"restarts", has_restarts ? "RESTARTS" : ""},
                 {"deployment", "DEPLOYMENT"},
                 {"since", "SINCE"},
                 {"message", "MESSAGE"},
@@ -103,7 +110,7 @@ Listing list_of(const std::vector<ServiceInfo>& services, WallTime now) {
               operators::number_cell(service.priority),
               Cell::number(service.version, version.empty() ? "-" : version),
               Cell::number(service.instances), Cell::number(service.running),
-              Cell::number(service.ready),
+              Cell::number(service.ready), operators::number_cell(service.restarts),
               service.is_stopping ? Cell("removing")
               : deployment        ? Cell(std::string(to_string(deployment->state)))
                                   : Cell::none(),

@@ -40,6 +40,7 @@ wire::ServiceRows service_rows(const View& view, const wire::GetServices& reques
     if (!record || !rights.allows(Right::view, registry::object_of(view.state, *record))) continue;
     wire::ServiceRow row{.record = *std::move(record), .revision = document.revision};
     row.standing = standing_of(view.state, row.record);
+    row.restarts = registry::restarts_of(view.state, row.record);
     const auto counts = view.services.find(*service);
     if (counts != view.services.end()) row.counts = counts->second;
     response.rows.push_back(std::move(row));

@@ -140,7 +140,8 @@ wire::TaskAnswer answer(const ClusterState& state, const master::Core& core,
   const master::Activity& activity = core.activity();
   std::vector<TaskDetails::Step> steps = task.details->steps;
   if (steps.empty()) steps = activity.steps_of(key);
-  if (steps.empty() && status.state != TaskState::staging) {
+  // The masters end a lost task without a report of its agent.
+  if (status.state != (steps.empty() ? TaskState::staging : steps.back().state)) {
     steps.push_back({.state = status.state, .at = status.at});
   }
   std::ranges::move(steps, std::back_inserter(answer.steps));

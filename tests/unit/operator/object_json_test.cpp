@@ -252,7 +252,7 @@ TEST_CASE("explanations and plans have all their keys", "[operator][json]") {
   const wire::PlanAnswer plan{.summary = "s", .steps = {{.action = "start", .to = "a"}}};
   CHECK(to_json(plan) ==
         R"({"summary":"s","steps":[{"action":"start","job":"","task":"","from":"","to":"a",)"
-        R"("why":""}]})");
+        R"("why":""}],"changes":[]})");
 }
 
 }  // namespace cluster::operators::test

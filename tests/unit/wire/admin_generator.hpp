@@ -16,11 +16,12 @@ class AdminGenerator : public RandomValues {
 
   // In the order of `AdminBody`.
   std::vector<wire::AdminMessage> admin_messages() {
-    using JsonBodies = JoinedTypes<wire::ServiceRequests, wire::ServiceAnswers,
-                                   wire::ScheduleRequests, wire::ScheduleAnswers,
-                                   NamedTypes<Named<"getBookings", wire::GetBookings>,
-                                              Named<"changeBooking", wire::ChangeBookingRequest>,
-                                              Named<"bookings", wire::BookingRows>>>;
+    using JsonBodies =
+        JoinedTypes<wire::ServiceRequests, wire::ServiceAnswers, wire::ScheduleRequests,
+                    wire::ScheduleAnswers, wire::EventRequests, wire::EventAnswers,
+                    NamedTypes<Named<"getBookings", wire::GetBookings>,
+                               Named<"changeBooking", wire::ChangeBookingRequest>,
+                               Named<"bookings", wire::BookingRows>>>;
     const Shape& bodies = shape_of<wire::AdminBody>();
     std::vector<wire::AdminMessage> messages;
     for (std::size_t i = 0; i < bodies.members.size(); ++i) {

@@ -120,6 +120,16 @@ void add_monitoring_routes(RouteTable& table) {
       .by(WebHandler::events)
       .takes(cursor)
       .returns("events");
+  constexpr const char* event_filters = "since until service job agent kind severity limit after";
+  table.get("events/history", "event_history", "List past deployments, failures and elections")
+      .needs(Right::view)
+      .offers("getEventHistory")
+      .takes(project_parameter)
+      .calls(event_filters);
+  table.get("events/watch", "watch_event_history", "Follow the event history")
+      .needs(Right::view)
+      .takes(project_parameter)
+      .calls(event_filters);
   table.get("metrics", "metrics", "Collect the metrics of all processes")
       .needs_everywhere(Right::view)
       .offers("getMetrics")

@@ -1,0 +1,114 @@
+// The calls about the past: events, and the differences between versions of a service.
+#include <chrono>
+#include <limits>
+#include <memory>
+#include <utility>
+
+#include "client/jobs/waiting.hpp"
+#include "client/start.hpp"
+#include "cluster/project_names.hpp"
+#include "registry/state/format.hpp"
+#include "wire/event_messages.hpp"
+#include "wire/member_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr Duration event_poll_interval = std::chrono::milliseconds(500);
+
+// Released masters close the connection on these requests. New ones raise the format in their
+// first seconds.
+Op<void> await_event_format(Call call) {
+  const wire::GetStatus get;
+  const Time deadline = call.host().now() + call.timeout() / 2;
+  for (;;) {
+    const auto status = co_await call.ask<wire::MasterStatus>(get);
+    if (!status) co_return status.error();
+    if (status->format >= registry::format_of_events) co_return Result<void>();
+    if (call.host().now() >= deadline) co_return Error{Errc::unsupported, wire::format_is_too_old};
+    const auto slept = co_await call.sleep(event_poll_interval);
+    if (!slept) co_return slept.error();
+  }
+}
+
+wire::GetEventHistory event_request(const Call& call, EventHistoryOptions filter) {
+  filter.service = qualified_name(call.project(), filter.service);
+  filter.job = qualified_name(call.project(), filter.job);
+  // A qualified name may belong to another project.
+  const bool is_named = !filter.service.empty() || !filter.job.empty();
+  return {.filter = std::move(filter), .project = is_named ? "" : call.project()};
+}
+
+Op<EventHistory> get_event_history(Call call, EventHistoryOptions filter) {
+  const auto supported = co_await await_event_format(call);
+  if (!supported) co_return supported.error();
+  const wire::GetEventHistory get = event_request(call, std::move(filter));
+  co_return co_await call.ask<EventHistory>(get);
+}
+
+// It polls, so that a failing array costs the leader two queries a second, not one for each task.
+class EventHistoryWatch final : public Source<EventHistory> {
+ public:
+  explicit EventHistoryWatch(EventHistoryOptions filter) : filter_(std::move(filter)) {}
+
+  Op<std::optional<EventHistory>> next(Call call) override {
+    for (;;) {
+      if (call.host().now() < ask_at_) {
+        const auto slept = co_await call.sleep(ask_at_ - call.host().now());
+        if (!slept) co_return slept.error();
+      }
+      const bool is_first = ask_at_ == Time::min();
+      auto history = co_await get_event_history(call, filter_);
+      if (!history) {
+        if (is_first) co_return history.error();
+        const auto paused = co_await pause_after(call, history.error());
+        if (!paused) co_return paused.error();
+        continue;
+      }
+      if (!is_first && history->position < filter_.after) {  // The masters were restored.
+        filter_.after = 0;
+        filter_.since = answered_at_;
+        continue;
+      }
+      answered_at_ = call.host().wall_now();
+      ask_at_ = call.host().now() + event_poll_interval;
+      filter_.after = history->position;
+      filter_.limit = std::numeric_limits<std::uint32_t>::max();
+      if (is_first || !history->events.empty()) co_return std::optional(*std::move(history));
+    }
+  }
+
+ private:
+  EventHistoryOptions filter_;
+  Time ask_at_ = Time::min();
+  WallTime answered_at_;
+};
+
+Op<VersionDiff> get_version_diff(Call call, std::string name, VersionDiffOptions versions) {
+  if (name.empty()) co_return Error{Errc::invalid_argument, "the service's name is empty"};
+  const auto supported = co_await await_event_format(call);
+  if (!supported) co_return supported.error();
+  const wire::GetVersionDiff get{
+      .service = qualified_name(call.project(), name), .from = versions.from, .to = versions.to};
+  co_return co_await call.ask<VersionDiff>(get);
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<EventHistory> Client::event_history(EventHistoryOptions filter) const {
+  return calls::start(*this, calls::get_event_history, std::move(filter));
+}
+
+Stream<EventHistory> Client::watch_event_history(EventHistoryOptions filter) const {
+  return calls::stream<EventHistory>(*this,
+                                     std::make_shared<calls::EventHistoryWatch>(std::move(filter)));
+}
+
+Op<VersionDiff> Client::diff_versions(std::string name, VersionDiffOptions versions) const {
+  return calls::start(*this, calls::get_version_diff, std::move(name), versions);
+}
+
+}  // namespace cluster
