@@ -38,6 +38,7 @@ cluster_bench(embed_bench SOURCES embed/node.cpp embed/work.cpp LINK bench_log c
 if(TARGET cluster_supervisor)
   cluster_bench(agent_bench SOURCES agent/whole_agent.cpp LINK cluster::agentlib)
   add_dependencies(agent_bench cluster_supervisor)
+  cluster_bench(dns_bench LINK cluster::proxy)
   cluster_bench(network_bench LINK cluster::proxy)
   cluster_bench(output_bench LINK cluster::agentlib)
   add_dependencies(output_bench cluster_supervisor)

@@ -21,11 +21,16 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/reserved_file.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/run_files.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/file_stamps.cpp
-  ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/task_pause.cpp)
+  ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/task_pause.cpp
+  ${PROJECT_SOURCE_DIR}/src/base/check.cpp
+  ${PROJECT_SOURCE_DIR}/src/dns/message.cpp
+  ${PROJECT_SOURCE_DIR}/src/dns/resolver.cpp
+  ${PROJECT_SOURCE_DIR}/src/dns/task_zone.cpp)
 set_target_properties(cluster_supervisor PROPERTIES
   OUTPUT_NAME cluster-supervisor
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/apps/cluster)  # Beside the program `cluster`.
-target_include_directories(cluster_supervisor PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src)
+target_include_directories(cluster_supervisor PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src
+  ${PROJECT_SOURCE_DIR}/include)
 target_link_libraries(cluster_supervisor PRIVATE cluster_options)
 cluster_unity(cluster_supervisor)
 if(NOT CLUSTER_SANITIZE)

@@ -20,6 +20,7 @@
 #include <string_view>
 
 #include "exec.hpp"
+#include "network/task_resolver.hpp"
 #include "scope.hpp"
 #include "serve.hpp"
 #include "supervisor.hpp"
@@ -52,6 +53,8 @@ int main(int argc, char** argv) {
   ::sigprocmask(SIG_SETMASK, &all, nullptr);
   if (argc > 2 && std::string_view(argv[1]) == "serve") return serve(argc, argv);
   if (argc == 3 && std::string_view(argv[1]) == "hold") return hold_scope(argv[2]);
+  if (argc == 4 && std::string_view(argv[1]) == "resolve")
+    return resolve_for_task(argv[2], argv[3]);
   if (argc != 2 || argv[1][0] != '/') {
     std::fprintf(stderr,
                  "cluster-supervisor runs one task for a cluster agent, which starts it.\n"

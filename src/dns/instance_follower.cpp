@@ -35,7 +35,7 @@ void InstanceFollower::catch_up(std::function<void()> done) {
       .then(lifeline_.guard([this, done = std::move(done)](Result<wire::AdminBody> body) {
         const auto rows = admin::expect<wire::InstanceRows>(std::move(body));
         if (!rows || rows->cursor == request_.cursor) return done();
-        if (rows->is_change && rows->changed.empty()) return done();
+        if (rows->is_change && rows->changed.empty() && rows->network.empty()) return done();
         catch_ups_.push_back(done);
         ask();  // The leader batches changes for an open poll, but responds to a new one at once.
       }));

@@ -18,6 +18,7 @@ constexpr std::uint16_t is_response = 0x8000;
 constexpr std::uint16_t is_authoritative = 0x0400;
 constexpr std::uint16_t is_truncated = 0x0200;
 constexpr std::uint16_t wants_recursion = 0x0100;
+constexpr std::uint16_t offers_recursion = 0x0080;
 constexpr std::uint16_t pointer_mark = 0xc000;
 constexpr std::uint32_t wants_signatures = 0x8000;  // In the TTL of an OPT record.
 
@@ -246,7 +247,7 @@ std::optional<Query> parse_query(ByteView message) {
 }
 
 std::string encode(const Query& query, const DnsResponse& response, std::size_t size_max) {
-  CLUSTER_CHECK(size_max >= datagram_size_min, "the header and any question fit", size_max);
+  CLUSTER_CHECK(size_max >= datagram_size_min, "the header and any question fit");
   if (query.extension) size_max -= opt_size;
   Writer out(query);
   bool is_complete = true;
@@ -271,6 +272,7 @@ std::string encode(const Query& query, const DnsResponse& response, std::size_t 
   out.set_word(2, static_cast<std::uint16_t>(is_response | query.opcode << 11 |
                                              (knows_it ? is_authoritative : 0) |
                                              (is_complete ? 0 : is_truncated) |
+                                             (response.offers_recursion ? offers_recursion : 0) |
                                              (query.wants_recursion ? wants_recursion : 0) |
                                              (static_cast<int>(response.code) & 0xf)));
   out.set_word(4, query.question.empty() ? 0 : 1);

@@ -83,6 +83,7 @@ struct DnsResponse {
   std::vector<Record> answers{};
   std::vector<Record> authority{};
   std::vector<Record> additional{};
+  bool offers_recursion = false;
   friend bool operator==(const DnsResponse&, const DnsResponse&) = default;
 };
 

@@ -3,8 +3,11 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
+
+#include "cluster/project_names.hpp"
 
 namespace cluster::dns {
 namespace {
@@ -33,11 +36,17 @@ void shuffle(std::vector<T>& all, Random& random) {
   for (std::size_t i = all.size(); i > 1; --i) std::swap(all[i - 1], all[random.below(i)]);
 }
 
+// Returns "db.shop" for "shop~db".
+std::string zone_name(std::string_view name) {
+  const std::string_view project = project_of_name(name);
+  return lower(unqualified_name(name)).append(project.empty() ? "" : ".").append(project);
+}
+
 // Returns the version's name, "3.web", if `job` is "web.3".
 std::string version_name(const wire::InstanceRow& row) {
   const std::string end = "." + std::to_string(row.version);
   if (row.version == 0 || !row.job.ends_with(end)) return {};
-  return end.substr(1) + "." + row.job.substr(0, row.job.size() - end.size());
+  return end.substr(1) + "." + zone_name(row.job.substr(0, row.job.size() - end.size()));
 }
 
 }  // namespace
@@ -60,12 +69,16 @@ Result<std::string> parse_domain(std::string_view text) {
 
 Zone::Zone(const wire::InstanceRows& rows, ZoneOptions options, std::uint32_t serial)
     : options_(std::move(options)), serial_(serial) {
-  decltype(services_) single;  // Instances with names of their own.
+  // Of equal names the first one counts: services, then instances, in the default project first.
+  std::array<decltype(services_), 4> ranks;
   for (const wire::InstanceRow& row : rows.rows) {
-    Instances& its = services_[lower(row.service)];
+    const std::size_t rank = project_of_name(row.service).empty() ? 0 : 2;
+    auto& services = ranks[rank];
+    auto& single = ranks[rank + 1];
+    Instances& its = services[zone_name(row.service)];
     const std::string version = lower(version_name(row));
-    if (!version.empty()) services_[version];
-    const std::string own = lower(row.own_name());
+    if (!version.empty()) services[version];
+    const std::string own = zone_name(row.own_name());
     if (!row.is_ready && own.empty()) continue;
     const auto address = parse_address(row.address);
     if (!address) {
@@ -79,13 +92,13 @@ Zone::Zone(const wire::InstanceRows& rows, ZoneOptions options, std::uint32_t se
     }
     if (!own.empty()) {
       single[own].push_back(instance);
-      single[own.substr(0, own.size() - row.service.size() - 1)].push_back(instance);
+      single[zone_name(row.service + "-" + std::to_string(*row.index))].push_back(instance);
     }
     if (!row.is_ready) continue;
-    if (!version.empty()) services_[version].push_back(instance);
+    if (!version.empty()) services[version].push_back(instance);
     its.push_back(std::move(instance));
   }
-  services_.merge(single);  // Keeps the services of the same names.
+  for (auto& names : ranks) services_.merge(names);
 }
 
 std::optional<Zone::Address> Zone::parse_address(const std::string& text) {

@@ -5,6 +5,7 @@
 //   3.web.cluster              only version 3, with the same names below it
 //   kafka-0.kafka.cluster      instance 0 of an ordered service, also while it is not ready
 //   kafka-0.cluster            the same, unless a service has this name
+//   web.shop.cluster           the service web of the project shop, with the same names below it
 //   0a000007-80.addr.cluster   the address 10.0.0.7
 //
 // SRV answers refer to names of the last kind. Each instance has its own, because HAProxy gives an

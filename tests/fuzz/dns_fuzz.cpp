@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/check.hpp"
+#include "dns/resolver.hpp"
 #include "dns/zone.hpp"
 
 namespace {
@@ -34,8 +35,17 @@ const dns::Zone& zone() {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const ByteView message(reinterpret_cast<const char*>(data), size);
+  const dns::TaskScope scope = dns::parse_resolver_options(message).scope;
   const auto query = dns::parse_query(message);
   if (!query) return 0;
+  // The message also serves as a damaged record table.
+  for (const ByteView table :
+       {ByteView("a 10.0.0.1 80:a 81:b..c\nd~a 10.0.0.2 80:d~a\n"), message}) {
+    if (const auto answer = dns::answer_task(*query, scope, table)) {
+      const std::string bytes = dns::encode(*query, *answer, dns::datagram_size_min);
+      CLUSTER_CHECK(bytes.size() <= dns::datagram_size_min, "the response for a task fits");
+    }
+  }
   Random random(size);
   const dns::DnsResponse response = zone().answer(*query, random);
   for (const std::size_t size_max : {dns::datagram_size_of(*query), dns::message_size_max}) {
@@ -59,7 +69,10 @@ std::vector<std::string> fuzz_corpus() {
   using namespace std::string_literals;
   const std::string head = "\x12\x34\1\0\0\1\0\0\0\0\0"s;
   const std::string extension = "\0\0\x29\x10\0\0\0\0\0\0\0"s;
-  return {head + "\0\1a\1d\0\0\1\0\1"s, head + "\1\2_p\4_tcp\1a\1d\0\0\x21\0\1"s + extension,
+  return {head + "\0\1a\1d\3svc\0\0\x21\0\1"s,
+          head + "\0\1a\1d\0\0\1\0\1"s,
+          head + "\1\2_p\4_tcp\1a\1d\0\0\x21\0\1"s + extension,
           head + "\1\1b\1c\1d\0\0\x1c\0\1"s + extension,
-          head + "\0\10a0000001\4addr\1d\0\0\xff\0\1"s, head + "\0\1d\0\0\6\0\1"s};
+          head + "\0\10a0000001\4addr\1d\0\0\xff\0\1"s,
+          head + "\0\1d\0\0\6\0\1"s};
 }

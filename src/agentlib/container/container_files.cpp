@@ -9,6 +9,7 @@
 #include "agentlib/container/hosts_file.hpp"
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/service_names.hpp"
+#include "agentlib/container/task_dns.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/limits/machine.hpp"
 
@@ -108,7 +109,17 @@ Result<void> add_network_files(ContainerPlan& plan, const ProgramDecision& decis
     hosts += hosts_line("127.0.1.1", decision.name_of_address);
   }
   const bool has_services = decision.has_service_names && !service_names.empty();
+  if (has_services && !decision.project.empty()) hosts += project_mark + decision.project + "\n";
   if (has_services) hosts += service_names_mark;
+  if (!decision.resolver.empty()) {
+    const std::string records =
+        service_names.empty() ? directory : make_dns_directory(service_names);
+    if (const int error = write_file(directory, resolver_file,
+                                     decision.resolver + "directory " + records + "\n", {})) {
+      return Error{Errc::storage,
+                   "cannot write " + directory + "/" + resolver_file + ": " + std::strerror(error)};
+    }
+  }
   using File = std::pair<const char*, const std::string*>;
   for (const auto& [name, text] : {File{"hosts", &hosts}, File{"hostname", &hostname},
                                    File{"resolv.conf", &decision.resolv_conf}}) {

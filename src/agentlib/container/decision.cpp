@@ -7,9 +7,11 @@
 
 #include "agentlib/container/hosts_file.hpp"
 #include "agentlib/container/plan.hpp"
+#include "agentlib/container/task_dns.hpp"
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/process/host_file.hpp"
 #include "agentlib/process/task_result.hpp"
+#include "base/task/task_ports.hpp"
 #include "base/text/signal_name.hpp"
 #include "model/stage_results.hpp"
 
@@ -126,7 +128,9 @@ void set_hosts(const ProgramRequest& request, ProgramDecision& decision) {
   const NetworkSettings& network = request.spec.settings.network;
   const bool is_private = has_private_network(network);
   if (request.image == nullptr && network.hosts.empty() && !is_private && !network.names) return;
-  decision.has_service_names = network.mode != NetworkMode::none;
+  decision.has_service_names =
+      network.mode != NetworkMode::none && network.mode != NetworkMode::cluster;
+  decision.project = request.spec.settings.project;
   std::set<std::string> known;
   const bool has_machines = network.mode == NetworkMode::host && !request.machine.hosts.empty();
   decision.hosts =
@@ -137,7 +141,9 @@ void set_hosts(const ProgramRequest& request, ProgramDecision& decision) {
                       return false;
                     });
   for (const auto& [name, address] : network.hosts) {
-    decision.hosts += address + " " + name + "\n";
+    decision.hosts +=
+        address == host_gateway ? host_gateway_of(request.spec, request.is_root) : address;
+    decision.hosts += " " + name + "\n";
     known.insert(name);
   }
   if (known.contains(decision.hostname)) return;
@@ -150,6 +156,11 @@ void set_hosts(const ProgramRequest& request, ProgramDecision& decision) {
 
 void set_name_servers(const ProgramRequest& request, ProgramDecision& decision) {
   const NetworkSettings& network = request.spec.settings.network;
+  if (network.mode == NetworkMode::cluster) {
+    decision.resolv_conf = task_resolv_conf(request.spec, request.machine.resolv_conf);
+    decision.resolver = resolver_configuration(request.spec);
+    return;
+  }
   for (const std::string& server : network.dns) {
     decision.resolv_conf += "nameserver " + server + "\n";
   }
@@ -167,7 +178,7 @@ void set_name_servers(const ProgramRequest& request, ProgramDecision& decision) 
 }  // namespace
 
 bool has_private_network(const NetworkSettings& network) {
-  return network.mode == NetworkMode::bridge || network.mode == NetworkMode::cni;
+  return is_private_network(network.mode);
 }
 
 bool is_isolated(const TaskSettings& settings) {

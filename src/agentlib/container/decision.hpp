@@ -55,6 +55,8 @@ struct ProgramDecision {
   // Its own name, which leads to an address that is known once its network exists. Empty: none.
   std::string name_of_address{};
   bool has_service_names = false;  // Its /etc/hosts also has the names of the cluster's services.
+  std::string project{};
+  std::string resolver{};  // The configuration of its own DNS resolver. Empty: it has none.
 };
 
 // Fails with `invalid_argument` if the job or the image is wrong.

@@ -1,0 +1,64 @@
+#include "agentlib/container/task_dns.hpp"
+
+#include <cstdint>
+#include <sstream>
+
+#include "base/text/lower_case.hpp"
+#include "cluster/project_names.hpp"
+#include "cluster/task.hpp"
+#include "model/agent_network.hpp"
+
+namespace cluster::agentlib {
+
+std::string task_resolv_conf(const TaskSpec& task, std::string_view of_machine) {
+  const TaskSettings& settings = task.settings;
+  std::string domains;
+  std::string options;
+  std::istringstream lines{std::string(of_machine)};
+  for (std::string key, rest; lines >> key && std::getline(lines, rest);) {
+    if (key == "search" || key == "domain") domains = rest;
+    if (key == "options") options += key + rest + "\n";
+  }
+  if (!settings.network.search.empty()) domains.clear();
+  for (const std::string& domain : settings.network.search) domains += " " + domain;
+  const std::string project(settings.project.empty() ? default_project : settings.project);
+  // With more dots, "example.com" would first mean the service "example" of the project "com".
+  return "nameserver " + std::string(resolver_address) + "\nsearch " + project +
+         ".svc.cluster.local svc.cluster.local" + domains + "\n" + options + "options ndots:1\n";
+}
+
+std::string resolver_configuration(const TaskSpec& task) {
+  const TaskSettings& settings = task.settings;
+  std::string text = "project " + settings.project + "\n";
+  if (settings.network.internal) text += "internal\n";
+  for (const std::string& server : settings.network.dns) {
+    if (server != resolver_address) text += "nameserver " + server + "\n";
+  }
+  // Members of a database listen on the address of their own name.
+  const auto& variables = task.command.environment;
+  const auto service = variables.find("CLUSTER_SERVICE");
+  const auto index = variables.find("CLUSTER_INDEX");
+  if (!settings.ordered || service == variables.end() || index == variables.end()) return text;
+  const std::string name = lower_case(unqualified_name(service->second));
+  const std::string own = "own " + name + "-" + index->second;
+  if (own.find('\n') != own.npos) return text;
+  text += own + "\n" + own + "." + name + "\n";
+  for (const ServiceAlias& alias : settings.network.aliases) {
+    text += own + "." + lower_case(alias.name) + "\n";
+  }
+  return text;
+}
+
+std::string host_gateway_of(const TaskSpec& task, bool is_root) {
+  if (const auto label = task.labels.find(task_address_label); label != task.labels.end()) {
+    std::istringstream text(label->second);  // "10.112.7.5/24"
+    std::uint32_t address = 0;
+    std::uint32_t number = 0;
+    for (char separator = 0; text >> number >> separator;) address = address << 8 | number;
+    return task_address_text((address & ~(UINT32_MAX >> number % 32)) + 1);
+  }
+  // Without root, loopback addresses outside 127.0.0.0/16 are those of the machine.
+  return is_root ? "10.87.0.1" : "127.1.0.1";
+}
+
+}  // namespace cluster::agentlib
