@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/text/lower_case.hpp"
+#include "cluster/project_names.hpp"
+#include "dns/task_zone.hpp"
 
 namespace cluster::proxy {
 namespace {
@@ -15,16 +17,6 @@ std::string_view take_line(std::string_view& text) {
   const std::string_view line = text.substr(0, end);
   text.remove_prefix(std::min(end + 1, text.size()));
   return line;
-}
-
-// Returns "kafka-0" for "kafka-0.kafka", and nothing for the names of services.
-std::string_view short_name_of_instance(std::string_view name) {
-  const std::string_view first = name.substr(0, name.find('.'));
-  const std::string_view service = name.substr(std::min(first.size() + 1, name.size()));
-  const bool is_instance = !service.empty() && first.size() > service.size() + 1 &&
-                           first.starts_with(service) && first[service.size()] == '-' &&
-                           first.find_first_not_of("0123456789", service.size() + 1) == first.npos;
-  return is_instance ? first : std::string_view();
 }
 
 }  // namespace
@@ -91,7 +83,8 @@ std::string AddressBook::lines() const {
   std::string text = "# " + block_.text() + "\n";
   for (const auto& [address, service] : services_) {
     text += ipv4_text(address) + " ";
-    const std::string instance(short_name_of_instance(service));
+    const std::string instance = qualified_name(
+        project_of_name(service), dns::short_name_of_instance(unqualified_name(service)));
     if (!instance.empty() || service.find('.') == service.npos) text += service + " ";
     if (!instance.empty() && !addresses_.contains(lower_case(instance))) text += instance + " ";
     text += service + std::string(domain) + "\n";

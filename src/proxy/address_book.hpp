@@ -6,7 +6,8 @@
 //   # 127.64.16.0/20
 //   127.64.16.1 db db.cluster
 //   127.64.16.2 shop.v2.cluster
-//   127.64.16.3 kafka-0.kafka kafka-0 kafka-0.kafka.cluster
+//   127.64.16.3 shop~db shop~db.cluster
+//   127.64.16.4 kafka-0.kafka kafka-0 kafka-0.kafka.cluster
 //
 // A service with a dot in its name has only the long one, so that none can take the place of
 // "example.org". The last line is that of an instance, whose shortest name a service may take.

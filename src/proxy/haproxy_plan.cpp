@@ -1,12 +1,16 @@
 #include "proxy/haproxy_plan.hpp"
 
 #include "agentlib/guard/guard_records.hpp"
+#include "cluster/project_names.hpp"
 
 namespace cluster::proxy {
 namespace {
 
 ServerSection section_of(const Listener& listener) {
-  return {.name = listener.route.service + ":" + std::to_string(listener.route.port),
+  std::string name = listener.route.service;
+  const std::size_t separator = name.find(project_separator);
+  if (separator != name.npos) name[separator] = ':';  // HAProxy allows no tilde in names.
+  return {.name = name + ":" + std::to_string(listener.route.port),
           .targets = listener.route.targets};
 }
 
@@ -27,8 +31,8 @@ const std::string_view tcp_defaults = R"(defaults
   timeout connect 2s
   timeout client 24d
   timeout server 24d
-  timeout client-fin 30s
-  timeout server-fin 30s
+  timeout client-fin 1h
+  timeout server-fin 1h
 )";
 
 std::string global_section(int connections_max, bool is_root, const std::string& id,
@@ -42,8 +46,10 @@ std::string global_section(int connections_max, bool is_root, const std::string&
 std::string HaproxyPlan::configure(const std::vector<Listener>& listeners,
                                    const HaproxyOptions& options) {
   std::string text = global_section(8000, options.is_root, options.id, agentlib::proxy_group) +
-                     std::string(tcp_defaults) + "frontend mark\n  bind " + options.mark +
-                     "\n  tcp-request connection reject\n";
+                     std::string(tcp_defaults);
+  if (!options.mark.empty()) {
+    text += "frontend mark\n  bind " + options.mark + "\n  tcp-request connection reject\n";
+  }
   slots_ = {};
   places_.clear();
   for (const Listener& listener : listeners) {

@@ -21,10 +21,12 @@ class InstanceWorker {
   // Returns false if something is missing: it is called again after ten seconds, or with the next
   // change. If `which` asks for changes, it gets each of them once.
   using Apply = std::function<bool(const wire::InstanceRows&)>;
+  // Runs on the same thread once a second, also before the first list.
+  using Tick = std::function<void()>;
 
   // Created on the node thread, where the host must also deliver continuations.
   InstanceWorker(runtime::Host&, dns::InstanceFollower::AskLeader, wire::GetInstances which,
-                 Apply apply);
+                 Apply apply, Tick tick = {});
   InstanceWorker(const InstanceWorker&) = delete;
   InstanceWorker& operator=(const InstanceWorker&) = delete;
   ~InstanceWorker();  // Waits for `apply`, so it must not run on the node thread.
@@ -41,6 +43,7 @@ class InstanceWorker {
 
   runtime::Host& host_;
   const bool takes_changes_;
+  const Tick tick_;
   std::mutex mutex_;
   std::condition_variable_any changed_;
   std::optional<wire::InstanceRows> next_;  // The thread has not applied it yet.

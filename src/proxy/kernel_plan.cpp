@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "agentlib/container/network_plugins.hpp"
+#include "agentlib/network/task_link.hpp"
 #include "proxy/address_book.hpp"
 
 namespace cluster::proxy {
@@ -11,6 +13,7 @@ namespace {
 constexpr const char* refused_port = "1";
 
 std::string place_of(const Target& target) {
+  if (target.port == all_ports) return target.address;
   return target.address + " . " + std::to_string(target.port);
 }
 
@@ -31,6 +34,23 @@ std::string counter_rules(const std::string& set) {
   text += "    " + syn + " @" + seen + " " + remember + " return\n";
   text += "    " + remember + "\n";
   return text + "    add @" + set + " { ip daddr }\n  }\n";
+}
+
+// The task network has its own rules for source NAT.
+std::string is_from_task_network() {
+  return "iifname \"" + std::string(agentlib::task_device_prefix) + "*\"";
+}
+
+// Drops the packets of others, so that a task which is not known yet sends its own again.
+std::string admission_rules(const std::string& table, std::set<std::string> matches) {
+  matches.insert(is_from_task_network());
+  matches.insert("iifname \"" + std::string(agentlib::task_bridge) + "\"");
+  const std::string chain = " ip " + table + " own-tasks";
+  std::string text = "flush chain" + chain + "\n";
+  for (const std::string& match : matches) {
+    text += "add rule" + chain + " " + match + " goto from-networks\n";
+  }
+  return text + "add rule" + chain + " drop\n";
 }
 
 // Returns the targets of `next`, where those that stay keep their places as far as possible.
@@ -73,9 +93,11 @@ std::string KernelPlan::table_of(const AddressBlock& block) {
 
 void KernelPlan::replace(std::uint32_t address, const Port& port, const KernelRoute& last,
                          const KernelRoute& next, Commands& commands) {
-  const std::string protocol = protocol_of(port.second);
+  const bool is_any = port.first == all_ports;
+  const std::string protocol = is_any ? "any" : protocol_of(port.second);
+  const std::string services = is_any ? "hosts" : "services";
   const std::string key =
-      ipv4_text(address) + " . " + protocol + " . " + std::to_string(port.first);
+      ipv4_text(address) + (is_any ? "" : " . " + protocol + " . " + std::to_string(port.first));
   const std::string targets = protocol + "-targets";
   const std::size_t before = last.targets.size(), now = next.targets.size();
   for (std::size_t i = 0; i < std::max(before, now); ++i) {
@@ -85,8 +107,8 @@ void KernelPlan::replace(std::uint32_t address, const Port& port, const KernelRo
     if (i < now) commands.add(targets, number, place_of(next.targets[i]));
   }
   if (before != now) {
-    if (before != 0) commands.remove("services", key);
-    if (now != 0) commands.add("services", key, "goto " + protocol + "-" + std::to_string(now));
+    if (before != 0) commands.remove(services, key);
+    if (now != 0) commands.add(services, key, "goto " + protocol + "-" + std::to_string(now));
     const std::pair chain(protocol, now);
     if (now != 0 && chains_.insert(chain).second) commands.new_chains.insert(chain);
   }
@@ -104,9 +126,9 @@ std::string KernelPlan::text_of(const Commands& commands) {
   std::string text;
   for (const auto& [protocol, targets] : commands.new_chains) {
     const std::string count = std::to_string(targets);
-    text += "table ip " + table + " { chain " + protocol + "-" + count +
-            " { dnat ip to ip daddr . meta l4proto . th dport . numgen random mod " + count +
-            " map @" + protocol + "-targets; }; }\n";
+    text += "table ip " + table + " { chain " + protocol + "-" + count + " { dnat ip to ip daddr" +
+            (protocol == "any" ? "" : " . meta l4proto . th dport") + " . numgen random mod " +
+            count + " map @" + protocol + "-targets; }; }\n";
   }
   for (const auto& [map, keys] : commands.removed) {
     text += "delete element ip " + table + " " + map + " { " + keys + " }\n";
@@ -134,6 +156,30 @@ std::string KernelPlan::change(const Routes& routes) {
   return text_of(commands);
 }
 
+std::string KernelPlan::admit(std::set<std::string> matches) {
+  if (matches == admitted_) return {};
+  admitted_ = std::move(matches);
+  return admission_rules(table_of(block_), admitted_);
+}
+
+bool KernelPlan::is_stale(const Flow& flow) const {
+  const auto address = parse_ipv4(flow.destination.address);
+  if (!address || !block_.has(*address)) return false;
+  if (const auto ports = routes_.find(*address); ports != routes_.end()) {
+    for (const Port& port : {Port(flow.destination.port, flow.is_udp), Port(all_ports, false)}) {
+      const auto route = ports->second.find(port);
+      if (route == ports->second.end()) continue;
+      if (flow.backend == Target{flow.destination.address, route->second.proxy_port}) return false;
+      if (route->second.targets.empty()) continue;
+      return std::ranges::none_of(route->second.targets, [&](Target target) {
+        if (target.port == all_ports) target.port = flow.destination.port;
+        return target == flow.backend;
+      });
+    }
+  }
+  return flow.backend.address != ipv4_text(AddressBook::mark_of(block_));
+}
+
 std::string KernelPlan::configure() {
   const std::string table = "table ip " + table_of(block_);
   const std::string block = block_.text();
@@ -141,6 +187,7 @@ std::string KernelPlan::configure() {
   const std::string is_led = "ct original ip daddr " + block + " ip daddr ";
   const std::string find_service = "    ip daddr . meta l4proto . th dport vmap @services\n";
   const std::string find_proxy = "    dnat ip to ip daddr . meta l4proto . th dport map @proxied\n";
+  const std::string find_host = "    ip daddr vmap @hosts\n";
   const auto count = [](const std::string& set) { return "    jump count-" + set + "\n"; };
   // These come before the machine's other rules, which would take the addresses for the machine's
   // own. An instance must not see the service's address as that of its client. Each protocol has
@@ -151,22 +198,26 @@ std::string KernelPlan::configure() {
       " : verdict; }\n  map tcp-targets { " + key +
       " . numgen random mod 1 : ip daddr . tcp dport; }\n  map udp-targets { " + key +
       " . numgen random mod 1 : ip daddr . udp dport; }\n  map proxied { " + key +
-      " : ip daddr . tcp dport; }\n" + counter_rules(connections_set) +
-      counter_rules(refusals_set) + "  chain refuse {\n" + count(refusals_set) +
-      "    meta l4proto { tcp, udp } dnat to " + ipv4_text(AddressBook::mark_of(block_)) + ":" +
-      refused_port + "\n  }\n  chain from-here {\n" + count(connections_set) + find_service +
-      find_proxy + "    goto refuse\n  }\n  chain from-networks {\n" + count(connections_set) +
-      find_proxy + find_service +
+      " : ip daddr . tcp dport; }\n  map hosts { type ipv4_addr : verdict; }\n"
+      "  map any-targets { typeof ip daddr . numgen random mod 1 : ip daddr; }\n" +
+      counter_rules(connections_set) + counter_rules(refusals_set) + "  chain refuse {\n" +
+      count(refusals_set) + "    meta l4proto { tcp, udp } dnat to " +
+      ipv4_text(AddressBook::mark_of(block_)) + ":" + refused_port +
+      "\n  }\n  chain from-here {\n" + count(connections_set) + find_service + find_proxy +
+      find_host + "    goto refuse\n  }\n  chain from-networks {\n" + count(connections_set) +
+      find_proxy + find_service + find_host +
       "    goto refuse\n  }\n"
-      "  chain output {\n    type nat hook output priority -101;\n    ip daddr " +
+      "  chain own-tasks {\n  }\n  chain output {\n    type nat hook output priority -101;\n    ip "
+      "daddr " +
       block +
       " jump from-here\n  }\n"
       "  chain prerouting {\n    type nat hook prerouting priority -101;\n    ip daddr " +
       block +
-      " jump from-networks\n  }\n"
+      " jump own-tasks\n  }\n"
       "  chain postrouting {\n    type nat hook postrouting priority 99;\n    " +
-      is_led + "127.0.0.0/8 snat to 127.0.0.1\n    " + is_led + "!= " + block +
-      " masquerade\n  }\n}\n";
+      is_from_task_network() + " accept\n    " + is_led + "127.0.0.0/8 snat to 127.0.0.1\n    " +
+      is_led + "!= " + block + " masquerade\n  }\n}\n";
+  text += admission_rules(table_of(block_), admitted_);
   KernelPlan all(block_);
   Routes routes;
   for (const auto& [address, ports] : routes_) {

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "proxy/flow.hpp"
 #include "proxy/ipv4.hpp"
 #include "proxy/routes.hpp"
 
@@ -20,7 +21,7 @@ namespace cluster::proxy {
 
 // A port at the address of a service, as the kernel carries it.
 struct KernelRoute {
-  std::uint16_t port = 0;
+  std::uint16_t port = 0;  // May be `all_ports`.
   bool is_udp = false;
   std::vector<Target> targets{};  // Sorted. Each new connection goes to one of them.
   // HAProxy listens there for clients that the kernel cannot lead: those with a network of their
@@ -41,6 +42,12 @@ class KernelPlan {
   std::string change(const Routes&);
   // Returns the commands that replace the whole table by what `change` has told.
   std::string configure();
+  // Packets that arrive on an interface are routed only for the machine's own tasks. Returns the
+  // commands that also admit those that match one of these nft expressions.
+  std::string admit(std::set<std::string> matches);
+
+  // True if the flow goes to a service, but not where a new one could go.
+  bool is_stale(const Flow&) const;
 
   static std::string table_of(const AddressBlock&);
   // These sets of the table count for each address of a service its connections, and those of them
@@ -61,6 +68,7 @@ class KernelPlan {
   const AddressBlock block_;
   // The targets are in the order of their numbers in the table.
   std::map<std::uint32_t, std::map<Port, KernelRoute>> routes_;
+  std::set<std::string> admitted_;
   Chains chains_;  // The table has them.
 };
 

@@ -1,5 +1,6 @@
-// Makes this machine lead clients of services to their instances: chooses addresses, tells them to
-// the kernel or to HAProxy, and the names to tasks.
+// Routes the clients on this machine to the instances of services. This is the shell around
+// `RouteTable` and `ServicePlan`: it configures the kernel and HAProxy, gives the names to tasks,
+// and opens published ports.
 //
 // HAProxy always runs, because it marks the block of addresses as taken. If the kernel leads
 // connections, HAProxy carries only those that the kernel cannot.
@@ -14,17 +15,20 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "cluster/logger.hpp"
 #include "cluster/result.hpp"
 #include "proxy/address_book.hpp"
 #include "proxy/client_guard.hpp"
+#include "proxy/flow_keeper.hpp"
 #include "proxy/haproxy.hpp"
 #include "proxy/haproxy_plan.hpp"
 #include "proxy/kernel_plan.hpp"
+#include "proxy/published/published_ports.hpp"
 #include "proxy/routes.hpp"
+#include "proxy/service_plan.hpp"
+#include "proxy/throttle.hpp"
 #include "proxy/traffic_meter.hpp"
 
 namespace cluster::proxy {
@@ -47,25 +51,28 @@ class LocalServices {
   bool apply(const wire::InstanceRows&);
   // Lets `cluster why` show what was missing since the last call.
   void store_problems();
+  // Repairs rules, removes stale flows and avoids unresponsive instances. Call it about once a
+  // second, also before the first list.
+  void maintain();
 
  private:
-  bool apply_routes(const wire::InstanceRows&);
+  bool apply_routes(const std::set<std::string>& changed);
+  void publish();
+  void tell_tasks();
+  void maintain_kernel();
+  void restore_saved_table();
   bool tell_guard();
   bool is_here(const std::string& address);
   // Returns where the kernel reaches a port of an instance; none: it cannot, or nobody knows where.
   std::optional<Target> direct_place(const wire::InstanceRow&, const wire::InstancePort&);
 
   void choose_block();
-  bool take_block(const AddressBlock&);  // Its addresses must be those of this machine.
-  void choose_way();                     // Decides whether the kernel leads connections.
+  void choose_way();  // Decides whether the kernel leads connections.
   bool has_lost_block() const;
-  std::optional<std::uint32_t> address_of(const std::string& service);
 
   // Brings these services up to date, which have their names in `routes_`, or all if it must.
   Result<void> lead(std::set<std::string> services);
-  std::vector<Listener> listeners_of(const std::string& service);
-  bool needs_haproxy(const Listener&) const;
-  bool may_listen(const Listener&);
+  std::string why_not_listen(const Listener&) const;
   Result<void> tell_haproxy(const std::vector<Listener>& changed);
   bool has_all_redirects();
   Result<void> tell_kernel(const KernelPlan::Routes& changed);
@@ -80,21 +87,24 @@ class LocalServices {
   ClientGuard guard_;
   TrafficMeter traffic_;
   RouteTable routes_;
-  std::set<std::string> refused_;  // Services to try again: a port was not free, or no address.
+  std::optional<ServicePlan> services_;
+  PublishedPorts published_;
+  FlowKeeper flows_;
+  std::optional<std::string> cluster_;  // None: no list has arrived yet.
+  bool has_remote_instances_ = false;
+  bool has_task_network_ = false;  // An agent of this machine is part of it.
 
   Haproxy haproxy_;
   HaproxyPlan plan_;
-  // The routes that HAProxy carries, by the service's name in `routes_` and the port for clients.
-  std::map<std::pair<std::string, std::uint16_t>, Listener> proxied_;
   bool is_configured_ = false;                           // `plan_` is what HAProxy does.
   std::chrono::steady_clock::time_point all_used_at_{};  // No listener was without a route.
   std::optional<AddressBook> book_;
   std::optional<AddressBlock> former_block_;  // An earlier agent here had other options.
-  bool is_full_ = false;                      // `book_` has no address for another service.
   std::optional<KernelPlan> kernel_;          // None: HAProxy carries everything.
   bool is_kernel_able_;
-  bool is_kernel_told_ = false;                  // `kernel_` is what the kernel does.
-  std::map<std::string, std::uint32_t> led_to_;  // The addresses of services in `kernel_`.
+  bool is_kernel_told_ = false;  // `kernel_` is what the kernel does.
+  bool is_table_saved_ = false;
+  Throttle saves_;
   bool has_redirects_ = false;
   std::uint32_t rules_version_ = 0;  // When `has_redirects_` was true the last time.
   std::set<std::string> open_;       // "127.64.0.1:5432": HAProxy listens there.
@@ -102,6 +112,7 @@ class LocalServices {
   std::set<std::string> problems_;   // "db haproxy is not installed"; * stands for all services.
   // False: a service is new, or the agent before this one has ended while it told the names.
   bool has_told_names_ = false;
+  std::optional<std::uint64_t> told_records_;  // The version that the record table has.
 };
 
 // Ends what `LocalServices` has started for an agent whose tasks have ended.

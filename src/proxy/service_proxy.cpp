@@ -2,13 +2,11 @@
 
 #include <unistd.h>
 
-#include <memory>
 #include <string>
 
 #include "agentlib/container/run_tool.hpp"
 #include "agentlib/container/service_names.hpp"
 #include "agentlib/files/subprocess.hpp"
-#include "agentlib/templates/template_updater.hpp"
 
 namespace cluster::proxy {
 namespace {
@@ -29,35 +27,20 @@ void warn_of_filter(const Logger& logger) {
                  "cluster0 -j ACCEPT");
 }
 
-InstanceWorker::Apply apply_here(const ServiceProxyOptions& options, const Logger& logger) {
-  // Made on the worker's thread, because it reads files.
-  return [services = std::shared_ptr<LocalServices>(),
-          templates = std::shared_ptr<agentlib::TemplateUpdater>(), here = options.here,
-          logger](const wire::InstanceRows& instances) mutable {
-    if (!services) {
-      services = std::make_shared<LocalServices>(here, logger);
-      templates = std::make_shared<agentlib::TemplateUpdater>(here.agent_directory,
-                                                              logger.with_part("agent"));
-      warn_of_filter(logger.with_part("services"));
-    }
-    // HAProxy may take a while, and the files of tasks do not need it.
-    const bool has_told_tasks = templates->apply(instances);
-    const bool is_done = services->apply(instances);
-    services->store_problems();
-    return is_done && has_told_tasks;
-  };
-}
-
 }  // namespace
 
 ServiceProxy::ServiceProxy(runtime::Host& host, const ServiceProxyOptions& options)
-    : client_(host, options.masters, std::nullopt, options.token),
+    : options_(options),
+      logger_(host.logger()),
+      client_(host, options.masters, std::nullopt, options.token),
       worker_(
           host,
           [this](wire::AdminBody request, Duration timeout) {
             return client_.ask(std::move(request), timeout);
           },
-          {.addressed = true, .changes = true}, apply_here(options, host.logger())),
+          {.addressed = true, .changes = true},
+          [this](const wire::InstanceRows& instances) { return apply(instances); },
+          [this] { services().maintain(); }),
       barrier_(
           agentlib::service_names_file(options.here.agent_directory),
           [this, logger = host.logger().with_part("services")](const std::stop_token& stop) {
@@ -65,5 +48,24 @@ ServiceProxy::ServiceProxy(runtime::Host& host, const ServiceProxyOptions& optio
             logger.warning("tasks start although the routes to services are not up to date");
           },
           host.logger().with_part("services")) {}
+
+LocalServices& ServiceProxy::services() {
+  if (!services_) services_.emplace(options_.here, logger_);
+  return *services_;
+}
+
+bool ServiceProxy::apply(const wire::InstanceRows& instances) {
+  // An instance must be reachable before its service leads there.
+  if (options_.network != nullptr) options_.network->apply(instances);
+  if (!templates_) {
+    templates_.emplace(options_.here.agent_directory, logger_.with_part("agent"));
+    warn_of_filter(logger_.with_part("services"));
+  }
+  // HAProxy may take a while, and the files of tasks do not need it.
+  const bool has_told_tasks = templates_->apply(instances);
+  const bool is_done = services().apply(instances);
+  services().store_problems();
+  return is_done && has_told_tasks;
+}
 
 }  // namespace cluster::proxy

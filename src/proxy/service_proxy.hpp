@@ -6,13 +6,16 @@
 // one for the directory goes on with them.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "admin/client.hpp"
 #include "agentlib/container/route_barrier.hpp"
+#include "agentlib/templates/template_updater.hpp"
 #include "proxy/instance_worker.hpp"
 #include "proxy/local_services.hpp"
+#include "proxy/network/task_network.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster::proxy {
@@ -21,6 +24,7 @@ struct ServiceProxyOptions {
   LocalServicesOptions here{};
   std::vector<Endpoint> masters{};
   std::string token{};
+  TaskNetwork* network = nullptr;  // Gets the same lists. Must outlive the proxy; may be null.
 };
 
 // Created on the node thread, where the host must also deliver continuations. Its end may wait for
@@ -33,6 +37,14 @@ class ServiceProxy {
   void stop_following() { worker_.stop_following(); }  // On the node thread before the end.
 
  private:
+  LocalServices& services();
+  bool apply(const wire::InstanceRows&);
+
+  const ServiceProxyOptions options_;
+  const Logger logger_;
+  // The worker's thread makes and uses these, because they read files.
+  std::optional<LocalServices> services_;
+  std::optional<agentlib::TemplateUpdater> templates_;
   admin::Client client_;
   InstanceWorker worker_;  // HAProxy and the packet filter may take a while.
   agentlib::RouteBarrier barrier_;

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/project_names.hpp"
 #include "proxy/ipv4.hpp"
 
 namespace cluster::proxy {
@@ -34,9 +35,11 @@ TrafficByName read_haproxy_counters(std::string_view table) {
   for (const std::string_view line : pieces_of(table, "\n")) {
     const std::vector<std::string_view> cells = pieces_of(line, ",");
     if (cells.size() <= failed_connections) continue;
-    const std::size_t colon = cells[section].find(':');  // "db:5432"
+    const std::size_t colon = cells[section].rfind(':');  // "db:5432" or "shop:db:5432"
     if (colon == std::string_view::npos) continue;
-    Traffic& traffic = counters[std::string(cells[section].substr(0, colon))];
+    std::string name(cells[section].substr(0, colon));
+    std::ranges::replace(name, ':', project_separator);
+    Traffic& traffic = counters[name];
     if (cells[part] == "FRONTEND") traffic.connections += count_in(cells[sessions]);
     if (cells[part] == "BACKEND") traffic.errors += count_in(cells[failed_connections]);
   }

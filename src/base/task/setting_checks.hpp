@@ -26,6 +26,9 @@ std::string problem_of_image(const std::string& place, std::string_view image);
 std::string problem_of_user(const std::string& place, std::string_view user);
 std::string problem_of_check(const std::string& place, const HealthCheck& check);
 
+// name_setting_rules.cpp
+std::string problem_of_service_names(const NetworkSettings& network);
+
 // placement_setting_rules.cpp
 std::string problem_of_placement(const std::vector<PlacementRule>& placement);
 

@@ -55,9 +55,30 @@ bool read_port(std::string_view text, PortMapping& out) {
   return fields::read_number(text, out.port);
 }
 
+bool read_published_port(std::string_view text, PublishedPort& out) {
+  // "[[ADDRESS:]PORT:]TARGET[/PROTOCOL]"
+  if (const std::size_t slash = text.find('/'); slash != text.npos) {
+    out.protocol = text.substr(slash + 1);
+    text = text.substr(0, slash);
+  }
+  std::size_t colon = text.rfind(':');
+  if (!fields::read_number(text.substr(colon + 1), out.target)) return false;
+  if (colon == text.npos) return true;
+  text = text.substr(0, colon);
+  colon = text.rfind(':');
+  if (colon != text.npos) out.address = text.substr(0, colon);
+  return text.ends_with(':') || fields::read_number(text.substr(colon + 1), out.port);
+}
+
+bool read_alias(std::string_view text, ServiceAlias& out) {
+  out.name = text;
+  return !text.empty();
+}
+
 bool read_limit(std::string_view text, ProcessLimit& out) {
   // One number for both limits.
-  if (!fields::read_size(text, out.soft)) return false;
+  out.soft = unlimited_process_limit;
+  if (text != "unlimited" && !fields::read_size(text, out.soft)) return false;
   out.hard = out.soft;
   return true;
 }
@@ -102,6 +123,9 @@ fields::ShortForms short_forms() {
   static const std::array forms{
       short_form<VolumeMount, read_volume>("\"SOURCE:TARGET\", \"NAME:TARGET:SIZE\" or a table"),
       short_form<PortMapping, read_port>("a port, \"NAME=PORT\" or a table"),
+      short_form<PublishedPort, read_published_port>(
+          "\"[[ADDRESS:]PORT:]TARGET[/udp]\" or a table"),
+      short_form<ServiceAlias, read_alias>("a host name in quotes or a table"),
       short_form<ProcessLimit, read_limit>("a number or a table"),
       short_form<Download, read_download>("a URL in quotes or a table"),
       short_form<Upload, read_upload>("\"SOURCE\", \"SOURCE:PATH\" or a table"),
