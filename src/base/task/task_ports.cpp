@@ -49,11 +49,41 @@ std::optional<Resources> with_mapped_ports(const Resources& own, const NetworkSe
   return own + ports;
 }
 
+std::vector<PublishedPort> published_ports_of(const std::string& service,
+                                              const NetworkSettings& network) {
+  std::vector<PublishedPort> ports = network.publish;
+  // Users rely on the derived ports, so this hash (FNV-1a) must never change.
+  std::uint32_t hash = 2166136261u;
+  for (const char c : service) hash = (hash ^ static_cast<unsigned char>(c)) * 16777619u;
+  for (PublishedPort& port : ports) {
+    if (port.address == "0.0.0.0") port.address.clear();
+    for (std::uint32_t number = hash + port.target; port.port == 0 && ports.size() <= 10000;
+         ++number) {
+      const auto derived = static_cast<std::uint16_t>(20000 + number % 10000);
+      if (std::ranges::count(ports, derived, &PublishedPort::port) == 0) port.port = derived;
+    }
+  }
+  return ports;
+}
+
+std::string published_port_text(const PublishedPort& port) {
+  return (port.address.empty() ? "" : port.address + ":") + std::to_string(port.port) + "/" +
+         port.protocol;
+}
+
+bool ports_overlap(const PublishedPort& one, const PublishedPort& other) {
+  const auto is_any = [](const std::string& address) {
+    return address.empty() || address == "0.0.0.0";
+  };
+  return one.port == other.port && one.protocol == other.protocol &&
+         (one.address == other.address || is_any(one.address) || is_any(other.address));
+}
+
 std::uint16_t port_of(const HealthCheck& check, const NetworkSettings& network,
                       const Resources& resources) {
   if (check.port != 0) return check.port;
   const std::size_t index = check.port_index;
-  const bool is_private = network.mode == NetworkMode::bridge || network.mode == NetworkMode::cni;
+  const bool is_private = is_private_network(network.mode);
   if (is_private && index < network.ports.size() && network.ports[index].port != 0) {
     return network.ports[index].port;
   }

@@ -12,6 +12,11 @@
 
 namespace cluster {
 
+// True if the task has a network namespace of its own that is connected to others.
+constexpr bool is_private_network(NetworkMode mode) {
+  return mode != NetworkMode::host && mode != NetworkMode::none;
+}
+
 std::uint64_t count_ports(const Resources&);
 // Returns the ports of these resources in their order, at most `count_max`.
 std::vector<std::uint64_t> first_ports(const Resources&, std::size_t count_max);
@@ -26,6 +31,16 @@ std::optional<Resources> with_mapped_ports(const Resources& own, const NetworkSe
 inline std::uint16_t service_port_of(const PortMapping& port) {
   return port.service_port != 0 ? port.service_port : port.port;
 }
+
+// In `NetworkSettings::hosts`, this stands for an address of the task's machine.
+inline constexpr const char* host_gateway = "host-gateway";
+
+// Returns the ports that the service with this key publishes, with a number for each port 0.
+std::vector<PublishedPort> published_ports_of(const std::string& service, const NetworkSettings&);
+// Returns "127.0.0.1:8088/tcp", or "53/udp" for all addresses.
+std::string published_port_text(const PublishedPort&);
+// True if a machine cannot open both.
+bool ports_overlap(const PublishedPort&, const PublishedPort&);
 
 // Returns the port that a check connects to; 0 if the task has no such port.
 std::uint16_t port_of(const HealthCheck&, const NetworkSettings&, const Resources&);
