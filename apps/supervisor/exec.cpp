@@ -182,6 +182,10 @@ std::vector<std::string> secret_variables(const LaunchOrder& order, pid_t task) 
     }
   }
   reset_signals();
+  if (request.way == exec_connect) {
+    write_all(1, why_no_connection(request.arguments.back(), request.arguments.front()));
+    ::_exit(0);
+  }
   if (request.way == exec_read_files || request.way == exec_write_files) {
     ::signal(SIGPIPE, SIG_IGN);
     ::_exit(copy_files(request));

@@ -52,8 +52,11 @@ enum class ExecKind : std::uint8_t {
   // also allows a TO that exists, and "force" ends the tasks that use it.
   copy_volume = 9,
   create_volume = 10,  // As `write_volume`, for a volume that does not exist yet.
+  // Opens a TCP connection as the task would: PORT ADDRESS. Writes why it failed, or nothing. Only
+  // for agents that list the feature "network.cluster".
+  connect = 11,
 };
-constexpr ExecKind last_value(ExecKind) { return ExecKind::create_volume; }
+constexpr ExecKind last_value(ExecKind) { return ExecKind::connect; }
 
 using WindowSize = TerminalSize;
 

@@ -84,3 +84,18 @@ bool check_http(std::uint16_t port, const std::string& path) {
   if (status >= 200 && status < 400) return true;
   return complain(port, "GET " + path + " returned status " + std::to_string(status));
 }
+
+std::string why_no_connection(const std::string& address, const std::string& port) {
+  sockaddr_in place{};
+  place.sin_family = AF_INET;
+  place.sin_port = htons(static_cast<std::uint16_t>(std::atoi(port.c_str())));
+  if (::inet_pton(AF_INET, address.c_str(), &place.sin_addr) != 1) return "it has no address";
+  const int file = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (file < 0) return std::strerror(errno);
+  const timeval timeout{.tv_sec = 3, .tv_usec = 0};
+  ::setsockopt(file, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+  const bool is_open = ::connect(file, reinterpret_cast<sockaddr*>(&place), sizeof place) == 0;
+  const int error = errno == EINPROGRESS ? ETIMEDOUT : errno;
+  ::close(file);
+  return is_open ? "" : std::strerror(error);
+}

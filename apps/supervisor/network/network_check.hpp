@@ -8,3 +8,7 @@
 bool check_tcp(std::uint16_t port);
 // Healthy: the status of GET `path` is 200 to 399.
 bool check_http(std::uint16_t port, const std::string& path);
+
+// Connects to any IPv4 address instead. Returns an empty text if that succeeds within three
+// seconds.
+std::string why_no_connection(const std::string& address, const std::string& port);

@@ -68,8 +68,9 @@ inline constexpr const char* exec_finish_copies = "finish-copies";
 // Not for the supervisor's `exec`: connects to the input of the task's own command.
 inline constexpr const char* exec_input = "input";
 // The checks only enter the task's network. They succeed with exit code 0, and otherwise print why.
-inline constexpr const char* exec_tcp = "tcp";      // PORT
-inline constexpr const char* exec_http = "http";    // PORT PATH
-inline constexpr const char* exec_https = "https";  // PORT PATH
+inline constexpr const char* exec_connect = "connect";  // PORT ADDRESS, as a client in the task
+inline constexpr const char* exec_tcp = "tcp";          // PORT
+inline constexpr const char* exec_http = "http";        // PORT PATH
+inline constexpr const char* exec_https = "https";      // PORT PATH
 
 }  // namespace cluster::agentlib

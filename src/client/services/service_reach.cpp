@@ -2,13 +2,19 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <set>
 #include <utility>
 
+#include "base/random.hpp"
 #include "base/task/task_needs.hpp"
 #include "client/jobs/job_finder.hpp"
+#include "client/projects/projects.hpp"
+#include "client/services/ingress_routes.hpp"
 #include "client/tasks/task_finder.hpp"
+#include "cluster/project_names.hpp"
 #include "operator/queries/reach.hpp"
+#include "wire/exec_messages.hpp"
 #include "wire/monitor_messages.hpp"
 #include "wire/resource_messages.hpp"
 
@@ -23,6 +29,7 @@ struct ServiceClient {
   std::string name{};  // As `allow_from` knows them.
   TaskSettings settings{};
   std::set<AgentId> agents{};  // Where they run.
+  std::vector<wire::TaskRow> tasks{};
 };
 
 std::string client_name_of(const JobSpec& job) {
@@ -40,7 +47,9 @@ Op<ServiceClient> find_service_client(Call call, std::string name) {
     found.name = client_name_of(job);
     found.settings = job.stages.front().settings;
     for (const wire::TaskRow& row : tasks->rows) {
-      if (row.job && row.job->job == job.id && !row.agent.empty()) found.agents.insert(row.agent);
+      if (!row.job || row.job->job != job.id || row.agent.empty()) continue;
+      found.agents.insert(row.agent);
+      found.tasks.push_back(row);
     }
     co_return found;
   }
@@ -55,6 +64,7 @@ Op<ServiceClient> find_service_client(Call call, std::string name) {
   found.name = client_name_of(answer->job.spec);
   found.settings = answer->job.spec.stages[task->job->stage].settings;
   found.agents.insert(task->agent);
+  found.tasks.push_back(*task);
   co_return found;
 }
 
@@ -71,7 +81,6 @@ Op<operators::ReachFacts> find_reach(Call call, std::string name) {
         record.current != 0 || !record.deployment ? record.current : record.deployment->to;
     const ServiceVersion* version = find_version(record, serving);
     if (version != nullptr) job = version->job;
-    if (const ExposeSettings* expose = exposure_of(record)) facts.expose = *expose;
   }
   const auto whole = co_await find_whole_job(call, job);
   if (!whole) co_return whole.error();
@@ -85,6 +94,13 @@ Op<operators::ReachFacts> find_reach(Call call, std::string name) {
   auto instances = co_await call.ask<wire::InstanceRows>(instances_request);
   if (!instances) co_return std::move(instances).error();
   facts.instances = std::move(instances->rows);
+  auto routes = co_await list_ingress_routes(call, name);
+  if (!routes) co_return std::move(routes).error();
+  facts.routes = *std::move(routes);
+  if (facts.network.mode != NetworkMode::cluster) co_return facts;
+  const std::string own(project_of_name(name).empty() ? default_project : project_of_name(name));
+  const auto project = co_await get_project(call, own);
+  if (project) facts.allowed_projects = project->allow_from;
   co_return facts;
 }
 
@@ -114,21 +130,76 @@ Op<operators::ReachFacts> with_agents_names(Call call, std::set<AgentId> where,
                             .hostname = agent.record.hostname,
                             .rows = std::move(answer->rows),
                             .is_root = unmet_need({"user"}, agent.features).empty(),
-                            .why_no_allow_from = unmet_need({"allow_from"}, agent.features)});
+                            .why_no_allow_from = unmet_need({"allow_from"}, agent.features),
+                            .can_connect = std::ranges::count(agent.features, "network.cluster",
+                                                              &AgentFeature::name) > 0});
   }
   co_return facts;
+}
+
+struct TestConnection {
+  wire::TaskRow task{};
+  std::string address{};
+  std::string port{};
+};
+
+// Prefers a task on a machine without an instance, since more can go wrong there.
+std::optional<TestConnection> choose_connection(const ServiceClient& client,
+                                                const operators::ReachFacts& facts) {
+  const std::uint16_t port = operators::first_tcp_port(facts.network);
+  std::optional<TestConnection> chosen;
+  for (const wire::TaskRow& task : client.tasks) {
+    const auto agent =
+        std::ranges::find(facts.agents, task.agent.value(), &operators::NamesOfAgent::agent);
+    if (port == 0 || agent == facts.agents.end() || !agent->can_connect) continue;
+    const auto name = std::ranges::find(agent->rows, facts.service, &wire::NameRow::service);
+    if (name == agent->rows.end() || task.status.state != TaskState::running) continue;
+    chosen = TestConnection{.task = task, .address = name->address, .port = std::to_string(port)};
+    if (std::ranges::count(facts.instances, agent->agent, &wire::InstanceRow::agent) == 0) break;
+  }
+  return chosen;
+}
+
+// Returns why the connection has failed, or an empty text. Fails if it could not be tried.
+Op<std::string> try_connection(Call call, TestConnection test) {
+  const admin::AgentTarget agent{test.task.agent, test.task.agent_endpoint};
+  const wire::StartExec start{.session = system_random(),
+                              .framework = test.task.key.framework,
+                              .task = test.task.key.task,
+                              .kind = wire::ExecKind::connect,
+                              .arguments = {test.port, test.address}};
+  auto started = co_await call.ask_agent<wire::Done>(agent, start, names_patience);
+  if (!started) co_return std::move(started).error();
+  std::string failure;
+  for (int reads = 0; reads < 5; ++reads) {
+    const wire::ReadExec read{
+        .session = start.session, .output = failure.size(), .wait = names_patience};
+    auto part = co_await call.ask_agent<wire::ExecOutput>(agent, read, 2 * names_patience);
+    if (!part) co_return std::move(part).error();
+    failure += std::string_view(part->output.view());
+    if (!part->ended) continue;
+    const wire::ControlExec close{.session = start.session, .close = true};
+    [[maybe_unused]] const auto closed =
+        co_await call.ask_agent<wire::Done>(agent, close, names_patience);
+    if (part->exit != TaskExit()) co_return Error{Errc::failed, part->problem};
+    co_return failure;
+  }
+  co_return Error{Errc::timed_out, "the agent has not finished it"};
 }
 
 Explanation judge_reach(const std::string& from, const ServiceClient& tasks,
                         const operators::ReachFacts& facts) {
   const std::string& service = facts.service;
-  if (const std::string why = operators::why_not_allowed(tasks.name, facts); !why.empty()) {
+  std::string why = operators::why_not_allowed(tasks.name, facts);
+  if (why.empty()) why = operators::why_isolated(tasks.settings, facts);
+  if (!why.empty()) {
     return Explanation{.summary = service + " refuses " + from + ": " + why,
                        .reasons = operators::describe_reach(facts),
                        .changes = {}};
   }
-  std::string why = operators::why_without_name(tasks.settings, facts);
-  const bool has_ready = std::ranges::any_of(facts.instances, &wire::InstanceRow::is_ready);
+  why = operators::why_without_name(tasks.settings, facts);
+  const bool has_ready = std::ranges::any_of(facts.instances, &wire::InstanceRow::is_ready) ||
+                         (facts.network.route_unready && !facts.instances.empty());
   if (why.empty() && !has_ready) why = "no instance is ready";
   return Explanation{
       .summary = from + (why.empty() ? " reaches " + service
@@ -149,7 +220,31 @@ Op<Explanation> explain_reach(Call call, std::string from, std::string service) 
     facts = co_await with_agents_names(call, tasks->agents, *std::move(facts));
   if (auto ended = call.ended()) co_return *ended;
   if (from.empty()) co_return Explanation{.reasons = operators::describe_reach(*facts)};
-  co_return judge_reach(from, *tasks, *facts);
+  Explanation verdict = judge_reach(from, *tasks, *facts);
+  if (!verdict.summary.starts_with(from + " reaches ")) co_return verdict;
+  const auto test = choose_connection(*tasks, *facts);
+  Result<std::string> failure = Error{Errc::unsupported,
+                                      "that needs a running client on an up-to-date agent, and a "
+                                      "TCP port in the service's job file"};
+  if (test) failure = co_await try_connection(call, *test);
+  if (!failure) {
+    verdict.reasons.push_back("no connection was tried: " + failure.error().context);
+    co_return verdict;
+  }
+  const std::string attempt = "a connection from " + test->task.key.task.value() + " on " +
+                              test->task.hostname + " to port " + test->port;
+  if (failure->empty()) {
+    verdict.reasons.push_back(attempt + " succeeded");
+    co_return verdict;
+  }
+  verdict.summary =
+      from + " does not reach " + facts->service + ": " + attempt + " failed: " + *failure;
+  if (!facts->allow_from.empty() && facts->network.mode != NetworkMode::cluster) {
+    verdict.reasons.push_back(
+        "allow_from refuses other machines if the network between them changes DSCP; the network "
+        "mode \"cluster\" does not depend on DSCP");
+  }
+  co_return verdict;
 }
 
 }  // namespace cluster::calls
