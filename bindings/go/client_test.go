@@ -88,6 +88,9 @@ func TestClientCallsAndStreamsEndWithTheirContextOrClient(t *testing.T) {
 	check(t, err)
 	_, err = client.WithToken("").Jobs(ctx)
 	expectErrors(t, err, ErrPermission)
+	if jobs, err := client.WithProject("shop").Jobs(ctx); err != nil || len(jobs) != 0 {
+		t.Fatalf("another project has the jobs %v: %v", jobs, err)
+	}
 
 	soon, stop := context.WithTimeout(ctx, 50*time.Millisecond)
 	defer stop()

@@ -1,10 +1,10 @@
-"""Projects keep equal names apart. The tasks here use the machine's network, so they need no root."""
+"""Projects keep equal names apart. The tasks here use the machine's network."""
 import json
 import os
-import unittest
 import urllib.request
 
 from harness import ClusterTest, until
+from namespaces import command, run_in_namespaces
 from test_web import address_of
 
 SMALL = 'cpus = 0.01\nmem = 16\nnetwork.mode = "host"\n'
@@ -21,6 +21,11 @@ shell = 'echo "$CLUSTER_PROJECT $CLUSTER_SERVICE $PW" >> data/starts; cat data/s
 
 class ProjectsTest(ClusterTest):
     up = ("--masters", "1", "--agents", "2")
+
+    @classmethod
+    def setUpClass(cls):
+        command("ip", "link", "set", "lo", "up")
+        super().setUpClass()
 
     def ok(self, *arguments, **options):
         return self.cluster(*arguments, check=True, **options).stdout
@@ -95,7 +100,7 @@ class ProjectsTest(ClusterTest):
         self.expect_starts("wiki~db", line)
         backup = self.cluster.base + "/wiki.tar"
         self.ok("volumes", "backup", "--project", "wiki", "--snapshot", "db", backup)
-        self.ok("volumes", "snapshot", "--project", "wiki", "--name", "monday", "db")
+        self.ok("volumes", "snapshot", "--project", "wiki", "db", "monday")
         self.ok("volumes", "move", "--project", "wiki", "--wait", "db.0")
         self.expect_starts("wiki~db", line * 2)
 
@@ -168,4 +173,4 @@ class ProjectsTest(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    run_in_namespaces("--net")

@@ -146,6 +146,15 @@ class ExternalVolumesTest(AgentsTest):
     def repair_call(self, method: str) -> None:
         os.remove(f"{self.storage}/fail-{method}")
 
+    def test_each_project_has_its_own_volume(self) -> None:
+        self.start_machine("a")
+        for project in "shop", "blog":
+            self.cluster("projects", "create", project, check=True)
+            self.deploy(service_text(volume_text(), more='network.mode = "host"'), "--wait", "--project", project)
+        self.assertRegex(self.stored()["vol-2"]["name"], r"^lc-blog-db-0-data-[0-9a-f]{24}$")
+        self.cluster("projects", "remove", "--volumes", "shop", check=True)
+        self.assertEqual(list(self.stored()), ["vol-2"])
+
     def test_the_life_of_the_manuals_volume(self) -> None:
         self.start_agent("without")
         agent = self.start_machine("a")

@@ -78,6 +78,7 @@ def test_waits_end_with_timeouts_cancellation_and_close(with_agent):
                 await asyncio.wait_for(client.wait(job), 0.05)
             with pytest.raises(cluster.PermissionDenied):
                 await client.with_token("").jobs()
+            assert await client.with_project("default").jobs() and not await client.with_project("shop").jobs()
             # A cancelled read leaves its value to the next one.
             events = client.events()
             first = asyncio.ensure_future(anext(events))

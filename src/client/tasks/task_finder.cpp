@@ -29,7 +29,7 @@ Error unknown_task(const std::vector<wire::TaskRow>& rows, const std::string& na
   std::string meant = nearest(name, known);
   for (const wire::TaskRow& row : rows) {
     std::string elsewhere = qualified_name(project_of_name(row.key.task.value()), name);
-    if (is_task_of(row, elsewhere)) meant = std::move(elsewhere);
+    if (!is_terminal(row.status.state) && is_task_of(row, elsewhere)) meant = std::move(elsewhere);
   }
   return {Errc::not_found, fmt::format("{} '{}'; {}", unknown_task_text, name,
                                        meant.empty() ? "`cluster tasks` lists them"
