@@ -84,6 +84,7 @@ cluster_header_dependency(tomlpp toml++/toml.h DEBIAN libtomlplusplus-dev FEDORA
 cluster_plain_dependency(lmdb lmdb.h DEBIAN liblmdb-dev FEDORA lmdb-devel)
 cluster_plain_dependency(zstd zstd.h DEBIAN libzstd-dev FEDORA libzstd-devel)
 cluster_plain_dependency(cctz cctz/time_zone.h DEBIAN libcctz-dev FEDORA cctz-devel)
+cluster_plain_dependency(re2 re2/re2.h DEBIAN libre2-dev FEDORA re2-devel)
 cluster_plain_dependency(yaml yaml.h DEBIAN libyaml-dev FEDORA libyaml-devel)
 
 find_package(OpenSSL QUIET)

@@ -67,7 +67,7 @@ programs find the package cluster by CMake and link its static libraries;
 C programs find the shared library by pkg-config."
   DEPENDS "libcluster1 (= ${debian_version})"
           libcapnp-dev capnproto liblmdb-dev libssl-dev libzstd-dev libcctz-dev libyaml-dev zlib1g-dev
-          ${llhttp_package}
+          libre2-dev ${llhttp_package}
   SUGGESTS libcluster-tools)
 
 debian_package(tools libcluster-tools admin "run work on many machines as on one

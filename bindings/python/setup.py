@@ -45,7 +45,8 @@ def built() -> dict[str, pathlib.Path]:
     # it up to date.
     linked = subprocess.run(["ldd", library], capture_output=True, text=True, check=True).stdout
     return {"libcluster.so.1": library, "cluster-supervisor": folder / "apps/cluster/cluster-supervisor"} | {
-        name: pathlib.Path(path) for name, path in re.findall(r"(lib(?:capnp|kj|lmdb|zstd|cctz|llhttp)\S*) => (\S+)", linked)}
+        name: pathlib.Path(path)
+        for name, path in re.findall(r"(lib(?:capnp|kj|lmdb|zstd|cctz|llhttp|re2|absl_)\S*) => (\S+)", linked)}
 
 
 def run(*command: str) -> None:

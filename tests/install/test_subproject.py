@@ -15,7 +15,7 @@ from hidden import run, run_hidden, scratch
 SOURCE, CXX = sys.argv[2:4]
 # CMake does not search for what has a value already.
 NOT_FOR_THE_LOG = [*(f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("Protobuf", "CLI11", "fmt")),
-                   *(f"-DCLUSTER_{name}_INCLUDE=OFF" for name in ("CURL", "JSON", "TOMLPP", "CCTZ", "YAML", "LLHTTP"))]
+                   *(f"-DCLUSTER_{name}_INCLUDE=OFF" for name in ("CURL", "JSON", "TOMLPP", "CCTZ", "RE2", "YAML", "LLHTTP"))]
 NOTHING = [*NOT_FOR_THE_LOG, "-DCMAKE_DISABLE_FIND_PACKAGE_OpenSSL=ON", "-DCLUSTER_CAPNP=OFF",
            *(f"-DCLUSTER_{name}_INCLUDE=OFF" for name in ("ASIO", "LMDB", "ZSTD"))]
 ADD = f'add_subdirectory("{SOURCE}" cluster)'
@@ -57,7 +57,7 @@ class Subproject(unittest.TestCase):
         self.assertEqual({"replog", "net", "runtime", "wire_core", "schema", "base_core", "base_compression"},
                          self.libraries())
         self.assertNotRegex(self.own_command(), rf" -[WDf]|{re.escape(SOURCE)}/src|generated")
-        self.assertNotRegex(run("ninja", "-C", self.build, "-t", "deps"), "/(nlohmann|curl|cctz|fmt)/")
+        self.assertNotRegex(run("ninja", "-C", self.build, "-t", "deps"), "/(nlohmann|curl|cctz|fmt|re2)/")
 
     def test_a_missing_library_is_named_when_it_is_needed(self):
         self.configure(ADD, "append", "replog", ["-DCMAKE_DISABLE_FIND_PACKAGE_CapnProto=ON"])

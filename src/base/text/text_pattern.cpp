@@ -1,76 +1,161 @@
 #include "base/text/text_pattern.hpp"
 
-#include <regex.h>
+#include <re2/re2.h>
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
+#include <string_view>
 #include <utility>
-#include <vector>
 
 namespace cluster {
 namespace {
 
 constexpr std::size_t expression_length_max = 1000;
-// The compiler copies what is repeated a number of times, so "((a{99}){99}){99}" has a million
-// parts.
+// Repetitions are written out, because RE2 counts only to 1000.
 constexpr std::size_t expression_parts_max = 10'000;
+constexpr std::size_t translation_size_max = 1 << 20;
 
-// Returns the end of a list of characters such as "[^]a-z]", which begins at `at`.
-std::size_t end_of_list(const std::string& text, std::size_t at) {
-  std::size_t from = at + 1;
-  if (from < text.size() && text[from] == '^') ++from;
-  return std::min(text.find(']', from + 1), text.size() - 1);
-}
+// Translates POSIX' extended syntax, as glibc reads it, into that of RE2. They differ in escapes,
+// in backslashes within lists, and in repetitions such as "a{,3}" and "a+?".
+class PosixTranslator {
+ public:
+  explicit PosixTranslator(std::string_view expression) : rest_(expression) {}
 
-// Returns the number of parts once all repetitions are written out, or a number above the limit.
-std::size_t parts_of(const std::string& text) {
-  std::vector<std::size_t> groups{0};  // The parts of each open group so far.
-  std::size_t last = 0;                // Those of the last part, which a repetition concerns.
-  for (std::size_t i = 0; i < text.size() && groups.back() <= expression_parts_max; ++i) {
-    if (text[i] == '(') {
-      groups.push_back(0);
-    } else if (text[i] == ')' && groups.size() > 1) {
-      last = groups.back() + 1;
-      groups.pop_back();
-      groups.back() += last;
-    } else if (text[i] == '{') {
-      std::size_t number = 0;
-      std::size_t most = 1;
-      for (++i; i < text.size() && text[i] != '}'; ++i) {
-        const bool is_digit = text[i] >= '0' && text[i] <= '9';
-        number = is_digit ? std::min(number * 10 + static_cast<std::size_t>(text[i] - '0'),
-                                     expression_parts_max + 1)
-                          : 0;
-        most = std::max(most, number);
-      }
-      groups.back() += last * (most - 1);
-      last *= most;
-    } else {
-      if (text[i] == '\\') {
-        ++i;
-      } else if (text[i] == '[') {
-        i = end_of_list(text, i);
-      }
-      last = 1;
-      ++groups.back();
+  std::string translate() { return sequence(false).text; }
+  const std::string& problem() const { return problem_; }
+
+ private:
+  struct Piece {
+    std::string text{};
+    std::size_t parts = 1;
+    bool is_repeatable = true;
+  };
+
+  Piece sequence(bool is_group) {
+    Piece all{.text = "(?:", .parts = 0};
+    while (!rest_.empty() && !(is_group && rest_.front() == ')')) {
+      Piece piece = atom();
+      while (piece.is_repeatable && rest_.find_first_of("*+?{") == 0) repeat(piece);
+      all.text += piece.text;
+      all.parts += piece.parts;
+      check_size(all, 1);
+    }
+    if (is_group && !skip(")")) fail("a ( has no )");
+    all.text += ')';
+    return all;
+  }
+
+  Piece atom() {
+    if (rest_.find_first_of("*+?{") == 0) fail("a repetition follows nothing");
+    const char c = take();
+    if (c == '(') return sequence(true);
+    if (c == '[') return {.text = list()};
+    if (c == '.') return {.text = "."};
+    if (c == '^' || c == '$' || c == '|')
+      return {.text = std::string(1, c), .is_repeatable = false};
+    if (c != '\\') return {.text = literal(c)};
+    switch (const char escaped = take()) {
+      case 'w': return {.text = "\\w"};
+      case 'W': return {.text = "\\W"};
+      case 's': return {.text = "[[:space:]]"};
+      case 'S': return {.text = "[^[:space:]]"};
+      case '<':
+      case '>':
+      case 'b': return {.text = "\\b", .is_repeatable = false};
+      case 'B': return {.text = "\\B", .is_repeatable = false};
+      case '`': return {.text = "^", .is_repeatable = false};
+      case '\'': return {.text = "$", .is_repeatable = false};
+      default: return {.text = literal(escaped)};
     }
   }
-  return groups.back();
-}
+
+  std::string list() {
+    std::string text = skip("^") ? "[^" : "[";
+    do {
+      if (skip("[:")) {
+        text += "[:" + take_until(":]") + ":]";
+        continue;
+      }
+      text += list_character();
+      if (!rest_.starts_with("-]") && skip("-")) text += "-" + list_character();
+    } while (!rest_.empty() && rest_.front() != ']');
+    if (!skip("]")) fail("a [ has no ]");
+    return text + "]";
+  }
+
+  std::string list_character() {
+    const std::string name = skip("[.")   ? take_until(".]")
+                             : skip("[=") ? take_until("=]")
+                                          : std::string(1, take());
+    if (name.size() != 1) fail("a collating element is not one character");
+    return literal(name[0]);
+  }
+
+  void repeat(Piece& piece) {
+    if (!skip("{")) {
+      piece.text = "(?:" + piece.text + take() + ")";
+      return;
+    }
+    if (rest_.starts_with('}')) return fail("a repetition has no count");
+    const std::size_t least = count().value_or(0);
+    const std::optional<std::size_t> most = skip(",") ? count() : least;
+    const std::size_t copies = most.value_or(least);
+    if (!skip("}") || copies < least) return fail("a repetition is not of the form {2,5}");
+    if (!check_size(piece, copies)) return;
+    std::string text = "(?:";
+    for (std::size_t i = 0; i < copies; ++i) text += piece.text + (i < least ? "" : "?");
+    piece = {.text = text + (most ? ")" : piece.text + "*)"), .parts = piece.parts * copies};
+    check_size(piece, 1);
+  }
+
+  std::optional<std::size_t> count() {
+    std::optional<std::size_t> value;
+    while (rest_.find_first_of("0123456789") == 0) {
+      value = std::min(value.value_or(0) * 10 + static_cast<std::size_t>(take() - '0'),
+                       expression_parts_max + 1);
+    }
+    return value;
+  }
+
+  bool check_size(const Piece& piece, std::size_t copies) {
+    if (piece.parts * copies > expression_parts_max ||
+        piece.text.size() * copies > translation_size_max)
+      fail("it repeats too much");
+    return problem_.empty();
+  }
+
+  static std::string literal(char c) {
+    constexpr const char* digits = "0123456789abcdef";
+    const auto byte = static_cast<unsigned char>(c);
+    return {'\\', 'x', digits[byte / 16], digits[byte % 16]};
+  }
+
+  char take() { return rest_.empty() ? '\0' : std::exchange(rest_, rest_.substr(1)).front(); }
+  std::string take_until(std::string_view end) {
+    std::string text;
+    while (!rest_.empty() && !skip(end)) text += take();
+    return text;
+  }
+  bool skip(std::string_view text) {
+    if (!rest_.starts_with(text)) return false;
+    rest_.remove_prefix(text.size());
+    return true;
+  }
+  void fail(const char* problem) {
+    if (problem_.empty()) problem_ = problem;
+    rest_ = {};
+  }
+
+  std::string_view rest_;
+  std::string problem_;
+};
 
 }  // namespace
 
 struct TextPattern::Compiled {
-  explicit Compiled(const std::string& text)
-      : error(::regcomp(&expression, text.c_str(), REG_EXTENDED | REG_NOSUB)) {}
-  ~Compiled() {
-    if (error == 0) ::regfree(&expression);
-  }
-  Compiled(const Compiled&) = delete;
-  Compiled& operator=(const Compiled&) = delete;
-
-  regex_t expression{};
-  const int error;
+  Compiled(const std::string& text, const RE2::Options& options) : expression(text, options) {}
+  RE2 expression;
 };
 
 TextPattern::TextPattern(const std::string& expression) {
@@ -94,22 +179,21 @@ TextPattern::TextPattern(const std::string& expression) {
     }
   }
   whole += ")$";
-  if (parts_of(whole) > expression_parts_max) {
-    problem_ = "it repeats too much";
-    return;
-  }
-  auto compiled = std::make_shared<const Compiled>(whole);
-  if (compiled->error != 0) {
-    char text[100];
-    ::regerror(compiled->error, &compiled->expression, text, sizeof text);
-    problem_ = text;
-    return;
-  }
-  compiled_ = std::move(compiled);
+  PosixTranslator translator(whole);
+  const std::string translated = translator.translate();
+  problem_ = translator.problem();
+  if (!problem_.empty()) return;
+  RE2::Options options;
+  options.set_encoding(RE2::Options::EncodingLatin1);
+  options.set_dot_nl(true);
+  options.set_log_errors(false);
+  compiled_ = std::make_shared<const Compiled>(translated, options);
+  problem_ = compiled_->expression.error();
 }
 
 bool TextPattern::matches(const std::string& text) const {
-  return compiled_ && ::regexec(&compiled_->expression, text.c_str(), 0, nullptr, 0) == 0;
+  return problem_.empty() &&
+         compiled_->expression.Match(text, 0, text.size(), RE2::UNANCHORED, nullptr, 0);
 }
 
 }  // namespace cluster

@@ -6,9 +6,8 @@
 
 namespace cluster {
 
-// An expression in POSIX' extended syntax, in which \d stands for a digit too. Nobody can make it
-// take very long or use much memory, because references to earlier groups and huge repetitions are
-// invalid.
+// An expression in POSIX' extended syntax, in which \d stands for a digit too. RE2 matches it in
+// linear time. References to earlier groups and huge repetitions are invalid.
 class TextPattern {
  public:
   explicit TextPattern(const std::string& expression);
