@@ -72,6 +72,7 @@ struct TaskInfo {                 # v1 TaskInfo
   job @6 :JobRef;                 # ours; absent for tasks of other frameworks
   settings @7 :Text;              # ours; see StageInfo
   data @8 :Data;                  # data = 6
+  jobRole @9 :Text;               # ours
 }
 
 struct StageInfo {                # ours
@@ -122,6 +123,11 @@ struct TaskExit {                 # ours
   signal @1 :Int32;
 }
 
+struct TaskTotals {               # ours
+  memoryPeakBytes @0 :UInt64;
+  cpuTime @1 :Int64;
+}
+
 struct TaskStatus {               # v1 TaskStatus
   taskId @0 :Text;                # task_id = 1
   state @1 :TaskState = staging;  # state = 2
@@ -134,6 +140,7 @@ struct TaskStatus {               # v1 TaskStatus
   healthy @8 :UInt8;              # healthy = 8, there a bool: 0 not known, 1 no, 2 yes
   ready @9 :UInt8;                # ours; like `healthy`
   data @10 :Data;                 # data = 3
+  totals @11 :TaskTotals;         # ours
 }
 
 struct AgentProblem {             # ours

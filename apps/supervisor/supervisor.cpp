@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "task_process.hpp"
+#include "task_totals.hpp"
 
 using namespace cluster::agentlib;
 
@@ -164,7 +165,10 @@ int Supervisor::supervise() {
   guard_.leave();
   for (Member& member : members_) member.finish();
   shared_.disconnect();
-  if (result_->kind != ExitRecord::Kind::launch_failed) result_->memory = out_of_memory();
+  if (result_->kind != ExitRecord::Kind::launch_failed) {
+    result_->memory = out_of_memory();
+    add_task_totals(order_, *result_);
+  }
   for (const std::string& cgroup : order_.cgroups) ::rmdir(cgroup.c_str());
   for (const std::string& cgroup : order_.agent_cgroups) remove_empty_group(cgroup);
   record(*result_);

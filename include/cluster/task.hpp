@@ -70,6 +70,9 @@ struct TaskSpec {
   // For the executor that runs the task (TaskSettings::executor), or for the program that submitted
   // it. The cluster only stores it.
   Bytes data{};
+  // The job scheduler sets this to the role that owns the task's job, or to "*". It decides who may
+  // see the task's stored usage and output.
+  std::string job_role{};
 
   friend bool operator==(const TaskSpec&, const TaskSpec&) = default;
 };
@@ -80,6 +83,15 @@ struct TaskExit {
   std::int32_t signal = 0;  // The signal that ended the task; 0: it exited.
 
   friend bool operator==(const TaskExit&, const TaskExit&) = default;
+};
+
+// The resources that a task has used in its whole run, including restarts in place.
+struct TaskTotals {
+  // Cached files are not counted. Without cgroups, it is the peak of the largest process.
+  std::uint64_t memory_peak_bytes = 0;
+  Duration cpu_time{};
+
+  friend bool operator==(const TaskTotals&, const TaskTotals&) = default;
 };
 
 // One status update of a task, as reported by its agent and delivered to its framework.
@@ -95,9 +107,10 @@ struct TaskStatus {
   WallTime at{};
   // The results of the task's health checks. None: it has no such checks or no result yet, or it
   // has ended.
-  std::optional<bool> healthy{};  // The liveness checks succeed.
-  std::optional<bool> ready{};    // The readiness checks succeed.
-  Bytes data{};                   // From the executor that runs the task, for its framework.
+  std::optional<bool> healthy{};       // The liveness checks succeed.
+  std::optional<bool> ready{};         // The readiness checks succeed.
+  Bytes data{};                        // From the executor that runs the task, for its framework.
+  std::optional<TaskTotals> totals{};  // None: no process has ended, or it was not measured.
 
   friend bool operator==(const TaskStatus&, const TaskStatus&) = default;
 };

@@ -36,7 +36,7 @@ bool is_of_agent(std::string_view reason) {
 
 bool is_safe(const TaskKey& key) {
   return (is_hosts(key) || rules::is_framework_id(key.framework.value())) &&
-         rules::is_id(key.task.value());
+         rules::is_scoped_id(key.task.value());
 }
 
 Tasks::Tasks(AgentId agent, std::vector<AgentFeature> features, std::vector<TaskRow> recovered,
@@ -300,6 +300,12 @@ void Tasks::on_started(const Timestamp& at, const TaskKey& key, Effects& effects
   advance(at, task, TaskState::running, effects, told);
 }
 
+void Tasks::on_extra_ports(const TaskKey& key, const std::string& ports) {
+  const auto known = tasks_.find(key);
+  if (known == tasks_.end() || is_terminal(known->second.row.status.state)) return;
+  known->second.row.status.data = Bytes(ByteView(ports));
+}
+
 void Tasks::on_progress(const Timestamp& at, const TaskKey& key, const std::string& message,
                         Effects& effects, Told& told) {
   const auto known = tasks_.find(key);
@@ -316,6 +322,11 @@ void Tasks::on_ended(const Timestamp& at, const TaskKey& key, const TaskEnd& end
   TaskStatus& status = task.row.status;
   if (is_terminal(status.state) || task.row.is_restarting) return;
   unwatch(task, effects);
+  if (end.totals) {
+    const TaskTotals before = status.totals.value_or(TaskTotals());
+    status.totals = TaskTotals{std::max(before.memory_peak_bytes, end.totals->memory_peak_bytes),
+                               before.cpu_time + end.totals->cpu_time};
+  }
   const bool is_unhealthy = status.reason == reason_unhealthy;
   const bool may_restart = !task.row.kill_requested && (is_unhealthy || !is_ended_early(status));
   const bool has_new_files = may_restart && !is_unhealthy && end.reason == reason_new_files;
@@ -333,8 +344,10 @@ void Tasks::on_ended(const Timestamp& at, const TaskKey& key, const TaskEnd& end
     status.reason = end.reason;
     status.message = describe(end);
   }
-  if (state == TaskState::finished && !end.data.empty()) status.data = Bytes(ByteView(end.data));
-  finish(at, task, state, effects, told);
+  status.data = state == TaskState::finished ? Bytes(ByteView(end.data)) : Bytes();
+  Timestamp ended = at;
+  if (end.at != WallTime{}) ended.wall = std::min(std::max(end.at, status.at), at.wall);
+  finish(ended, task, state, effects, told);
 }
 
 void Tasks::finish(const Timestamp& at, Task& task, TaskState state, Effects& effects, Told& told) {

@@ -204,6 +204,11 @@ void write(spec::TaskStatus::Builder out, const TaskStatus& value) {
   out.setTimestamp(to_wire(value.at));
   out.setHealthy(number_of_answer(value.healthy));
   out.setReady(number_of_answer(value.ready));
+  if (value.totals) {
+    auto totals = out.initTotals();
+    totals.setMemoryPeakBytes(value.totals->memory_peak_bytes);
+    totals.setCpuTime(to_wire(value.totals->cpu_time));
+  }
   if (!value.data.empty()) out.setData(to_data(value.data.view()));
 }
 
@@ -220,6 +225,10 @@ TaskStatus read(Decoding& decoding, spec::TaskStatus::Reader in, const TaskId& t
                     .healthy = read_answer(in.getHealthy()),
                     .ready = read_answer(in.getReady())};
   if (in.hasExit()) status.exit = read(decoding, in.getExit());
+  if (in.hasTotals()) {
+    status.totals = TaskTotals{in.getTotals().getMemoryPeakBytes(),
+                               read_duration(decoding, in.getTotals().getCpuTime(), "CPU time")};
+  }
   if (in.hasData()) status.data = from_data(in.getData());
   return status;
 }

@@ -84,7 +84,9 @@ void print_spans(const TaskDescription& answer) {
 int cmd_task(const TaskOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto answer = (*client)->task(options.task).get();
+  const auto name = (*client)->name_to_read(options.task);
+  if (!name) return fail(name.error());
+  const auto answer = (*client)->task(*name).get();
   if (!answer) return fail(answer.error());
   if (options.json) {
     std::printf("%s\n", to_json(*answer).c_str());
@@ -108,6 +110,12 @@ int cmd_task(const TaskOptions& options) {
                                      to_string(row.agent_endpoint.value_or(Endpoint()))));
   }
   print_field("resources", row.resources.to_string());
+  if (row.totals) {
+    print_field("used",
+                fmt::format("peak memory {}, CPU time {}",
+                            bytes_text(static_cast<double>(row.totals->memory_peak_bytes)),
+                            took_text(std::chrono::ceil<Milliseconds>(row.totals->cpu_time))));
+  }
   print_spec(*answer);
 
   if (!answer->history.empty()) {

@@ -30,6 +30,7 @@ void put_others(std::string& out, const LaunchOrder& order) {
     put_field(out, "secret", secret.name);
     put_field(out, "secret.variable", secret.variable);
     put_field(out, "secret.file", secret.file);
+    if (!secret.mode.empty()) put_field(out, "secret.mode", secret.mode);
   }
   for (const OrderedContainer& one : order.containers) {
     put_field(out, "ordered", one.name);
@@ -73,6 +74,7 @@ bool take_other(LaunchOrder& order, std::string_view name, std::string_view valu
     return false;
   }
   if (name == "secret.variable") order.secrets.back().variable = value;
+  if (name == "secret.mode") order.secrets.back().mode = value;
   if (name == "secret.file") order.secrets.back().file = value;
   if (name == "ordered.init") order.containers.back().is_init = true;
   if (name == "ordered.essential") order.containers.back().is_essential = true;
@@ -160,6 +162,10 @@ std::string encode(const ExitRecord& record) {
   if (!record.agent_problem.empty()) put_field(out, "agent_problem", record.agent_problem);
   if (!record.reason.empty()) put_field(out, "reason", record.reason);
   if (record.was_stopped) put_field(out, "stopped", "1");
+  if (record.memory_peak_bytes != 0)
+    put_field(out, "memory_peak", std::to_string(record.memory_peak_bytes));
+  if (record.cpu_microseconds != 0)
+    put_field(out, "cpu_us", std::to_string(record.cpu_microseconds));
   put_field(out, "message", record.message);
   return out;
 }
@@ -190,6 +196,9 @@ std::optional<ExitRecord> decode_exit(std::string_view text) {
     if (name == "out_of_memory" && value == "1") record.memory = OutOfMemory::own_limit;
     if (name == "machine_out_of_memory") record.memory = OutOfMemory::machine;
     if (name == "agent_problem") record.agent_problem = value;
+    if (name == "memory_peak" && !parse_number(value, record.memory_peak_bytes))
+      return std::nullopt;
+    if (name == "cpu_us" && !parse_number(value, record.cpu_microseconds)) return std::nullopt;
     if (name == "stopped") record.was_stopped = true;
     if (name == "reason") record.reason = value;
     if (name == "message") record.message = value;

@@ -70,6 +70,7 @@ struct SecretPlace {
   std::string variable{};  // Empty: none.
   std::string file{};      // Its path in the container; empty: none.
   std::string value{};     // Never written to a file: the supervisor gets it through its memory.
+  std::string mode{};      // That of the file, in octal; empty: 0400.
   friend bool operator==(const SecretPlace&, const SecretPlace&) = default;
 };
 
@@ -152,6 +153,8 @@ struct ExitRecord {
   // The supervisor was asked to stop the task. Unless the agent asked, the machine was shutting
   // down.
   bool was_stopped = false;
+  std::uint64_t memory_peak_bytes = 0;  // 0: the task was not measured.
+  std::uint64_t cpu_microseconds = 0;
 
   friend bool operator==(const ExitRecord&, const ExitRecord&) = default;
 };

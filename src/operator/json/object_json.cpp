@@ -96,6 +96,10 @@ Json step_json(const TaskDetails::Step& step) {
 Json task_json(const wire::TaskRow& row) {
   Json json = row_json(wire::TaskRows{{row}});
   add_exit(json, row.status.exit);
+  if (const auto& totals = row.status.totals) {
+    json["memory_peak_bytes"] = totals->memory_peak_bytes;
+    json["cpu_seconds"] = std::chrono::duration<double>(totals->cpu_time).count();
+  }
   if (!row.status.message.empty()) json["message"] = row.status.message;
   if (!row.status.data.empty()) json["data_bytes"] = row.status.data.size();
   return json;

@@ -24,7 +24,8 @@ wire::TaskRow wire_row_of(const TaskInfo& task) {
                  .at = task.updated_at,
                  .healthy = task.healthy,
                  .ready = task.ready,
-                 .data = task.data},
+                 .data = task.data,
+                 .totals = task.totals},
       .why = task.why,
       .launched_at = task.launched_at,
       .standing = {.role = task.role, .task_class = task.task_class, .priority = task.priority}};
@@ -60,7 +61,8 @@ TaskInfo operators::info_of(const wire::TaskRow& row) {
               row.agent_endpoint.port == 0 ? std::nullopt : std::optional(row.agent_endpoint),
           .launched_at = row.launched_at,
           .updated_at = row.status.at,
-          .data = row.status.data};
+          .data = row.status.data,
+          .totals = row.status.totals};
 }
 
 TaskDescription operators::description_of(const wire::TaskAnswer& answer) {
