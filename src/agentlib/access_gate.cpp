@@ -12,16 +12,18 @@ namespace {
 constexpr Duration verdict_lifetime = std::chrono::seconds(3);
 constexpr Duration answer_time_max = std::chrono::seconds(5);
 constexpr std::size_t known_max = 1000;
+constexpr const char* undecided_refusal =
+    "this agent cannot ask the leading master for your permissions: ";
 
 std::string key_of(const wire::AccessQuery& question) {
   std::string key(to_string(question.right));
-  for (const std::string* part :
-       {&question.framework.value(), &question.task.value(), &question.reader.value(),
-        &question.volume, &question.caller.token, &question.caller.name}) {
+  for (const std::string* part : {&question.framework.value(), &question.task.value(),
+                                  &question.reader.value(), &question.volume, &question.job,
+                                  &question.role, &question.caller.token, &question.caller.name}) {
     key += '\n' + *part;
   }
   for (const std::string& group : question.caller.groups) key += '\n' + group;
-  return key;
+  return (question.is_filter ? '?' : '!') + key;
 }
 
 }  // namespace
@@ -34,21 +36,30 @@ AccessGate::AccessGate(runtime::Host& host, Master master, std::vector<NodeId> r
 
 void AccessGate::check(const Caller& caller, Right right, const TaskKey& task, OnVerdict on_verdict,
                        const TaskId& reader, const std::string& volume) {
+  wire::AccessQuery question{.right = right,
+                             .caller = caller,
+                             .framework = task.framework,
+                             .task = task.task,
+                             .reader = reader,
+                             .volume = volume};
+  check(std::move(question), std::move(on_verdict));
+}
+
+bool AccessGate::is_undecided(const std::string& refusal) {
+  return refusal.starts_with(undecided_refusal);
+}
+
+void AccessGate::check(wire::AccessQuery question, OnVerdict on_verdict) {
+  const Caller& caller = question.caller;
   if (std::string why = refusal_of_removed(caller, removed_members_); !why.empty()) {
     return on_verdict(std::move(why));
   }
   const bool is_open = is_told_ && is_enforced_ == false;
   // A token replaces the certificate, even that of a master.
   const bool is_trusted = caller.is_trusted && caller.token.empty();
-  const bool needs_no_record = is_open && right != Right::exec;
+  const bool needs_no_record = is_open && question.right != Right::exec;
   if (is_trusted || needs_no_record || master_.has_no_permissions()) return on_verdict("");
-  wire::AccessQuery question{.id = last_id_ + 1,
-                             .right = right,
-                             .caller = caller,
-                             .framework = task.framework,
-                             .task = task.task,
-                             .reader = reader,
-                             .volume = volume};
+  question.id = last_id_ + 1;
   const std::string key = key_of(question);
   const Time now = host_.now();
   if (const auto known = known_.find(key); known != known_.end() && known->second.until > now) {
@@ -97,8 +108,7 @@ void AccessGate::remember(const std::string& key, const std::string& refusal) {
 std::string AccessGate::decide_alone() const {
   if (is_enforced_ == false) return "";
   const std::string problem = master_.problem();
-  return "this agent cannot ask the leading master for your permissions: " +
-         (problem.empty() ? "the master does not answer" : problem) +
+  return undecided_refusal + (problem.empty() ? "the master does not answer" : problem) +
          "; restore its connection to the masters, and try again";
 }
 

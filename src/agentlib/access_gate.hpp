@@ -43,6 +43,9 @@ class AccessGate {
   // `reader` and `volume`, see `AccessQuery`.
   void check(const Caller&, Right, const TaskKey& task, OnVerdict on_verdict,
              const TaskId& reader = {}, const std::string& volume = {});
+  void check(wire::AccessQuery, OnVerdict on_verdict);  // The gate sets the id.
+  // True if the caller was refused only because no master has answered.
+  static bool is_undecided(const std::string& refusal);
 
   // The agent has registered with a master, or lost it.
   void on_registration(bool is_registered);

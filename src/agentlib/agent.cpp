@@ -14,6 +14,7 @@
 #include "agentlib/advertised_address.hpp"
 #include "agentlib/agent_parts.hpp"
 #include "agentlib/agent_setup.hpp"
+#include "agentlib/built_images/image_replicas.hpp"
 #include "agentlib/csi/csi_launcher.hpp"
 #include "agentlib/driver.hpp"
 #include "agentlib/executor/executor_sockets.hpp"
@@ -25,6 +26,7 @@
 #include "agentlib/limits/machine.hpp"
 #include "agentlib/lmdb_checkpoint.hpp"
 #include "agentlib/monitor/task_monitor.hpp"
+#include "agentlib/preparation/host_mounts.hpp"
 #include "agentlib/process/directory_holder.hpp"
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
@@ -112,6 +114,7 @@ struct Agent::Impl {
   Resources resources;
   std::string isolation;
   std::vector<AgentFeature> features;
+  AgentNetwork network;
   std::atomic<bool> is_registered{false};
   const std::shared_ptr<VolumeHolds> volume_holds = std::make_shared<VolumeHolds>();
   std::shared_ptr<ExternalVolumes> external_volumes;  // Null if there is no plug-in and no volume.
@@ -132,6 +135,7 @@ struct Agent::Impl {
   std::unique_ptr<ExecutorSockets> sockets;
   std::unique_ptr<AccessGate> gate;
   std::unique_ptr<VolumeCopies> copies;
+  std::unique_ptr<ImageService> images;
   std::unique_ptr<AdminService> admin;
   runtime::ListenerId listener;
   std::vector<Promise<void>> stops;
@@ -176,15 +180,18 @@ Result<void> Agent::Impl::open(AgentOptions options, OpenedCheckpoint opened,
     logger.warning("stopping or restarting the service will kill all tasks", "service", service,
                    "remedy", "set KillMode=process in its unit file");
   }
-  AgentSupport support = find_support(options, supervisor, limits);
+  AgentSupport support = find_support(options, id, supervisor, limits);
   features = std::move(support.features);
+  network = support.network;
   features.push_back({.name = wire::feature_relay, .missing = ""});
+  features.push_back({.name = wire::feature_history, .missing = ""});
   auto external = std::make_shared<ExternalVolumes>(directory, options.csi_plugins, logger);
   if (!external->is_unused()) {
     features = external->plugins().with_features(std::move(features));
     support.files.volumes.external = external_volumes = std::move(external);
   }
   supervisor_path = supervisor;
+  mark_agent_directory(directory, id);
   blocked_volumes = recover_volume_operations(directory, *volume_holds, logger);
   inventory = std::make_shared<VolumeInventory>(directory + "/volumes", external_volumes);
   support.files.volumes.inventory = inventory;
@@ -210,6 +217,13 @@ Result<void> Agent::Impl::open(AgentOptions options, OpenedCheckpoint opened,
     const auto certificates = host.transport().certificate_source();
     support.files.stage_copies.needs_agent_id = certificates && certificates->revokes_connections();
     support.files.volumes.holds = volume_holds;
+    support.files.images.built = std::make_shared<ImageReplicas>(
+        ImageReplicas{.self = id,
+                      .store = std::make_shared<BlobStore>(directory + "/built-images"),
+                      .ask_masters = support.files.stage_copies.ask_masters,
+                      .ask_agent = make_asker(),
+                      .logger = logger});
+    images = std::make_unique<ImageService>(host, support.files.images.built);
     launcher = make_launcher(host, options,
                              {.directory = options.directory,
                               .agent = id,
@@ -295,6 +309,11 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
               },
           .advertise = [this](runtime::SessionId session,
                               const Endpoint& master) { return advertise(session, master); },
+          .on_process_ended =
+              [this](const TaskRow& row, const TaskTotals& totals) {
+                if (admin)
+                  admin->history().recorder().on_process_ended({row.key, row.spec}, totals);
+              },
       });
   sockets = std::make_unique<ExecutorSockets>(host, directory, *driver);
   driver->report_again();
@@ -307,7 +326,8 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
                                                             .ask = make_asker(),
                                                             .supervisor = supervisor_path});
   admin = std::make_unique<AdminService>(
-      host, *gate, *launcher, *commands, *monitor, *copies, options.directory,
+      host, *gate, *launcher, *commands, *monitor, *copies, *images, options.host_paths,
+      options.directory,
       [this](const TaskKey& key) {
         const TaskRow* row = driver->core().tasks().find(key);
         return row != nullptr && !is_terminal(row->status.state);
@@ -429,7 +449,8 @@ CoreOptions Agent::Impl::core_options(const AgentOptions& options) const {
           .directory = directory,
           .stop_timeout = options.stop_timeout,
           .holder = holder_of_directory(directory),
-          .version = options.version};
+          .version = options.version,
+          .network = network};
 }
 
 Agent::Impl::~Impl() {
@@ -445,6 +466,7 @@ void Agent::Impl::close_on_node() {
   lifeline.reset();
   stop_listening();
   admin.reset();
+  images.reset();
   copies.reset();
   monitor.reset();
   sockets.reset();

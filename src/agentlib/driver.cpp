@@ -152,6 +152,10 @@ void AgentDriver::on_close(runtime::SessionId session, const Error& why) {
   });
 }
 
+void AgentDriver::on_task_ports(const TaskKey& key, const std::string& ports) {
+  feed([&](const Timestamp&, Effects&) { core_.on_extra_ports(key, ports); });
+}
+
 void AgentDriver::on_task_started(const TaskKey& key) {
   feed([&](const Timestamp& at, Effects& effects) { core_.on_started(at, key, effects); });
 }
@@ -166,6 +170,9 @@ void AgentDriver::on_task_stages(const TaskKey& key, const std::vector<wire::Tas
 }
 
 void AgentDriver::on_task_ended(const TaskKey& key, const TaskEnd& end) {
+  if (const TaskRow* row = core_.tasks().find(key); row != nullptr && observers_.on_process_ended) {
+    observers_.on_process_ended(*row, end.totals.value_or(TaskTotals()));
+  }
   feed([&](const Timestamp& at, Effects& effects) { core_.on_ended(at, key, end, effects); });
 }
 

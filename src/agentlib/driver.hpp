@@ -47,6 +47,7 @@ class AgentDriver final : public runtime::SessionHandler,
     std::function<void(const AttachRelay&)> attach_relay{};
     // Returns the endpoint to register with on this new session.
     std::function<Endpoint(runtime::SessionId, const Endpoint& master)> advertise{};
+    std::function<void(const TaskRow&, const TaskTotals&)> on_process_ended{};
   };
 
   // `launcher` and `prober` must outlive this. The disk thread shares the checkpoint while it
@@ -87,6 +88,7 @@ class AgentDriver final : public runtime::SessionHandler,
   void on_open(runtime::SessionId session, const Endpoint& peer) override;
   void on_message(runtime::SessionId session, Bytes message) override;
   void on_close(runtime::SessionId session, const Error& why) override;
+  void on_task_ports(const TaskKey& key, const std::string& ports) override;
   void on_task_started(const TaskKey& key) override;
   void on_task_progress(const TaskKey& key, const std::string& message) override;
   void on_task_stages(const TaskKey& key, const std::vector<wire::TaskSpan>& stages) override;

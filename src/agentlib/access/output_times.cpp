@@ -67,8 +67,10 @@ std::vector<OutputTime> read_output_times(const std::string& output) {
     times.resize(static_cast<std::size_t>(std::max<ssize_t>(size, 0)) / sizeof(OutputTime));
   }
   ::close(file);
-  std::sort(times.begin(), times.end(),
-            [](const OutputTime& a, const OutputTime& b) { return a.offset < b.offset; });
+  // The file is a ring, so a rotation is enough unless the task was restarted.
+  std::ranges::rotate(times, std::ranges::is_sorted_until(times, {}, &OutputTime::offset));
+  if (!std::ranges::is_sorted(times, {}, &OutputTime::offset))
+    std::ranges::sort(times, {}, &OutputTime::offset);
   return times;
 }
 

@@ -54,6 +54,7 @@ class TaskMonitor {
 
   // Measures all tasks, and then calls `on_measured`, never inside this call.
   void measure(OnMeasured on_measured);
+  std::vector<OpenTask> open_tasks() const { return hooks_.open_tasks(); }
   // Answers requests about usage and volumes. Returns false for others.
   bool serve(const wire::AdminBody& request, Answer answer);
   std::vector<TaskKey> users_of(const std::string& volume) const;

@@ -6,6 +6,7 @@
 #include "agentlib/access/stage_outputs.hpp"
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/worker.hpp"
+#include "agentlib/history/job_owner.hpp"
 #include "agentlib/preparation/task_access.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/process/host_file.hpp"
@@ -95,6 +96,7 @@ void ProcessLauncher::begin(const TaskKey& key, Run& run, const Request& request
   if (auto closed = close_task_directory(task_directory(options_.directory, key)); !closed) {
     return fail(key, run, "disk", closed.error().context);
   }
+  store_job_role(options_.directory, key, spec->job_role);
   if (const int code = write_host_file(*spec, sandbox); code != 0) {
     return fail(key, run, "disk",
                 "cannot write its host file: " + std::generic_category().message(code));

@@ -42,34 +42,6 @@ std::optional<Result<LogPart>> read_once(const OutputFile& log, const char* file
   return LogPart{.data = Bytes(std::move(data)), .offset = from, .reached_end = reached_end};
 }
 
-// One of the files of an output.
-struct OpenPart {
-  std::uint64_t begin;  // The offset of its first byte in the whole output.
-  OutputFile file;
-
-  std::uint64_t end() const { return begin + static_cast<std::uint64_t>(file.size()); }
-};
-
-// Opens all files of an output, the oldest first. A missing file is no failure: it is created when
-// the task starts.
-Result<std::vector<OpenPart>> open_parts(const std::string& sandbox, const char* file) {
-  for (;;) {
-    const std::vector<OutputPart> full = list_output_parts(sandbox, file);
-    std::vector<OpenPart> parts;
-    for (const OutputPart& one : full) {
-      const std::size_t slash = one.path.rfind('/');
-      auto opened =
-          OutputFile::open(one.path.substr(0, slash), one.path.c_str() + slash + 1, O_RDONLY);
-      if (opened) parts.push_back({one.begin, *std::move(opened)});
-    }
-    auto newest = OutputFile::open(sandbox, file, O_RDONLY);
-    if (list_output_parts(sandbox, file) != full) continue;  // A file was moved meanwhile.
-    if (!newest && newest.error().code != Errc::failed) return std::move(newest).error();
-    if (newest) parts.push_back({full.empty() ? 0 : full.back().end, *std::move(newest)});
-    return parts;
-  }
-}
-
 // Finds where the last `lines` lines begin, and takes those that it has found off `lines`. None:
 // there are more before this file. An unfinished line counts.
 std::optional<std::uint64_t> start_of_last_lines(const OutputFile& log, bool is_newest,
@@ -98,6 +70,24 @@ std::optional<std::uint64_t> start_of_last_lines(const OutputFile& log, bool is_
 std::string path_of(const std::string& sandbox, const char* file) { return sandbox + "/" + file; }
 
 }  // namespace
+
+Result<std::vector<OpenPart>> open_parts(const std::string& sandbox, const char* file) {
+  for (;;) {
+    const std::vector<OutputPart> full = list_output_parts(sandbox, file);
+    std::vector<OpenPart> parts;
+    for (const OutputPart& one : full) {
+      const std::size_t slash = one.path.rfind('/');
+      auto opened =
+          OutputFile::open(one.path.substr(0, slash), one.path.c_str() + slash + 1, O_RDONLY);
+      if (opened) parts.push_back({one.begin, *std::move(opened)});
+    }
+    auto newest = OutputFile::open(sandbox, file, O_RDONLY);
+    if (list_output_parts(sandbox, file) != full) continue;  // A file was moved meanwhile.
+    if (!newest && newest.error().code != Errc::failed) return std::move(newest).error();
+    if (newest) parts.push_back({full.empty() ? 0 : full.back().end, *std::move(newest)});
+    return parts;
+  }
+}
 
 std::uint64_t find_log_start(const std::string& sandbox, const char* file, const LogStart& start) {
   const auto parts = open_parts(sandbox, file);

@@ -6,10 +6,23 @@
 #include <vector>
 
 #include "agentlib/access/output_times.hpp"
+#include "agentlib/process/output_file.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 
 namespace cluster::agentlib {
+
+// One of the files of an output.
+struct OpenPart {
+  std::uint64_t begin;  // The offset of its first byte in the whole output.
+  OutputFile file;
+
+  std::uint64_t end() const { return begin + static_cast<std::uint64_t>(file.size()); }
+};
+
+// Opens all files of an output, the oldest first. A missing file is no failure: it is created when
+// the task starts.
+Result<std::vector<OpenPart>> open_parts(const std::string& sandbox, const char* file);
 
 struct LogPart {
   Bytes data;

@@ -61,6 +61,17 @@ std::string refusal_of(const registry::AccessControl& access, const Caller& call
   return access.refusal(caller, right, is_seen ? object : AccessObject());
 }
 
+AccessObject object_in_question(const ClusterState& state, const wire::AccessQuery& question) {
+  const bool has_job = !question.job.empty() && question.job != wire::any_job;
+  if (has_job && !question.role.empty()) {
+    return {.role = question.role == "*" ? "" : question.role, .job = question.job, .is_job = true};
+  }
+  if (question.framework.empty())
+    return has_job ? registry::object_of(state, JobId(question.job)) : AccessObject();
+  const AccessObject task = registry::object_of(state, TaskKey{question.framework, question.task});
+  return has_job && task.job.empty() ? registry::object_of(JobId(question.job)) : task;
+}
+
 // True if the caller is the agent of a living task that is to get the files of `question.task`.
 bool copies_for_task(const ClusterState& state, const Caller& caller,
                      const wire::AccessQuery& question) {
@@ -129,11 +140,16 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
   const auto caller = identify(parts.state, parts.options, shown, at.wall);
   if (caller && copies_for_task(parts.state, *caller, question)) return verdict;
   if (caller && copies_for_move(parts.state, *caller, agent, question)) return verdict;
-  const TaskKey task{question.framework, question.task};
-  const AccessObject object =
-      task.framework.empty() ? AccessObject() : registry::object_of(parts.state, task);
+  // Built images belong to no role, so whoever may run anything may store them.
+  const bool is_for_any_job = question.right == Right::run && question.task.empty();
+  if (caller && is_for_any_job && access.rights_of(*caller).allows_some(Right::run)) return verdict;
+  if (caller && question.job == wire::any_job &&
+      access.rights_of(*caller).allows_some(question.right))
+    return verdict;
+  const AccessObject object = object_in_question(parts.state, question);
   verdict.refusal =
       caller ? refusal_of(access, *caller, question.right, object) : caller.error().context;
+  if (question.is_filter) return verdict;
   if (!verdict.refusal.empty()) {
     parts.refusals.record(at, caller ? *caller : shown, text_of(question, agent), verdict.refusal,
                           effects);
