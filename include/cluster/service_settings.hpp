@@ -101,7 +101,15 @@ struct ScalingSettings {
   friend bool operator==(const ScalingSettings&, const ScalingSettings&) = default;
 };
 
-// Where people outside the cluster reach a service: docs/ingress.md.
+// The protocol between the ingress and the instances of a service.
+enum class IngressProtocol : std::uint8_t {
+  http = 0,   // HTTP/1.1.
+  https = 1,  // HTTP/1.1 over TLS.
+  grpc = 2,   // HTTP/2 without TLS (h2c).
+  grpcs = 3,  // HTTP/2 over TLS.
+};
+
+// A route by which the ingress sends external traffic to a service: docs/ingress.md.
 struct ExposeSettings {
   std::vector<std::string> hosts{};  // "shop.example.org", "*.example.org"; empty: every name.
   std::string path = "/";            // With everything below it.
@@ -114,8 +122,16 @@ struct ExposeSettings {
   // Plain HTTP is redirected. Default: if the ingress has a certificate for the host.
   std::optional<bool> https_only{};
   std::map<std::string, std::string> auth{};  // The hashes of passwords by user; empty: everybody.
+  IngressProtocol protocol = IngressProtocol::http;
+  // The CA certificates, in PEM, that verify instances with TLS. Empty: they are not verified.
+  std::string tls_ca{};
+  std::string tls_name{};  // The name in the instances' certificates. Default: the request's host.
+  std::vector<std::string> groups{};  // Only ingresses of these groups serve it. Empty: "default".
+  std::vector<std::string> allow_addresses{};  // The allowed clients: "10.0.0.0/8". Empty: all.
+  std::vector<std::string>
+      share_with{};  // These may use its hosts too: "role:web", "project:shop".
   CLUSTER_FIELDS(hosts | named("host"), path, port, tcp, strip_path, weight, sticky, requests_max,
-                 https_only, auth)
+                 https_only, auth, protocol, tls_ca, tls_name, groups, allow_addresses, share_with)
   friend bool operator==(const ExposeSettings&, const ExposeSettings&) = default;
 };
 
@@ -139,14 +155,20 @@ struct ServiceSettings {
   // For ordered services: new instances do not wait until those before them are ready.
   bool parallel_start = false;
   bool pin_images = true;  // False: each new instance gets what the tags mean at that time.
+  // The routes after `expose`. A job file writes all of them as `[[expose]]`.
+  std::vector<ExposeSettings> more_routes{};
   CLUSTER_FIELDS(deployment, scaling, depends_on, moves_max, notes, expose, volume_lost,
-                 volume_moves, parallel_start, pin_images)
+                 volume_moves, parallel_start, pin_images, more_routes)
   friend bool operator==(const ServiceSettings&, const ServiceSettings&) = default;
 };
 
 template <>
 struct Words<DeploymentKind> {
   static constexpr std::array<std::string_view, 2> all{"rolling", "blue_green"};
+};
+template <>
+struct Words<IngressProtocol> {
+  static constexpr std::array<std::string_view, 4> all{"http", "https", "grpc", "grpcs"};
 };
 template <>
 struct Words<ScalingMetric> {

@@ -8,6 +8,12 @@ namespace {
 constexpr std::string_view what_settings = "the service's settings";
 constexpr std::string_view what_record = "the service's data";
 
+// A job file may write all routes as a list.
+struct RouteList {
+  std::vector<ExposeSettings> expose;
+  CLUSTER_FIELDS(expose)
+};
+
 }  // namespace
 
 const std::vector<std::string>& service_setting_names() {
@@ -22,7 +28,13 @@ Result<ServiceSettings> parse_service_settings(std::string_view json) {
   if (!object) return std::move(object).error();
   ServiceSettings settings;
   fields::Reader reader;
-  reader.read(*object, settings);
+  RouteList list;
+  if (const auto routes = object->find("expose"); routes != object->end() && routes->is_array()) {
+    reader.read(fields::Json{{"expose", *routes}}, list);
+    object->erase(routes);
+  }
+  if (reader.problem.empty()) reader.read(*object, settings);
+  for (ExposeSettings& route : list.expose) add_ingress_route(settings, std::move(route));
   if (reader.problem.empty()) return settings;
   return Error{Errc::invalid_argument,
                (reader.place.empty() ? "" : reader.place + ": ") + reader.problem};

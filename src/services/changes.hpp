@@ -17,6 +17,7 @@ struct ChangedService {
   ServiceRecord record;
   std::vector<JobSpec> jobs;  // To submit together with the record.
   bool is_same = false;       // There is nothing to change.
+  std::vector<std::string> warnings{};
 };
 
 // Says who asks, and when.

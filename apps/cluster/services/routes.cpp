@@ -1,0 +1,26 @@
+// `cluster routes`: where ingresses publish services.
+#include "cli.hpp"
+#include "client.hpp"
+#include "cluster/client/listings.hpp"
+#include "listing.hpp"
+#include "text.hpp"
+
+namespace cluster::app {
+namespace {
+
+int cmd_routes(const ListOptions& options) {
+  const auto client = CliClient::open(options.client);
+  if (!client) return fail(client.error());
+  const auto routes = (*client)->routes().get();
+  if (!routes) return fail(routes.error());
+  print(list_of(*routes), options.json);
+  return 0;
+}
+
+}  // namespace
+
+void add_routes(CliCommand program) {
+  add_list(program, "routes", "List ingress routes with their services and owners", cmd_routes);
+}
+
+}  // namespace cluster::app

@@ -1,0 +1,88 @@
+#include "client/services/ingress_routes.hpp"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "base/text/lower_case.hpp"
+#include "client/start.hpp"
+#include "cluster/project_names.hpp"
+#include "model/route_owners.hpp"
+#include "wire/service_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+void find_shared_routes(std::vector<IngressRouteInfo>& routes) {
+  std::map<std::string, std::vector<IngressRouteInfo*>> by_address;
+  for (IngressRouteInfo& route : routes) {
+    if (route.tcp == 0 && route.problem.empty())
+      by_address[route.host + route_prefix(route.path)].push_back(&route);
+  }
+  for (const auto& [address, sharing] : by_address) {
+    for (IngressRouteInfo* route : sharing) {
+      for (const IngressRouteInfo* other : sharing) {
+        const bool meets =
+            std::ranges::find_first_of(route->groups, other->groups) != route->groups.end();
+        if (meets && other->service != route->service) route->shared_by.push_back(other->service);
+      }
+    }
+  }
+}
+
+std::vector<IngressRouteInfo> route_infos(const wire::InstanceRows& response) {
+  std::map<std::string, std::size_t> ready;  // Older masters send rows instead of targets.
+  for (const wire::InstanceRow& row : response.rows) ready[row.service] += row.is_ready ? 1 : 0;
+  std::vector<IngressRouteInfo> routes;
+  for (const wire::ExposedService& one : response.exposed) {
+    const ExposeSettings& route = one.expose;
+    for (const std::string& host :
+         route.hosts.empty() ? std::vector<std::string>(1) : route.hosts) {
+      routes.push_back(
+          {.service = one.service,
+           .host = lower_case(host),
+           .path = route.tcp == 0 ? route.path : "",
+           .tcp = route.tcp,
+           .port = route.port,
+           .protocol = route.protocol,
+           .groups = ingress_groups(route.groups),
+           .owner = one.owner,
+           .share_with = route.share_with,
+           .weight = route.weight,
+           .needs_password = !route.auth.empty(),
+           .allow_addresses = route.allow_addresses,
+           .ready = static_cast<std::uint32_t>(one.targets.size() + ready[one.service]),
+           .problem = one.problem});
+    }
+  }
+  std::ranges::sort(routes, {}, [](const IngressRouteInfo& route) {
+    return std::tie(route.tcp, route.host, route.path, route.service);
+  });
+  find_shared_routes(routes);
+  return routes;
+}
+
+}  // namespace
+
+Op<std::vector<IngressRouteInfo>> list_ingress_routes(Call call, std::string service) {
+  const wire::GetInstances request{.exposed = true, .routes = true};
+  const auto response = co_await call.ask<wire::InstanceRows>(request);
+  if (!response) co_return response.error();
+  std::vector<IngressRouteInfo> routes = route_infos(*response);
+  std::erase_if(routes, [&](const IngressRouteInfo& route) {
+    return service.empty() ? !call.shows(route.service) : route.service != service;
+  });
+  co_return routes;
+}
+
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<std::vector<IngressRouteInfo>> Client::routes(IngressRoutesOptions options) const {
+  if (!options.service.empty()) options.service = qualified_name(project_, options.service);
+  return calls::start(*this, calls::list_ingress_routes, std::move(options.service));
+}
+
+}  // namespace cluster

@@ -1,0 +1,26 @@
+// Applies the ownership of hosts and ports (model/route_owners.hpp) to stored services. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "model/route_owners.hpp"
+#include "services/changes.hpp"
+
+namespace cluster::services {
+
+struct RoutedService {
+  ServiceRecord record;
+  std::string owner;
+};
+// Returns the services that have a route in some version, by name.
+std::vector<RoutedService> routed_services(const ClusterState&);
+// A service claims what its serving version needs, and what the one that is being deployed needs.
+std::vector<RouteClaim> route_claims(const std::vector<RoutedService>&);
+
+// Records the new claims of a changed service, or fails with `already_exists` if one of them, or a
+// published port, has another owner. `known` is null for a new service.
+Result<ChangedService> claim_routes(const ClusterState&, const ServiceRecord* known,
+                                    Result<ChangedService>, WallTime now);
+
+}  // namespace cluster::services
