@@ -1,4 +1,4 @@
-// `cluster ingress`: leads people outside the cluster to its services until a signal comes.
+// `cluster ingress`: routes external traffic to services until a signal comes.
 #include "cluster/ingress.hpp"
 
 #include <cstdio>
@@ -13,6 +13,8 @@
 namespace cluster::app {
 namespace {
 
+constexpr const char* lets_encrypt = "https://acme-v02.api.letsencrypt.org/directory";
+
 struct IngressCommandOptions {
   ConnectOptions client;
   std::string http = ":80";
@@ -20,6 +22,9 @@ struct IngressCommandOptions {
   std::string certificates;
   std::string tcp = "1024-65535";
   std::string state;
+  std::string metrics;
+  AcmeOptions acme;
+  IngressOptions plain;  // These need no conversion.
 };
 
 Error wrong_option(const std::string& option, const std::string& what) {
@@ -40,16 +45,30 @@ Result<Endpoint> place_to_listen(const std::string& option, const std::string& t
 }
 
 Result<IngressOptions> settings_of(const IngressCommandOptions& options) {
-  IngressOptions settings;
+  IngressOptions settings = options.plain;
   settings.directory =
       chosen_directory(options.state.empty() ? default_directory() + "-ingress" : options.state);
   settings.certificates = options.certificates;
   auto http = place_to_listen("--http", options.http);
   if (!http) return std::move(http).error();
   settings.http = *std::move(http);
-  if (options.https.empty() != options.certificates.empty()) {
-    return wrong_option(options.https.empty() ? "--certs" : "--https",
-                        "--https ADDRESS:PORT and --certs DIR go together");
+  if (!options.metrics.empty()) {
+    auto metrics = place_to_listen("--metrics", options.metrics);
+    if (!metrics) return std::move(metrics).error();
+    settings.metrics = *std::move(metrics);
+  }
+  if (!options.acme.email.empty()) {
+    if (options.https.empty())
+      return wrong_option("--acme", "it needs --https, such as --https :443");
+    settings.acme = options.acme;
+    if (options.acme.server.empty()) settings.acme->server = lets_encrypt;
+  } else if (!options.acme.server.empty() || !options.acme.ca_file.empty()) {
+    return wrong_option(options.acme.server.empty() ? "--acme-ca" : "--acme-server",
+                        "it needs --acme EMAIL");
+  } else if (options.https.empty() != options.certificates.empty()) {
+    return wrong_option(
+        options.https.empty() ? "--certs" : "--https",
+        "--https ADDRESS:PORT and --certs DIR go together, unless you use --acme EMAIL");
   }
   if (!options.https.empty()) {
     auto https = place_to_listen("--https", options.https);
@@ -94,11 +113,11 @@ int cmd_ingress(const IngressCommandOptions& options) {
 void add_ingress(CliCommand program) {
   const auto options = std::make_shared<IngressCommandOptions>();
   const CliCommand command =
-      program.add("ingress", "Lead people outside the cluster to its services, until SIGTERM",
+      program.add("ingress", "Route external traffic to services, until SIGTERM",
                   [options] { return cmd_ingress(*options); });
   command.option("--http", options->http, "ADDRESS:PORT or :PORT at which to take HTTP")
       .shows_default();
-  command.option("--https", options->https, "The same for HTTPS; needs --certs");
+  command.option("--https", options->https, "The same for HTTPS; needs --certs or --acme");
   command.option("--certs", options->certificates,
                  "Directory with the sites' certificates: files NAME.pem, each with a certificate, "
                  "its chain and its key");
@@ -108,8 +127,30 @@ void add_ingress(CliCommand program) {
       .shows_default();
   command
       .option("--state", options->state,
-              "Directory for the files of HAProxy; each entrance of a machine needs one of its own")
+              "Directory for the files of HAProxy; each ingress of a machine needs one of its own")
       .shows_default("~/.local/state/cluster-ingress");
+  command
+      .option("--acme", options->acme.email,
+              "Get and renew certificates by ACME, with this email address. Accepts the CA's terms "
+              "of service, and needs the program lego")
+      .not_empty();
+  command.option("--acme-server", options->acme.server, "URL of the CA's ACME directory")
+      .not_empty()
+      .shows_default(lets_encrypt);
+  command.option("--acme-ca", options->acme.ca_file,
+                 "File with the CA certificates that verify a private ACME server");
+  command
+      .option("--group", options->plain.groups, "Serve the routes of this group; may be repeated")
+      .shows_default("default");
+  command.option("--trusted-proxy", options->plain.trusted_proxies,
+                 "Address or network of a load balancer whose X-Forwarded headers are believed; "
+                 "may be repeated");
+  command.option("--access-log", options->plain.access_log,
+                 "File that gets a line of JSON for each request");
+  command.option("--metrics", options->metrics,
+                 "ADDRESS:PORT or :PORT at which to serve /metrics for Prometheus");
+  command.duration("--drain-timeout", options->plain.drain_timeout,
+                   "How long connections stay open after a change of routes or certificates");
   options->client.security.prefix = "cluster-";
   add_client(command, options->client);
   command.footer(

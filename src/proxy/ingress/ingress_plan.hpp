@@ -1,49 +1,29 @@
-// HAProxy's configuration for the services that people outside the cluster reach, and the commands
-// that change their instances. Pure.
+// HAProxy's configuration for ingress routes, and the commands that change their instances. Pure.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "cluster/types.hpp"
-#include "model/service.hpp"
-#include "proxy/routes.hpp"
+#include "proxy/ingress/route_selection.hpp"
 #include "proxy/server_slots.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::proxy {
-
-// Where an entrance listens. All hosts are numeric.
-struct IngressPlaces {
-  Endpoint http{.host = "0.0.0.0", .port = 80};
-  std::optional<Endpoint> https{};
-  // The ports that services may open with `expose.tcp`.
-  std::uint16_t tcp_first = 1024;
-  std::uint16_t tcp_last = 65535;
-};
-
-struct IngressService {
-  std::string name{};
-  ExposeSettings expose{};
-  std::vector<Target> targets{};  // The ready instances, sorted.
-};
-
-struct IngressServices {
-  std::vector<IngressService> published{};
-  std::map<std::string, std::string> refused{};  // Says what is wrong with the others.
-};
-
-// Returns the services of this list that an entrance can publish.
-IngressServices choose_services(const wire::InstanceRows&, const IngressPlaces&);
 
 struct IngressOptions {
   IngressPlaces places{};
   std::vector<std::string> certified{};  // The hosts in certificates: "*.example.org".
   std::string certificates{};            // Differs when the certificates do.
   bool is_root = false;                  // Its workers then become an ordinary user.
+  std::vector<std::string> trusted_proxies{};
+  Duration drain_timeout = std::chrono::hours(24);
+  bool has_certificates = true;   // False until ACME has delivered the first.
+  std::string acme_thumbprint{};  // Empty: challenges are not answered.
+  std::uint16_t log_port = 0;     // These two are those of `AccessLog`. 0: there is none.
+  std::string log_prefix{};
 };
 
 class IngressPlan {
@@ -62,6 +42,7 @@ class IngressPlan {
  private:
   std::string frame_;  // The last configuration without servers.
   ServerSlots slots_;
+  std::map<std::string, std::string> ports_;  // The name of the port of each backend.
 };
 
 }  // namespace cluster::proxy

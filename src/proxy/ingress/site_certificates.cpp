@@ -12,6 +12,7 @@ namespace cluster::proxy {
 
 std::map<std::string, std::string> SiteCertificates::refresh() {
   std::map<std::string, std::string> problems;
+  if (directory_.empty()) return problems;
   std::map<std::string, File> found;
   std::error_code error;
   std::filesystem::directory_iterator entry(directory_, error);

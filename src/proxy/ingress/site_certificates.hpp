@@ -1,4 +1,4 @@
-// The certificates of an entrance: the files *.pem of a directory, each with a certificate, its
+// The certificates of an ingress: the files *.pem of a directory, each with a certificate, its
 // chain and its key.
 #pragma once
 

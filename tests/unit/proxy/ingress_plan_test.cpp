@@ -1,4 +1,4 @@
-// Tests which services an entrance publishes, and what HAProxy is told about them.
+// Tests which services an ingress publishes, and what HAProxy is told about them.
 #include "proxy/ingress/ingress_plan.hpp"
 
 #include "tests/catch.hpp"
@@ -60,7 +60,7 @@ TEST_CASE("the most specific address comes first", "[proxy][ingress]") {
                       "  use_backend service:shop if { var(txn.host) -m str shop.example.org }\n"
                       "  use_backend service:below if { var(txn.host) -m end .example.org }\n"
                       "  use_backend service:all if TRUE\n"));
-  CHECK_THAT(text, Contains("backend service:api\n  server s1 10.0.0.1:31000\n"));
+  CHECK_THAT(text, Contains("-m beg /api/ }\n  server s1 10.0.0.1:31000\n"));
 }
 
 TEST_CASE("services behind one address share its requests by their weights", "[proxy][ingress]") {
@@ -78,7 +78,8 @@ TEST_CASE("services behind one address share its requests by their weights", "[p
 }
 
 TEST_CASE("plain requests are redirected where a certificate allows it", "[proxy][ingress]") {
-  const std::string to = "location https://%[var(txn.host)]:8443%[pathq] if !{ ssl_fc }";
+  const std::string to =
+      "location https://%[var(txn.host)]:8443%[pathq] if !{ var(txn.secure) -m bool }";
   CHECK_THAT(configuration({service("web", {})}, with_tls()),
              Contains(to + " { var(txn.certified) -m bool }\n") &&
                  Contains("if { var(txn.host) -m str shop.example.org }") &&
@@ -98,12 +99,13 @@ TEST_CASE("each further key has its rule", "[proxy][ingress]") {
                                                           .requests_max = 20,
                                                           .auth = {{"alice", hash}}}),
                                           service("db", {.tcp = 5432})});
-  CHECK_THAT(text, Contains("userlist users:web\n  user alice password " + hash + "\n"));
-  CHECK_THAT(text, Contains("deny_status 429 if { sc_http_req_rate(0) gt 20 }\n"
-                            "  http-request auth realm web unless { http_auth(users:web) }\n"
-                            "  http-request set-path /%[path,bytes(5)]\n"
-                            "  cookie cluster-web insert indirect nocache httponly dynamic\n"));
-  CHECK_THAT(text, Contains("frontend tcp:5432\n  bind 0.0.0.0:5432\n"
+  CHECK_THAT(text, Contains("userlist service:web\n  user alice password " + hash + "\n"));
+  CHECK_THAT(
+      text, Contains("deny_status 429 if { sc_http_req_rate(0) gt 20 }\n") &&
+                Contains("  http-request auth realm web if !known !{ http_auth(service:web) }\n") &&
+                Contains("  http-request set-path /%[path,bytes(5)]\n"
+                         "  cookie cluster-web insert indirect nocache httponly dynamic\n"));
+  CHECK_THAT(text, Contains("frontend tcp:5432\n  bind 0.0.0.0:5432\n  maxconn 15000\n"
                             "  default_backend service:db\nbackend service:db\n  server s1 "));
 }
 
@@ -134,11 +136,12 @@ TEST_CASE("users' text cannot leave its place in the configuration", "[proxy][in
       {.service = "d", .expose = {.auth = {{"alice", "$6$salt$0123456789abc " + evil}}}},
       {.service = "e", .expose = {.path = "/a }"}}};
   const auto services = choose_services({.exposed = exposed}, {});
-  CHECK(services.published.empty());
+  CHECK_THAT(configuration(services.published),
+             !Contains("service:") && Contains("use_backend broken if TRUE"));
   CHECK(services.refused.size() == exposed.size());
 }
 
-TEST_CASE("a TCP port belongs to one service, within the range of the entrance",
+TEST_CASE("a TCP port belongs to one service, within the range of the ingress",
           "[proxy][ingress]") {
   const auto refused = choose_services({.exposed = {{.service = "a", .expose = {.tcp = 5432}},
                                                     {.service = "b", .expose = {.tcp = 5432}},
@@ -150,6 +153,31 @@ TEST_CASE("a TCP port belongs to one service, within the range of the entrance",
   CHECK(refused.at("b") == "expose.tcp is 5432, which belongs to service a");
   CHECK_THAT(refused.at("c"), Contains("allows 1024-65535"));
   CHECK_THAT(refused.at("d"), Contains("takes HTTP"));
+}
+
+TEST_CASE("an expensive hash from an older master locks out only its user", "[proxy][ingress]") {
+  const std::string slow = "$2b$16$0123456789abcdefghijkl";
+  const auto services = choose_services(
+      {.exposed = {{.service = "a",
+                    .expose = {.path = "/a",
+                               .auth = {{"ann", slow}, {"bob", "$6$salt$0123456789abcdefghijkl"}}}},
+                   {.service = "b", .expose = {.path = "/b", .auth = {{"ann", slow}}}}}},
+      {});
+  CHECK(services.refused.size() == 2);
+  CHECK_THAT(configuration(services.published),
+             !Contains(slow) && Contains("user bob") &&
+                 Contains("use_backend broken if { var(txn.path) -m beg /b/ }"));
+}
+
+TEST_CASE("equal names in two projects have different backends", "[proxy][ingress]") {
+  const auto services =
+      choose_services({.exposed = {{.service = "a~web"},
+                                   {.service = "b~web"},
+                                   {.service = "b~web", .expose = {.path = "/x"}, .index = 1}}},
+                      {});
+  CHECK_THAT(configuration(services.published), Contains("\nbackend service:a:web\n") &&
+                                                    Contains("\nbackend service:b:web\n") &&
+                                                    Contains("\nbackend service2:b:web\n"));
 }
 
 }  // namespace cluster::proxy

@@ -1,0 +1,14 @@
+// Stores the ACME accounts and certificates of ingresses as secrets of the cluster.
+#pragma once
+
+#include <memory>
+
+#include "cluster/client.hpp"
+#include "proxy/ingress/acme.hpp"
+
+namespace cluster::node {
+
+// Fails if the client's connection is not private. Its deadline and cancellation do not apply.
+Result<std::unique_ptr<proxy::AcmeStore>> open_acme_secrets(const Client&);
+
+}  // namespace cluster::node
