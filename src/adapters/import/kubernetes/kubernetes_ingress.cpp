@@ -1,10 +1,68 @@
 #include "adapters/import/kubernetes/kubernetes_ingress.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
+
+#include "adapters/import/kubernetes/kubernetes_ingress_annotations.hpp"
+#include "model/service.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {
+
+// No ingress serves this group. A path that has lost its protection is put into it, so that a
+// shorter path of the same service does not publish it.
+constexpr const char* withheld_group = "unconverted";
+
+// Removes an ending that means "and everything below", and returns the rewrite-target that
+// strips the remaining prefix.
+std::string remove_path_pattern(std::string& path) {
+  for (const std::string_view ending :
+       {"(/|$)(.*)", "/?(.*)", "/(.*)", "/(.+)", "(.*)", "/.*", "/*"}) {
+    if (!path.ends_with(ending)) continue;
+    path.resize(path.size() - ending.size());
+    if (path.empty()) path = "/";
+    const auto groups = std::ranges::count(ending, '(');
+    return groups == 0 ? "/" : "/$" + std::to_string(groups);
+  }
+  return "/";
+}
+
+// Routes that differ only in their hosts are merged. Returns false if another route has the
+// address.
+bool merge_route(const ExposeSettings& route, ServiceSettings& settings) {
+  std::vector<ExposeSettings> routes = ingress_routes(settings);
+  const auto is_alike = [&](ExposeSettings other) {
+    if (other.hosts.empty() != route.hosts.empty()) return false;
+    other.hosts = route.hosts;
+    other.path = routes_meet(other, route) ? route.path : other.path;
+    return other == route;
+  };
+  for (const ExposeSettings& other : routes) {
+    const bool has_host = route.hosts.empty()
+                              ? other.hosts.empty()
+                              : std::ranges::count(other.hosts, route.hosts.front()) > 0;
+    if (has_host && routes_meet(other, route)) return is_alike(other);
+  }
+  const auto index =
+      static_cast<std::size_t>(std::ranges::find_if(routes, is_alike) - routes.begin());
+  if (index == routes.size()) {
+    add_ingress_route(settings, route);
+  } else {
+    (index == 0 ? *settings.expose : settings.more_routes[index - 1])
+        .hosts.push_back(route.hosts.front());
+  }
+  return true;
+}
+
+void drop_withheld_routes(ServiceSettings& settings) {
+  const auto is_withheld = [](const ExposeSettings& route) {
+    return std::ranges::count(route.groups, withheld_group) > 0;
+  };
+  if (!std::ranges::all_of(ingress_routes(settings), is_withheld)) return;
+  settings.expose.reset();
+  settings.more_routes.clear();
+}
 
 class IngressReader {
  public:
@@ -16,8 +74,11 @@ class IngressReader {
     FieldReader<object_fields> in(*object_.value, object_.place, findings);
     for (const char* field : {"apiVersion", "kind", "metadata"}) in.ObjectReader::take(field);
     FieldReader<ingress_fields> spec(in, "spec");
+    IngressAnnotations annotations = read_ingress_annotations(object_, objects_);
+    if (!annotations.route.groups.empty()) spec.ObjectReader::take("ingressClassName");
+    if (annotations.has_lost_protection) annotations.route.groups = {withheld_group};
     FieldReader<ingress_backend_fields> otherwise(spec, "defaultBackend");
-    if (!otherwise.is_missing()) publish(otherwise, {});
+    if (!otherwise.is_missing()) publish(otherwise, annotations.route);
     spec.each("rules", [&](const Json& rule_value, const std::string& rule_place) {
       FieldReader<ingress_rule_fields> rule(rule_value, rule_place, findings);
       const std::string host = rule.text("host");
@@ -27,7 +88,15 @@ class IngressReader {
         if (path.text("pathType") == "Exact") {
           path.note("pathType", "is Exact; the service also gets requests below this path");
         }
-        ExposeSettings expose{.path = path.text("path", "/")};
+        ExposeSettings expose = annotations.route;
+        expose.path = path.text("path", "/");
+        const bool strips = remove_path_pattern(expose.path) == annotations.rewrite_target;
+        expose.strip_path = strips && expose.path != "/";
+        if (!strips && !annotations.rewrite_target.empty()) {
+          path.fatal("path",
+                     "is not published, because rewrite-target does more than remove this prefix");
+          expose.groups = {withheld_group};
+        }
         if (!host.empty()) expose.hosts.push_back(host);
         FieldReader<ingress_backend_fields> backend(path, "backend");
         publish(backend, std::move(expose));
@@ -52,15 +121,13 @@ class IngressReader {
       return service.refuse("port", "is " + wanted + ", which is no port of the Service");
     }
     if (std::string problem = problem_of(expose); !problem.empty()) {
-      return service.refuse("name", "is not published: " + problem);
+      return service.fatal("name", "is not published: " + problem);
     }
     for (const std::size_t index : known->second.workloads) {
       Workload& workload = objects_.workloads()[index];
       expose.port = name_port(workload, target->second);
-      if (!add(expose, workload.job.settings.expose)) {
-        service.refuse("name", "is published already, and " + workload.job_name +
-                                   " can have only one path and one port; publish it here by a "
-                                   "service of its own");
+      if (!merge_route(expose, workload.job.settings)) {
+        service.fatal("name", "is already published at this host and path, with other settings");
       }
     }
   }
@@ -73,21 +140,6 @@ class IngressReader {
     return variable_name(port->name);
   }
 
-  // Several hosts may lead to one path.
-  static bool add(const ExposeSettings& expose, std::optional<ExposeSettings>& to) {
-    if (!to) {
-      to = expose;
-      return true;
-    }
-    if (to->path != expose.path || to->port != expose.port) return false;
-    if (to->hosts.empty() || expose.hosts.empty()) {
-      to->hosts.clear();
-    } else if (std::ranges::find(to->hosts, expose.hosts.front()) == to->hosts.end()) {
-      to->hosts.push_back(expose.hosts.front());
-    }
-    return true;
-  }
-
   const Object& object_;
   const KnownServices& services_;
   Objects& objects_;
@@ -97,6 +149,10 @@ class IngressReader {
 
 void read_ingress(const Object& object, const KnownServices& services, Objects& objects) {
   IngressReader(object, services, objects).read();
+  const auto from_end = objects.all() | std::views::reverse;
+  if (&*std::ranges::find(from_end, "Ingress", &Object::kind) != &object) return;
+  // This was the last Ingress, so all routes are known.
+  for (Workload& workload : objects.workloads()) drop_withheld_routes(workload.job.settings);
 }
 
 }  // namespace cluster::importing::kubernetes

@@ -5,6 +5,8 @@
 #include <charconv>
 
 #include "adapters/marathon/conversion/conversion_parts.hpp"
+#include "base/text/lower_case.hpp"
+#include "model/service.hpp"
 
 namespace cluster::marathon {
 namespace {
@@ -12,11 +14,23 @@ namespace {
 constexpr std::string_view vip_prefix = "VIP_";
 constexpr std::string_view balancer_prefix = "HAPROXY_";
 // The longest path comes first here, as BACKEND_WEIGHT is there to ensure.
-constexpr std::array<std::string_view, 6> balancer_labels{
-    "GROUP", "VHOST", "PATH", "STICKY", "REDIRECT_TO_HTTPS", "BACKEND_WEIGHT"};
+constexpr std::array<std::string_view, 10> balancer_labels{"GROUP",
+                                                           "VHOST",
+                                                           "PATH",
+                                                           "STICKY",
+                                                           "REDIRECT_TO_HTTPS",
+                                                           "BACKEND_WEIGHT",
+                                                           "AUTH",
+                                                           "BACKEND_NETWORK_ALLOWED_ACL",
+                                                           "ENABLED",
+                                                           "HTTP_BACKEND_PROXYPASS_PATH"};
+// Other labels replace parts of HAProxy's configuration. With these words they may restrict access.
+constexpr std::array<std::string_view, 10> restricting_words{
+    "auth",  "deny", "reject",          "tarpit", "silent-drop",
+    "block", "acl",  "verify required", "bind ",  "bind_addr"};
 
 std::vector<std::string> split_hosts(std::string text) {
-  std::erase(text, ' ');
+  std::ranges::replace(text, ' ', ',');
   std::vector<std::string> hosts;
   for (std::size_t at = 0; at < text.size();) {
     const std::size_t comma = std::min(text.find(',', at), text.size());
@@ -34,6 +48,56 @@ std::uint16_t port_of_vip(std::string_view vip) {
   const char* end = vip.data() + vip.size();
   const auto [rest, error] = std::from_chars(vip.data() + colon + 1, end, port);
   return error == std::errc() && rest == end ? port : std::uint16_t{0};
+}
+
+using BalancerLabels = std::map<std::string, std::string>;
+
+// Returns the labels of one port without their prefix, and the app's group unless it has its own.
+BalancerLabels labels_of_port(const BalancerLabels& labels, const std::string& prefix) {
+  BalancerLabels own;
+  for (const auto& [name, value] : labels) {
+    if (name.starts_with(prefix)) own[name.substr(prefix.size())] = value;
+    if (name == "HAPROXY_GROUP") own.emplace("GROUP", value);
+  }
+  return own;
+}
+
+bool is_true_label(const std::string& value) { return value.find_first_of("tTyY") == 0; }
+
+// Returns the first label that may protect the port and is not converted, or "".
+std::string unconverted_protection(const BalancerLabels& labels) {
+  for (const auto& [name, value] : labels) {
+    if (std::ranges::count(balancer_labels, name) > 0 || value == "0.0.0.0" || value == "*")
+      continue;
+    const std::string text = lower_case(name) + "=" + lower_case(value);
+    if (std::ranges::any_of(restricting_words, [&](std::string_view word) {
+          return text.find(word) != std::string::npos;
+        }))
+      return name;
+  }
+  return {};
+}
+
+ExposeSettings route_of_labels(BalancerLabels labels, const PortMapping& port) {
+  ExposeSettings route{.hosts = split_hosts(labels["VHOST"]),
+                       .path = labels["PATH"].empty() ? "/" : labels["PATH"],
+                       .port = port.name,
+                       .strip_path = !labels["PATH"].empty() &&
+                                     labels["HTTP_BACKEND_PROXYPASS_PATH"] == labels["PATH"],
+                       .sticky = is_true_label(labels["STICKY"]),
+                       .https_only = is_true_label(labels["REDIRECT_TO_HTTPS"]),
+                       .groups = split_hosts(labels["GROUP"]),
+                       .allow_addresses = split_hosts(labels["BACKEND_NETWORK_ALLOWED_ACL"])};
+  // marathon-lb's public instance serves "external".
+  for (std::string& group : route.groups) {
+    if (group == "external" || group == "*") group = "default";
+  }
+  if (route.groups == ingress_groups({})) route.groups.clear();
+  if (const std::string& auth = labels["AUTH"]; !auth.empty()) {  // "REALM:USER:HASH"
+    const std::string login = auth.substr(auth.find(':') + 1);
+    route.auth[login.substr(0, login.find(':'))] = login.substr(login.find(':') + 1);
+  }
+  return route;
 }
 
 }  // namespace
@@ -66,46 +130,45 @@ void read_client_port(ObjectReader& port, std::uint32_t service_port, Conversion
 
 void read_published(ObjectReader& app, const std::map<std::string, std::string>& labels,
                     Conversion& to) {
-  const auto label = [&](const std::string& name) {
-    const auto found = labels.find(std::string(balancer_prefix) + name);
-    return found == labels.end() ? std::string() : found->second;
-  };
-  const auto is_true = [&](const std::string& name) {
-    const std::string value = label(name);
-    return !value.empty() && std::string_view("tTyY").find(value.front()) != std::string_view::npos;
-  };
   const std::vector<PortMapping>& ports = to.stage.settings.network.ports;
-  std::string begin;  // "0_": of the port that is published.
+  BalancerLabels unused = labels;
+  std::string problem;
   for (std::size_t i = 0; i < ports.size(); ++i) {
-    const std::string number = std::to_string(i) + "_";
-    const bool has_group = !label("GROUP").empty() || !label(number + "GROUP").empty();
-    const std::vector<std::string> hosts = split_hosts(label(number + "VHOST"));
-    if (!has_group || hosts.empty()) continue;
-    if (!begin.empty()) {
-      app.note("labels", "publish several ports, of which only the first is published here");
-      break;
+    const std::string prefix = std::string(balancer_prefix) + std::to_string(i) + "_";
+    BalancerLabels own = labels_of_port(labels, prefix);
+    if (own.contains("ENABLED") && !is_true_label(own["ENABLED"])) continue;
+    const ExposeSettings route = route_of_labels(own, ports[i]);
+    if (own["GROUP"].empty() || route.hosts.empty()) continue;
+    add_ingress_route(to.settings, route);
+    if (const std::string name = unconverted_protection(own); !name.empty()) {
+      problem = prefix + name + " may restrict access, and cannot be converted";
     }
-    begin = number;
-    const std::string path = label(number + "PATH");
-    to.settings.expose = ExposeSettings{.hosts = hosts,
-                                        .path = path.empty() ? "/" : path,
-                                        .port = ports[i].name,
-                                        .sticky = is_true(number + "STICKY"),
-                                        .https_only = is_true(number + "REDIRECT_TO_HTTPS")};
+    for (const std::string_view name : balancer_labels) {
+      if (route.strip_path || name != "HTTP_BACKEND_PROXYPASS_PATH")
+        unused.erase(prefix + std::string(name));
+    }
+    if (!have_common_group(route.groups, {})) {
+      app.note("labels", "publish port " + std::to_string(i) +
+                             " only at `cluster ingress --group " + route.groups.front() + "`");
+    }
   }
-  if (begin.empty()) return;
-  std::string problem = problem_of(*to.settings.expose);
+  if (!to.settings.expose) return;
+  if (problem.empty()) problem = problem_of_routes(to.settings);
   if (problem.empty()) problem = problem_of_exposed_port(to.settings, to.stage);
   if (!problem.empty()) {
     to.settings.expose.reset();
-    return app.note("labels", "do not publish the service: " + problem);
+    to.settings.more_routes.clear();
+    // Marathon accepts any label, so its API must not refuse the app. An import does stop.
+    app.findings().push_back({.place = app.place_of("labels"),
+                              .what = "do not publish the service: " + problem,
+                              .is_refusal = false,
+                              .is_fatal = true});
+    return;
   }
-  for (const auto& [name, value] : labels) {
-    if (!name.starts_with(balancer_prefix)) continue;
-    std::string_view rest = std::string_view(name).substr(balancer_prefix.size());
-    if (rest.starts_with(begin)) rest.remove_prefix(begin.size());
-    const bool is_known = std::ranges::find(balancer_labels, rest) != balancer_labels.end();
-    if (!is_known) app.note("labels", "has " + name + ", which has no effect");
+  unused.erase("HAPROXY_GROUP");
+  for (const auto& [name, value] : unused) {
+    if (name.starts_with(balancer_prefix))
+      app.note("labels", "has " + name + ", which has no effect");
   }
 }
 
