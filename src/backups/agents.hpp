@@ -35,6 +35,7 @@ struct Part {
   std::uint64_t disk_bytes = 0;
   FrameworkId framework{};  // These two are only for commands.
   TaskId task{};
+  std::string service{};
 
   std::string title() const { return (task.empty() ? "volume " : "instance ") + name; }
 };

@@ -177,7 +177,9 @@ class Backup {
     for (const std::string& name : expired) {
       const std::string place = place_within(request_.place, name);
       if (auto removed = agents_.store().remove_backup(place); !removed) return removed;
-      if (!name.ends_with(manifest_suffix)) observer.on_notice("removed " + place);
+      if (name.ends_with(manifest_suffix)) continue;
+      observer.on_notice("removed " + place);
+      if (request_.on_expired) request_.on_expired(place);
     }
     return {};
   }

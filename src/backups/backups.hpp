@@ -20,6 +20,7 @@ struct Request {
   bool snapshot = false;   // Only for backups, like `keep`.
   std::uint32_t keep = 0;  // 0: all.
   std::string at{};        // The time of the backup to restore; empty: the latest.
+  std::function<void(const std::string& place)> on_expired{};  // `keep` has removed this file.
 };
 
 // Checks that the place suits the request, and lists it if it is a directory.

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <climits>
 #include <cstdio>
@@ -291,6 +292,15 @@ Result<std::unique_ptr<Sink>> open_sink(const Variables& variables, const std::s
 }
 
 }  // namespace
+
+Location locate(const std::string& place) {
+  if (is_in_s3(place)) return {.machine = "", .place = place};
+  std::array<char, 256> machine{};
+  ::gethostname(machine.data(), machine.size() - 1);
+  std::error_code ignored;
+  return {.machine = machine.data(),
+          .place = std::filesystem::absolute(place, ignored).lexically_normal().string()};
+}
 
 bool holds_backups(const std::string& place) {
   if (place.ends_with('/')) return true;

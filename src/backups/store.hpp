@@ -37,6 +37,13 @@ class Sink {
 bool holds_backups(const std::string& place);
 std::string place_within(const std::string& directory, const std::string& name);
 
+// Names a place so that people on other machines can find it.
+struct Location {
+  std::string machine;  // Empty for S3.
+  std::string place;
+};
+Location locate(const std::string& place);
+
 using Variables = std::map<std::string, std::string>;
 
 // Once `stop` is requested, whatever waits for S3 or a pipe fails.

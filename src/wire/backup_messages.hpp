@@ -1,10 +1,12 @@
-// Requests of operators' tools about scheduled backups of the masters, on the admin lane
+// Requests of operators' tools about backups of the masters and of volumes, on the admin lane
 // (admin_body.hpp). Masters know them once the state has format 10.
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "cluster/client/backup_schedule.hpp"
+#include "cluster/client/volume_backups.hpp"
 #include "wire/admin_body.hpp"
 
 namespace cluster::wire {
@@ -27,11 +29,32 @@ struct RemoveBackupScheduleRequest {
                          const RemoveBackupScheduleRequest&) = default;
 };
 
+// The response is VolumeBackupRows.
+struct GetVolumeBackups {
+  friend bool operator==(const GetVolumeBackups&, const GetVolumeBackups&) = default;
+};
+struct VolumeBackupRows {
+  std::vector<VolumeBackupInfo> rows{};  // The newest first.
+  CLUSTER_FIELDS(rows)
+  friend bool operator==(const VolumeBackupRows&, const VolumeBackupRows&) = default;
+};
+// The response is Done.
+struct RecordVolumeBackupsRequest {
+  std::vector<VolumeBackupInfo> added{};
+  std::vector<VolumeBackupInfo> removed{};
+  CLUSTER_FIELDS(added, removed)
+  friend bool operator==(const RecordVolumeBackupsRequest&,
+                         const RecordVolumeBackupsRequest&) = default;
+};
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using BackupRequests = NamedTypes<ReadOnly<"getBackupSchedule", GetBackupSchedule>,
                                   Named<"setBackupSchedule", SetBackupScheduleRequest>,
-                                  Named<"removeBackupSchedule", RemoveBackupScheduleRequest>>;
-using BackupAnswers = NamedTypes<Named<"backupSchedule", BackupSchedule>>;
+                                  Named<"removeBackupSchedule", RemoveBackupScheduleRequest>,
+                                  ReadOnly<"getVolumeBackups", GetVolumeBackups>,
+                                  Named<"recordVolumeBackups", RecordVolumeBackupsRequest>>;
+using BackupAnswers =
+    NamedTypes<Named<"backupSchedule", BackupSchedule>, Named<"volumeBackups", VolumeBackupRows>>;
 template <In<BackupRequests, BackupAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 

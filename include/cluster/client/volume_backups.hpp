@@ -52,6 +52,26 @@ struct BackupFile {
   CLUSTER_FIELDS(name, place, size)
 };
 
+// The masters' record of one backup file.
+struct VolumeBackupInfo {
+  std::string name{};     // The volume, or the instance for a dump.
+  std::string service{};  // Empty: the volume has none.
+  std::string place{};    // The absolute path on `machine`, or the address in S3.
+  std::string machine{};  // The host name of the client that wrote it. Empty for S3.
+  std::uint64_t size = 0;
+  bool is_dump = false;  // It is the output of a command, not an archive.
+  WallTime created_at{};
+  std::string created_by{};
+  std::string role{};  // The role that had the volume or service.
+  CLUSTER_FIELDS(name, service, place, machine, size, is_dump, created_at, created_by, role)
+  friend bool operator==(const VolumeBackupInfo&, const VolumeBackupInfo&) = default;
+};
+
+struct VolumeBackupListOptions {
+  std::string name{};  // A volume, an instance or a service. Default: all.
+  CLUSTER_FIELDS(name)
+};
+
 // Reports an operation on volumes. In a stream, each value has only what is new.
 struct VolumeResult {
   std::vector<VolumeRef> volumes{};  // These were created or restored.

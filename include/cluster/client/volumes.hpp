@@ -47,9 +47,10 @@ struct VolumeInfo {
   std::string problem{};    // Why tasks cannot use it.
   std::string role{};       // Empty: it is unassigned.
   std::uint64_t generation = 0;
-  bool is_stale = false;  // Another agent has a newer generation.
+  bool is_stale = false;      // Another agent has a newer generation.
+  std::string snapshot_of{};  // The volume on the same agent whose name this one extends.
   CLUSTER_FIELDS(name, agent, hostname, service, instance, state, bytes, bytes_max, used_at, tasks,
-                 driver, id, problem, role, generation, is_stale)
+                 driver, id, problem, role, generation, is_stale, snapshot_of)
 };
 
 struct VolumeList {

@@ -10,24 +10,6 @@ namespace {
 
 constexpr Duration backup_poll_interval = std::chrono::milliseconds(200);
 
-// Earlier masters close the connection on these requests. Fails with `unsupported` after `wait`.
-Op<void> await_backup_support(Call call, Duration wait) {
-  const wire::GetStatus request;
-  for (const Time deadline = call.host().now() + wait;;) {
-    const auto status = co_await call.ask<wire::MasterStatus>(request);
-    if (!status) co_return status.error();
-    if (status->format >= operators::format_of_backup_schedules) co_return Result<void>();
-    // A master that has just started has not applied its log yet.
-    const Duration grace = status->leader ? Duration() : call.timeout();
-    if (call.host().now() >= deadline + grace) {
-      if (!status->leader) co_return Error{Errc::no_leader, "no master leads"};
-      co_return Error{Errc::unsupported, wire::format_is_too_old};
-    }
-    const auto slept = co_await call.sleep(backup_poll_interval);
-    if (!slept) co_return slept;
-  }
-}
-
 Op<BackupSchedule> set_backup_schedule_call(Call call, wire::SetBackupScheduleRequest request,
                                             ChangeOptions options) {
   const auto supported = co_await await_backup_support(call, call.timeout());
@@ -58,6 +40,23 @@ Op<BackupSchedule> wait_backup_call(Call call, BackupSchedule before) {
 }
 
 }  // namespace
+
+Op<void> await_backup_support(Call call, Duration wait) {
+  const wire::GetStatus request;
+  for (const Time deadline = call.host().now() + wait;;) {
+    const auto status = co_await call.ask<wire::MasterStatus>(request);
+    if (!status) co_return status.error();
+    if (status->format >= operators::format_of_backup_schedules) co_return Result<void>();
+    // A master that has just started has not applied its log yet.
+    const Duration grace = status->leader ? Duration() : call.timeout();
+    if (call.host().now() >= deadline + grace) {
+      if (!status->leader) co_return Error{Errc::no_leader, "no master leads"};
+      co_return Error{Errc::unsupported, wire::format_is_too_old};
+    }
+    const auto slept = co_await call.sleep(backup_poll_interval);
+    if (!slept) co_return slept;
+  }
+}
 
 Op<BackupSchedule> get_backup_schedule(Call call) {
   const auto supported = co_await await_backup_support(call, Duration());

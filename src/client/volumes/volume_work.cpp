@@ -175,7 +175,8 @@ backups::Part part_of(const VolumePlace& place) {
           .hostname = place.agent.hostname,
           .instance = place.user ? instance_name(*place.user) : "",
           .role = place.row.role,
-          .disk_bytes = place.row.bytes};
+          .disk_bytes = place.row.bytes,
+          .service = place.user ? place.user->service : ""};
 }
 
 VolumeRef ref_of(const backups::Part& part) {

@@ -44,7 +44,8 @@ std::vector<Cell> volume_cells(const VolumeInfo& volume, WallTime now) {
       text(volume.problem),
       text(volume.role),
       reported(Cell::number(static_cast<std::int64_t>(volume.generation))),
-      reported(Cell::truth(volume.is_stale))};
+      reported(Cell::truth(volume.is_stale)),
+      text(volume.snapshot_of)};
 }
 
 }  // namespace
@@ -76,8 +77,31 @@ Listing list_of(const std::vector<VolumeInfo>& volumes, WallTime now) {
                 {"problem", ""},
                 {"role", ""},
                 {"generation", ""},
-                {"stale", ""}});
+                {"stale", ""},
+                {"snapshot_of", ""}});
   for (const VolumeInfo& volume : volumes) list.add(volume_cells(volume, now));
+  return list;
+}
+
+Listing list_of(const std::vector<VolumeBackupInfo>& backups, WallTime now) {
+  Listing list({{"name", "NAME"},
+                {"service", ""},
+                {"created_at", "AGE"},
+                {"size", "SIZE"},
+                {"machine", "MACHINE"},
+                {"place", "LOCATION"},
+                {"is_dump", ""},
+                {"created_by", ""},
+                {"role", ""}});
+  for (const VolumeBackupInfo& backup : backups) {
+    list.add({backup.name, backup.service,
+              Cell(utc_text(backup.created_at),
+                   age_text(std::max(now, backup.created_at) - backup.created_at)),
+              Cell::number(static_cast<std::int64_t>(backup.size),
+                           bytes_text(static_cast<double>(backup.size))),
+              backup.machine, backup.place, Cell::truth(backup.is_dump), backup.created_by,
+              backup.role});
+  }
   return list;
 }
 
