@@ -12,6 +12,7 @@ import signal
 import installation
 import local_mesos
 import steps
+import upgrade_network
 import upgrade_release
 from local_mesos import Cluster, Failure, Operator, until
 from upgrade_workload import Workload, expect, succeeded_jobs
@@ -40,8 +41,9 @@ def task_processes(cluster: Cluster, task: str) -> dict[int, int]:
 
 
 class Upgrade:
-    def __init__(self, cluster: Cluster, build: pathlib.Path) -> None:
+    def __init__(self, cluster: Cluster, build: pathlib.Path, has_networks: bool) -> None:
         self.cluster = cluster
+        self.has_networks = has_networks
         # The programs are copied, so that the build may be relinked during the run.
         programs = pathlib.Path(cluster.directory, "new").resolve()
         programs.mkdir()
@@ -51,6 +53,8 @@ class Upgrade:
         upgraded.program = str(programs / "cluster")
         self.old, self.new = Operator(cluster, COMMAND_SECONDS), Operator(upgraded, COMMAND_SECONDS)
         self.workload = Workload(self.old)
+        if has_networks:
+            upgrade_network.start(self.old, self.workload)
         self.workload.check_progress(self.old)
         self.processes = {task: task_processes(cluster, task) for task in self.workload.tasks(self.old)}
         self.expect_supervisors_of(self.old)
@@ -100,6 +104,8 @@ class Upgrade:
         """New agents control the tasks of old supervisors."""
         cli, workload = self.new, self.workload
         self.expect_supervisors_of(self.old)
+        if self.has_networks:
+            upgrade_network.add_task_network(cli, workload)
         for task in self.processes:
             expect(cli.run("exec", task, "--", "printenv", "CLUSTER_TASK").strip(), task, "exec")
         sandbox = next(pathlib.Path(self.cluster.home).glob(f"agent-*/tasks/*/{workload.batch}*/sandbox"))
@@ -112,6 +118,8 @@ class Upgrade:
         requests = workload.check_progress(cli)
         for client in workload.clients:
             cli.run("kill", client)
+        if self.has_networks:
+            upgrade_network.reload_firewall(cli, workload)
         pids = [pid for processes in self.processes.values() for pair in processes.items() for pid in pair]
         until(lambda: not any(map(program_of, pids)), 90, "the old tasks and their supervisors have exited")
         until(lambda: not self.processes.keys() & workload.tasks(cli), 60, "the old tasks have ended")
@@ -123,8 +131,10 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
     installation.require(**{shutil.which("haproxy") or "/usr/sbin/haproxy": "haproxy"})
     if not (build / "apps/cluster/cluster").exists():
         raise Failure(f"there is no {build}/apps/cluster/cluster: build the target cluster_program")
-    with Cluster(upgrade_release.build(cache)) as cluster:
-        upgrade = Upgrade(cluster, build)
+    release = upgrade_release.build(cache)
+    has_networks = upgrade_network.enter_own_network()
+    with Cluster(release) as cluster:
+        upgrade = Upgrade(cluster, build, has_networks)
         upgrade.check(f"release {upgrade_release.NAME} runs")
         # A follower, the leader, and the other follower: each version leads a master of the other one.
         leader = cluster.leader()
