@@ -70,7 +70,12 @@ void HealthChecks::finish(Time now, Item& item, const std::string& problem) {
     item.is_passing = true;
     return;
   }
-  if (now < item.started + item.check.grace) return;
+  if (now < item.started + item.check.grace) {
+    if (!item.is_passing.has_value() && item.check.start_interval > Duration()) {
+      item.next = now + std::max(item.check.start_interval, check_pause_min);
+    }
+    return;
+  }
   item.failures += 1;
   if (item.failures < std::max(item.check.failures_max, 1u)) return;
   const bool is_liveness = item.check.purpose == CheckPurpose::liveness;

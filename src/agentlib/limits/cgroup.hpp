@@ -23,6 +23,7 @@ struct TaskLimits {
   Resources resources;              // `cpus` and `mem`, also revocable ones, unless they are 0.
   std::uint32_t processes_max = 0;  // Processes and threads; 0: no limit.
   std::string cpuset;               // The processors that the task may use: "0-3,8". Empty: all.
+  bool cpu_burst = false;           // `cpus` is only a weight.
 
   Scalar cpus() const { return resources.cpus() + resources.scalar(revocable_cpus); }
   Scalar mem() const { return resources.mem() + resources.scalar(revocable_mem); }

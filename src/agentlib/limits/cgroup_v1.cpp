@@ -128,7 +128,7 @@ class CgroupsV1 final : public Cgroups {
     if (cpus <= Scalar()) return {};
     const Scalar share = is_revocable(limits.resources) ? least_cpus : cpus;
     auto set = put(directory, "cpu.shares", std::to_string(cpu_shares(share)));
-    if (!set || !cpu_quota_) return set;
+    if (!set || !cpu_quota_ || limits.cpu_burst) return set;
     set = put(directory, "cpu.cfs_period_us", std::to_string(cpu_period_us));
     if (!set) return set;
     return put(directory, "cpu.cfs_quota_us", std::to_string(cpu_quota_us(cpus)));

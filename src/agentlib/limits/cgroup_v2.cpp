@@ -118,7 +118,7 @@ class CgroupsV2 final : public Cgroups {
       if (!set) return set;
       // A disk's scheduler may not support weights.
       if (has("io")) write_control(directory, "io.weight", weight);
-      if (cpu_quota_) {
+      if (cpu_quota_ && !limits.cpu_burst) {
         set = put(directory, "cpu.max",
                   std::to_string(cpu_quota_us(cpus)) + " " + std::to_string(cpu_period_us));
         if (!set) return set;

@@ -17,6 +17,8 @@ constexpr const char* need_of_entrypoints = "containers.image_entrypoint";
 constexpr const char* need_of_kept_archives = "downloads.keep_archive";
 constexpr const char* need_of_shared_volumes = "volumes.shared";
 constexpr const char* need_of_volume_sizes = "volumes.size_max";
+constexpr const char* need_of_start_intervals = "checks.start_interval";
+constexpr const char* need_of_secret_modes = "secrets.mode";
 constexpr const char* need_of_patterns = "outputs.patterns";
 constexpr const char* need_of_names = "network.names";
 constexpr const char* need_of_service_ports = "network.service_port";
@@ -64,6 +66,10 @@ std::vector<std::string> needs_of(const TaskSettings& settings) {
   if (settings.network != plain.network) {
     needs.insert(need_of_value("network", settings.network.mode));
   }
+  if (settings.network.mode == NetworkMode::cluster &&
+      (needs.erase("allow_from") > 0 || settings.network.internal)) {
+    needs.insert(need_of_task_address);
+  }
   if (settings.network.names) needs.insert(need_of_names);
   if (settings.network.near) needs.insert(need_of_near_instances);
   for (const PortMapping& port : settings.network.ports) {
@@ -71,12 +77,15 @@ std::vector<std::string> needs_of(const TaskSettings& settings) {
   }
   const auto add_checks = [&](const std::vector<HealthCheck>& checks) {
     for (const HealthCheck& check : checks) {
+      if (check.start_interval != Duration()) needs.insert(need_of_start_intervals);
       if (check.kind == CheckKind::https) needs.insert(need_of_value("checks", check.kind));
     }
   };
   add_checks(settings.checks);
+  if (settings.image.starts_with(built_image_prefix)) needs.insert(need_of_built_images);
   for (const TaskContainer& container : settings.containers) {
     if (!container.image.empty()) needs.insert("image");
+    if (container.image.starts_with(built_image_prefix)) needs.insert(need_of_built_images);
     if (!container.image_entrypoint) needs.insert(need_of_entrypoints);
     if (!container.user.empty() && container.image.empty() && settings.image.empty()) {
       needs.insert("user");
@@ -87,6 +96,7 @@ std::vector<std::string> needs_of(const TaskSettings& settings) {
     if (download.keep_archive) needs.insert(need_of_kept_archives);
   }
   for (const VolumeMount& volume : settings.volumes) {
+    if (volume.map_ids || volume.create) needs.insert(need_of_bind_options);
     if (volume.shared) needs.insert(need_of_shared_volumes);
     if (is_external(volume)) {
       needs.emplace(need_of_plugins);
@@ -100,6 +110,7 @@ std::vector<std::string> needs_of(const TaskSettings& settings) {
     if (output.find_first_of("*?") != std::string::npos) needs.insert(need_of_patterns);
   }
   for (const SecretUse& secret : settings.secrets) {
+    if (!secret.mode.empty()) needs.insert(need_of_secret_modes);
     if (!secret.file.empty()) needs.insert(need_of_secret_files);
   }
   // A known setting with an unknown content must not pass for the setting that agents know.
@@ -113,6 +124,9 @@ const std::vector<std::string>& all_needs() {
   static const std::vector<std::string> all = [] {
     std::set<std::string> needs{need_of_value("checks", CheckKind::https),
                                 need_of_secret_files,
+                                need_of_secret_modes,
+                                need_of_bind_options,
+                                need_of_built_images,
                                 need_of_entrypoints,
                                 need_of_kept_archives,
                                 need_of_shared_volumes,
@@ -120,6 +134,8 @@ const std::vector<std::string>& all_needs() {
                                 std::string(need_of_plugins),
                                 need_of_names,
                                 need_of_patterns,
+                                need_of_task_address,
+                                need_of_start_intervals,
                                 need_of_service_ports,
                                 need_of_near_instances};
     for (const ShapeMember& setting : all_settings()) {

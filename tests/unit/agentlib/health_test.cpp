@@ -80,6 +80,17 @@ std::vector<Wanted> actions(const std::vector<Action>& all) {
 
 }  // namespace
 
+TEST_CASE("a check uses its start interval until it has passed", "[agentlib][health]") {
+  HealthCheck check = every_ten_seconds(CheckPurpose::readiness);
+  check.start_interval = 1s;
+  HealthChecks checks({check}, Time(0s), {});
+
+  checks.on_result(Time(5s), checks.on_time(Time(5s)).begin.at(0).number, "refused");
+  CHECK(checks.deadline() == Time(6s));
+  checks.on_result(Time(6s), checks.on_time(Time(6s)).begin.at(0).number, "");
+  CHECK(checks.deadline() == Time(16s));
+}
+
 TEST_CASE("a check waits for its delay, and for its interval after each start",
           "[agentlib][health]") {
   HealthChecks checks({every_ten_seconds()}, Time(0s), {});
