@@ -16,6 +16,9 @@ namespace cluster {
 // Gives the library access to the private parts of a `Client`.
 struct ClientAccess {
   static Client make(std::shared_ptr<calls::Connection>);
+  // Returns a copy for work in the background. It has no deadline, `stop` cancels its calls, and it
+  // does not keep the connection open.
+  static Client borrow(const Client&, std::stop_token stop);
   static calls::Call call_of(const Client&);
   static runtime::Host& host_of(const Client&);  // That of the user's runtime.
 };

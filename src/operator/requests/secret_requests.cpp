@@ -52,6 +52,10 @@ void set_secret(const Call& call, const wire::SetSecretRequest& set) {
   if (problem.empty() && set.name == rules::registry_secret)
     problem = problem_of_registry_secret(set.value.view());
   if (!call.is_valid(std::move(problem))) return;
+  if (const SecretRecord* known = set.keeps_equal ? call.state.secrets().get(set.name) : nullptr) {
+    const auto present = call.secrets->open(set.name, known->value);
+    if (present && present->view() == set.value.view()) return call.reply(wire::Done{});
+  }
   auto value = call.secrets->seal(set.name, set.value.view());
   if (!value) return call.reply(wire::Failure{std::move(value).error()});
   call.propose("set secret " + set.name,
@@ -99,6 +103,21 @@ void remove_secret(const Call& call, const wire::RemoveSecretRequest& remove) {
   call.propose("remove secret " + remove.name, RemoveSecret{remove.name}, refusal_is_done);
 }
 
+RequestNeeds needs_for(const Context&, const wire::GetAcmeSecret& get) {
+  const std::string name = wire::acme_secrets + get.name;
+  return needs("read secret " + name, Right::secrets, registry::object_of_secret(name));
+}
+
+void get_acme_secret(const Call& call, const wire::GetAcmeSecret& get) {
+  if (!has_secrets(call)) return;
+  const std::string name = wire::acme_secrets + get.name;
+  const SecretRecord* secret = call.state.secrets().get(name);
+  if (!secret) return call.fail(Errc::not_found, "no secret " + name);
+  auto value = call.secrets->open(name, secret->value);
+  if (!value) return call.reply(wire::Failure{std::move(value).error()});
+  call.reply(wire::AcmeSecret{*std::move(value)});
+}
+
 }  // namespace
 
 RequestKinds secret_requests() {
@@ -106,6 +125,7 @@ RequestKinds secret_requests() {
       request_kind<wire::SetSecretRequest, needs_for, set_secret>(),
       request_kind<wire::ResealSecretRequest, needs_for, reseal_secret>(),
       request_kind<wire::RemoveSecretRequest, needs_for, remove_secret>(),
+      request_kind<wire::GetAcmeSecret, needs_for, get_acme_secret>(),
   };
   return kinds;
 }

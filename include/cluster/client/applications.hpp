@@ -1,0 +1,104 @@
+// The records of `Client::deploy_application`. `import_application` (cluster/import.hpp) makes a
+// spec from files of Docker Compose, Kubernetes or Nomad, or from job files.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/client/images.hpp"
+#include "cluster/fields.hpp"
+#include "cluster/job_spec.hpp"
+#include "cluster/result.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster {
+
+enum class DependencyCondition : std::uint8_t {
+  ready = 0,    // A service has all its instances ready; a batch has succeeded.
+  started = 1,  // One of its tasks runs.
+};
+
+struct ApplicationDependency {
+  std::string name{};  // Another job of the application.
+  DependencyCondition condition = DependencyCondition::ready;
+  bool is_required = true;  // False: the dependent job is deployed even if that one fails.
+  bool restarts = false;    // A new version of that service restarts the dependent one.
+  CLUSTER_FIELDS(name, condition, is_required, restarts)
+  friend bool operator==(const ApplicationDependency&, const ApplicationDependency&) = default;
+};
+
+struct ApplicationJob {
+  JobSpec spec{};  // A service, a batch or a schedule.
+  std::vector<ApplicationDependency> after{};
+  // Its result replaces the image of `spec`, also in jobs without a build that name this image.
+  std::optional<ImageBuild> build{};
+  // For a service: if it exits with 0 while it is being deployed, it has succeeded and is removed.
+  bool may_exit = false;
+  CLUSTER_FIELDS(spec, after, build, may_exit)
+};
+
+// Jobs and secrets that are deployed together into one project.
+struct ApplicationSpec {
+  std::string project{};
+  std::string role{};  // Owns the project if that has to be created.
+  std::vector<ApplicationJob> jobs{};
+  std::map<std::string, Bytes> secrets{};  // Values by name. Other secrets must exist already.
+  // These jobs belong to the application, but are neither deployed nor removed, such as the
+  // services of inactive profiles.
+  std::vector<std::string> inactive{};
+  // Tells applications with the same project name apart, such as by their directories. A project
+  // that was deployed from another origin is only changed with `ApplicationOptions::adopt`.
+  std::string origin{};
+  std::string directory{};  // The absolute path of the application's files on this machine.
+  // These sources of host volumes are on this machine. A remote cluster gets uploads or persistent
+  // volumes instead.
+  std::vector<std::string> local_paths{};
+
+  // Checks the jobs, their uploads and their dependencies. It needs no cluster.
+  Result<void> check() const;
+  CLUSTER_FIELDS(project, role, jobs, secrets, inactive, origin, directory, local_paths)
+};
+
+struct ApplicationOptions {
+  // Removes the jobs that an earlier call has deployed and that the spec lacks. Default: a warning.
+  bool remove_orphans = false;
+  bool adopt = false;  // Accepts a project of another `origin`.
+  bool force = false;  // As for `Client::deploy`.
+  CLUSTER_FIELDS(remove_orphans, adopt, force)
+};
+
+enum class ApplicationEventKind : std::uint8_t {
+  progress = 0,
+  warning = 1,
+  deployed = 2,  // A service is ready, a batch has succeeded, or a schedule or secret is stored.
+  unchanged = 3,
+  removed = 4,
+  failed = 5,
+  skipped = 6,  // A job that it depends on has failed.
+  url = 7,      // `text` is an address at which clients outside the cluster reach the service.
+};
+
+struct ApplicationEvent {
+  ApplicationEventKind kind = ApplicationEventKind::progress;
+  std::string name{};  // The job that it concerns. Empty: the whole application.
+  std::string text{};
+  Bytes log{};  // The last output of a job that has failed.
+  CLUSTER_FIELDS(kind, name, text, log)
+};
+
+template <>
+struct Words<DependencyCondition> {
+  static constexpr std::array<std::string_view, 2> all{"ready", "started"};
+};
+template <>
+struct Words<ApplicationEventKind> {
+  static constexpr std::array<std::string_view, 8> all{
+      "progress", "warning", "deployed", "unchanged", "removed", "failed", "skipped", "url"};
+};
+
+}  // namespace cluster

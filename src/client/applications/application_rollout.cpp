@@ -1,0 +1,380 @@
+// Starts the jobs of an application, and follows all of them in one loop.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "base/bytes/sha256.hpp"
+#include "base/task/task_ports.hpp"
+#include "client/applications/application_order.hpp"
+#include "client/applications/application_run.hpp"
+#include "client/services/deployment_progress.hpp"
+#include "cluster/text.hpp"
+#include "jobfile/job_id.hpp"
+#include "transfers/uploads.hpp"
+#include "wire/service_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr Duration rollout_poll_interval = std::chrono::milliseconds(150);
+constexpr Duration rollout_explain_interval = std::chrono::seconds(10);
+constexpr Duration rollout_hint_time = std::chrono::seconds(30);
+constexpr Duration batch_start_time_max = std::chrono::minutes(10);
+constexpr Duration unawaited_batch_time = std::chrono::seconds(30);
+constexpr std::uint32_t failure_log_lines = 20;
+constexpr std::size_t failure_log_size_max = 64 << 10;
+
+// Guesses the protocol from well-known ports.
+std::string published_url(const std::string& machine, const PublishedPort& port) {
+  const std::set<int> not_http{21,   22,   25,   53,   143,  389,  465,  587,   993,
+                               1433, 1883, 3306, 5432, 5672, 6379, 9092, 11211, 27017};
+  std::string scheme = port.target % 1000 == 443 ? "https" : "http";
+  if (port.protocol != "tcp" || not_http.contains(port.target)) scheme = port.protocol;
+  return fmt::format("{}://{}:{}", scheme, port.address.empty() ? machine : port.address,
+                     port.port);
+}
+
+class ApplicationRollout {
+ public:
+  explicit ApplicationRollout(ApplicationRun& run) : run_(run), client_(run.client) {
+    for (const ApplicationJob& job : run.spec.jobs) phases_[job.spec.name] = JobPhase::waiting;
+  }
+
+  Result<void> run() {
+    const auto is_open = [&](const ApplicationJob& job) {
+      return phases_[job.spec.name] < JobPhase::done;
+    };
+    while (std::ranges::any_of(run_.spec.jobs, is_open)) {
+      const JobPhases before = phases_;
+      for (const ApplicationJob& job : run_.spec.jobs) {
+        if (is_open(job)) advance(job);
+        if (auto ended = run_.call.ended()) return *std::move(ended);
+      }
+      if (phases_ != before) continue;
+      if (auto slept = run_.call.sleep(rollout_poll_interval).get(); !slept) return slept;
+    }
+    std::vector<std::string> failed;
+    for (const ApplicationJob& job : run_.spec.jobs) {
+      if (phases_[job.spec.name] == JobPhase::failed) failed.push_back(job.spec.name);
+      if (phases_[job.spec.name] == JobPhase::done && job.spec.kind == JobKind::service)
+        report_urls(job.spec);
+    }
+    if (failed.empty()) return {};
+    return Error{Errc::failed, fmt::format("project {} is incomplete: {} failed", run_.spec.project,
+                                           fmt::join(failed, ", "))};
+  }
+
+ private:
+  using Kind = ApplicationEventKind;
+
+  struct Progress {
+    Deployment deployment{};
+    std::string job{};  // The id of the batch, or of the service's version.
+    Time started_at{};
+    Time running_since{};
+    Time explain_at{};
+    std::set<std::string> reasons{};
+    bool has_crashed = false;
+  };
+
+  void advance(const ApplicationJob& job) {
+    const std::string& name = job.spec.name;
+    const Result<void> done = phases_[name] == JobPhase::waiting  ? start_when_possible(job)
+                              : job.spec.kind == JobKind::service ? follow_service(job)
+                                                                  : follow_batch(name);
+    if (done || run_.call.ended()) return;
+    // Every step can be repeated.
+    if (done.error().code == Errc::no_leader || done.error().code == Errc::overloaded) return;
+    finish(name, Kind::failed, done.error().context);
+  }
+
+  Result<void> start_when_possible(const ApplicationJob& job) {
+    const std::string& name = job.spec.name;
+    const StartVerdict verdict = start_verdict(job, phases_);
+    if (!verdict.failed_dependency.empty())
+      finish(name, Kind::skipped,
+             "not deployed, because it depends on " + verdict.failed_dependency);
+    if (!verdict.may_start) return {};
+    Progress& progress = progress_[name];
+    progress.started_at = now();
+    progress.explain_at = now() + rollout_explain_interval;
+    const JobSpec spec = stamped(job);
+    if (!spec.schedule.times.empty()) return start_schedule(spec);
+    if (spec.kind == JobKind::batch) return start_batch(spec);
+    const auto deployment = client_.deploy(spec, {.force = run_.options.force}).get();
+    if (!deployment) return deployment.error();
+    progress.deployment = *deployment;
+    progress.job = fmt::format("{}.{}", deployment->service, deployment->version);
+    phases_[name] = JobPhase::launching;
+    for (const std::string& warning : deployment->warnings)
+      run_.report({.kind = Kind::warning, .name = name, .text = warning});
+    if (!deployment->is_unchanged)
+      run_.report({.name = name, .text = fmt::format("deploying version {}", deployment->version)});
+    return {};
+  }
+
+  // Makes the spec differ when a secret or a dependency has changed.
+  JobSpec stamped(const ApplicationJob& job) {
+    JobSpec spec = job.spec;
+    for (StageSpec& stage : spec.stages) {
+      std::string inputs;
+      for (const SecretUse& use : stage.settings.secrets)
+        inputs += utc_text(run_.secret_times[run_.key(use.name)]);
+      for (const ApplicationDependency& dependency : job.after) {
+        if (dependency.restarts) inputs += progress_[dependency.name].job + " ";
+      }
+      if (!inputs.empty())
+        stage.command.environment["CLUSTER_INPUTS_DIGEST"] = sha256_hex(inputs).substr(0, 16);
+    }
+    return spec;
+  }
+
+  Result<void> start_schedule(const JobSpec& spec) {
+    const auto before = client_.schedule(spec.name).get();
+    const auto stored = client_.set_schedule(spec).get();
+    if (!stored) return stored.error();
+    const bool is_same = before && before->spec == stored->spec;
+    finish(spec.name, is_same ? Kind::unchanged : Kind::deployed,
+           is_same ? "unchanged" : "scheduled: " + spec.schedule.times);
+    return {};
+  }
+
+  // The id is noted before the job is submitted, so an interrupted call never starts two.
+  Result<void> start_batch(JobSpec spec) {
+    JobSpec packed = spec;
+    if (auto chunks = transfers::pack_uploads(packed, spec.upload_directory); !chunks)
+      return chunks.error();
+    for (StageSpec& stage : packed.stages) {
+      for (Upload& upload : stage.settings.uploads) upload.source = upload.digest;
+    }
+    const std::string prefix = fmt::format("batch {:.16} ", sha256_hex(packed.to_toml()));
+    const std::string key = std::string(job_note_prefix) + spec.name;
+    const std::string note = run_.notes[key];
+    if (note.starts_with(prefix + "succeeded ")) {
+      progress_[spec.name].job = run_.key(note.substr(note.rfind(' ') + 1));
+      finish(spec.name, Kind::unchanged, "unchanged");
+      return {};
+    }
+    if (const std::size_t space = note.rfind(' '); space != note.npos) {
+      const auto earlier = client_.job(note.substr(space + 1)).get();
+      if (!earlier && earlier.error().code != Errc::not_found) return earlier.error();
+      const bool is_same = note.starts_with(prefix);
+      if (earlier && is_same &&
+          (earlier->state == JobState::succeeded || earlier->state == JobState::active)) {
+        progress_[spec.name].job = earlier->id;
+        phases_[spec.name] = JobPhase::launching;
+        return {};
+      }
+      if (earlier && !is_terminal(earlier->state)) {
+        const auto stopped = client_.stop_job(earlier->id).get();
+        return stopped ? Result<void>() : stopped.error();  // A later round finds it ended.
+      }
+      if (!earlier && is_same) spec.id = JobId(note.substr(space + 1));
+    }
+    if (spec.id.empty()) spec.id = jobfile::new_job_id(spec.name);
+    if (auto noted = run_.set_notes({{key, prefix + spec.id.value()}}); !noted) return noted;
+    const auto job = client_.submit(spec).get();
+    if (!job) return job.error();
+    progress_[spec.name].job = job->id;
+    phases_[spec.name] = JobPhase::launching;
+    run_.report({.name = spec.name, .text = "started as job " + job->id});
+    return {};
+  }
+
+  Result<void> follow_service(const ApplicationJob& job) {
+    const std::string& name = job.spec.name;
+    Progress& progress = progress_[name];
+    const Deployment& deployment = progress.deployment;
+    const auto found =
+        run_.call.ask<wire::ServiceRows>(wire::GetServices{.name = deployment.service}).get();
+    if (!found) return found.error();
+    if (found->rows.empty()) return Error{Errc::not_found, "somebody has removed the service"};
+    const DeploymentProgress step = progress_of(found->rows.front(), deployment);
+    const bool is_deploying = deployment.goal == DeploymentGoal::version;
+    if (step.outcome == DeploymentOutcome::reached) {
+      const bool is_same = deployment.is_unchanged && !is_deploying;
+      finish(name, is_same ? Kind::unchanged : Kind::deployed, is_same ? "unchanged" : "ready");
+      return {};
+    }
+    const std::vector<TaskInfo> tasks = observe(name);
+    const TaskInfo* ended = last_ended(tasks);
+    if (job.may_exit && is_deploying && ended != nullptr && ended->state == TaskState::finished)
+      return complete_service(name);
+    if (step.outcome == DeploymentOutcome::failed) return Error{Errc::failed, step.text};
+    if (step.outcome == DeploymentOutcome::paused) finish(name, Kind::warning, step.text);
+    if (is_deploying && ended != nullptr && !std::exchange(progress.has_crashed, true)) {
+      run_.report({.kind = Kind::warning,
+                   .name = name,
+                   .text = "an instance has ended and starts again" + cause_of(*ended),
+                   .log = log_of(*ended)});
+    }
+    // The masters limit only the time of a deployment.
+    if (!is_deploying &&
+        now() > progress.started_at + job.spec.service_settings.deployment.deadline)
+      return Error{Errc::failed, step.text};
+    return {};
+  }
+
+  Result<void> complete_service(const std::string& name) {
+    const auto removal = client_.remove_service(name).get();
+    if (!removal) return removal.error();
+    if (auto gone = client_.wait(*removal).get(); !gone) return gone.error();
+    finish(name, Kind::deployed, "exited with code 0, and is not restarted");
+    return {};
+  }
+
+  Result<void> follow_batch(const std::string& name) {
+    const auto job = client_.job(progress_[name].job).get();
+    if (!job) return job.error();
+    if (job->state == JobState::succeeded) {
+      // The note outlasts the job's record.
+      const std::string key = std::string(job_note_prefix) + name;
+      std::string note = run_.notes[key];
+      note.insert(note.rfind(' ') + 1, "succeeded ");
+      if (auto noted = run_.set_notes({{key, note}}); !noted) return noted;
+      finish(name, Kind::deployed, "succeeded");
+      return {};
+    }
+    if (is_terminal(job->state)) return Error{Errc::failed, job->message};
+    observe(name);
+    if (!job->waits_for.empty()) progress_[name].started_at = now();
+    if (phases_[name] == JobPhase::launching &&
+        now() > progress_[name].started_at + batch_start_time_max) {
+      return Error{Errc::failed,
+                   "job " + job->id + " has not started within " + to_text(batch_start_time_max)};
+    }
+    if (phases_[name] == JobPhase::running && !is_awaited(name) &&
+        now() > progress_[name].running_since + unawaited_batch_time) {
+      finish(name, Kind::warning,
+             "still runs as a batch, which has no DNS name: `cluster logs -f " + job->id + "`");
+    }
+    return {};
+  }
+
+  bool is_awaited(const std::string& name) const {
+    return std::ranges::any_of(run_.spec.jobs, [&](const ApplicationJob& job) {
+      const auto found = std::ranges::find(job.after, name, &ApplicationDependency::name);
+      return found != job.after.end() && found->condition == DependencyCondition::ready;
+    });
+  }
+
+  // Returns the job's tasks, notices when one runs, and explains delays.
+  std::vector<TaskInfo> observe(const std::string& name) {
+    Progress& progress = progress_[name];
+    std::vector<TaskInfo> tasks = tasks_of(name);
+    if (phases_[name] == JobPhase::launching &&
+        std::ranges::count(tasks, TaskState::running, &TaskInfo::state) > 0) {
+      phases_[name] = JobPhase::running;
+      progress.running_since = now();
+    }
+    if (now() < progress.explain_at) return tasks;
+    progress.explain_at = now() + rollout_explain_interval;
+    if (now() > progress.started_at + rollout_hint_time && !std::exchange(has_hinted_, true)) {
+      run_.report({.name = name,
+                   .text = fmt::format("still waiting; `cluster why {}` says more, and you may "
+                                       "interrupt and repeat the deployment",
+                                       progress.job)});
+    }
+    const auto why = client_.why(progress.job).get();
+    if (!why) return tasks;
+    for (const std::string& reason : why->reasons) {
+      std::string without_numbers = reason;  // Countdowns make no reason new.
+      std::erase_if(without_numbers, [](char c) { return c >= '0' && c <= '9'; });
+      if (progress.reasons.insert(without_numbers).second)
+        run_.report({.name = name, .text = reason});
+    }
+    return tasks;
+  }
+
+  std::vector<TaskInfo> tasks_of(const std::string& name) {
+    if (progress_[name].job.empty()) return {};
+    auto tasks = client_.tasks({.job = progress_[name].job}).get();
+    return tasks ? *std::move(tasks) : std::vector<TaskInfo>();
+  }
+
+  // Returns the latest task that has ended by itself, preferring failures.
+  static const TaskInfo* last_ended(const std::vector<TaskInfo>& tasks) {
+    const auto rank = [](const TaskInfo& task) {
+      return std::pair(task.state != TaskState::finished, task.updated_at);
+    };
+    const TaskInfo* last = nullptr;
+    for (const TaskInfo& task : tasks) {
+      if (task.state != TaskState::finished && task.state != TaskState::failed) continue;
+      if (last == nullptr || rank(task) > rank(*last)) last = &task;
+    }
+    return last;
+  }
+
+  static std::string cause_of(const TaskInfo& task) {
+    return task.message.empty() ? "" : "; " + task.message;
+  }
+
+  Bytes log_of(const TaskInfo& task) const {
+    std::string log;
+    auto events = client_.logs(task.id, {.tail = failure_log_lines});
+    for (auto event = events.next().get(); event && *event && log.size() < failure_log_size_max;
+         event = events.next().get()) {
+      log += (*event)->data.view();
+    }
+    return Bytes(std::move(log));
+  }
+
+  void finish(const std::string& name, Kind kind, std::string text) {
+    phases_[name] = kind == Kind::failed    ? JobPhase::failed
+                    : kind == Kind::skipped ? JobPhase::skipped
+                                            : JobPhase::done;
+    ApplicationEvent event{.kind = kind, .name = name, .text = std::move(text)};
+    const std::vector<TaskInfo> tasks =
+        kind == Kind::failed ? tasks_of(name) : std::vector<TaskInfo>();
+    if (!tasks.empty()) {
+      const TaskInfo* ended = last_ended(tasks);
+      const TaskInfo& shown = ended != nullptr ? *ended : tasks.back();
+      if (event.text.find(shown.message) == std::string::npos) event.text += cause_of(shown);
+      event.log = log_of(shown);
+    }
+    run_.report(std::move(event));
+  }
+
+  void report_urls(const JobSpec& spec) {
+    const auto show = [&](std::string url) {
+      run_.report({.kind = Kind::url, .name = spec.name, .text = std::move(url)});
+    };
+    const auto ports =
+        published_ports_of(run_.key(spec.name), spec.stages.front().settings.network);
+    for (const TaskInfo& task : ports.empty() ? std::vector<TaskInfo>() : tasks_of(spec.name)) {
+      if (task.state != TaskState::running || !task.agent_endpoint) continue;
+      for (const PublishedPort& port : ports) show(published_url(task.agent_endpoint->host, port));
+      break;
+    }
+    if (!spec.service_settings.expose) return;
+    const auto routes = client_.routes({.service = spec.name}).get();
+    if (!routes) return;
+    for (const IngressRouteInfo& route : *routes) {
+      if (!route.host.empty()) {
+        show("http://" + route.host + route.path);
+      } else {
+        run_.report({.name = spec.name,
+                     .text = "the ingress serves it at " +
+                             (route.tcp == 0 ? route.path : fmt::format("port {}", route.tcp))});
+      }
+    }
+  }
+
+  Time now() const { return run_.call.host().now(); }
+
+  ApplicationRun& run_;
+  const Client& client_;
+  bool has_hinted_ = false;
+  JobPhases phases_;
+  std::map<std::string, Progress> progress_;
+};
+
+}  // namespace
+
+Result<void> roll_out_application(ApplicationRun& run) { return ApplicationRollout(run).run(); }
+
+}  // namespace cluster::calls

@@ -1,0 +1,39 @@
+// The steps of `Client::deploy_application` (ADR 0038). They block a thread of their own.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "client/call.hpp"
+#include "cluster/client.hpp"
+
+namespace cluster::calls {
+
+// The project has a note for each deployed job. Its value is `deployed_kind`, and for a batch also
+// the digest of its spec and its id.
+inline constexpr std::string_view job_note_prefix = "application.job.";
+
+struct ApplicationRun {
+  Client client;  // It is scoped to the project, like `call`.
+  Call call;
+  ApplicationSpec spec;
+  ApplicationOptions options;
+  std::function<void(ApplicationEvent)> report;
+  std::map<std::string, std::string> notes{};  // The project has these.
+  std::map<std::string, WallTime> secret_times{};
+
+  std::string key(const std::string& name) const { return qualified_name(spec.project, name); }
+  Result<void> set_notes(std::map<std::string, std::string> changed);
+};
+
+std::string deployed_kind(const JobSpec&);  // Returns "service", "schedule" or "batch".
+
+// Provides the project, images, mounts and secrets, and deals with jobs that have left the spec.
+Result<void> prepare_application(ApplicationRun&);
+
+// Deploys all jobs, each as soon as its dependencies allow, and reports their addresses.
+Result<void> roll_out_application(ApplicationRun&);
+
+}  // namespace cluster::calls

@@ -1,0 +1,237 @@
+// Prepares an application's project. The steps that may fail because of the user's files come
+// before those that affect running tasks.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "client/applications/application_run.hpp"
+#include "client/images/build.hpp"
+#include "client/mounts/local_mounts.hpp"
+#include "wire/access_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr const char* origin_note = "application.origin";
+
+// The same files may have been imported into the default project.
+void warn_about_default_project(const ApplicationRun& run) {
+  const Client client = run.client.with_project(std::string(default_project));
+  for (const ApplicationJob& job : run.spec.jobs) {
+    const auto& mounts = job.spec.stages.front().settings.volumes;
+    const auto other = client.service_spec(job.spec.name).get();
+    if (!other) continue;
+    for (const VolumeMount& mount : other->stages.front().settings.volumes) {
+      if (mount.kind != VolumeKind::persistent ||
+          std::ranges::count(mounts, mount.source, &VolumeMount::source) == 0)
+        continue;
+      run.report({.kind = ApplicationEventKind::warning,
+                  .name = job.spec.name,
+                  .text = fmt::format(
+                      "starts with an empty volume {}, not with that of {} in the default project; "
+                      "`cluster import --project default` makes job files for that service",
+                      mount.source, job.spec.name)});
+    }
+  }
+}
+
+Result<void> open_application_project(ApplicationRun& run) {
+  const ApplicationSpec& spec = run.spec;
+  const auto check_origin = [&]() -> Result<void> {
+    const std::string& origin = run.notes[origin_note];
+    if (origin.empty() || spec.origin.empty() || origin == spec.origin || run.options.adopt)
+      return {};
+    return Error{Errc::conflict,
+                 fmt::format("project {} was deployed from {}; choose another name with --project, "
+                             "or take over its services and data with --adopt",
+                             spec.project, origin)};
+  };
+  auto project = run.client.project(spec.project).get();
+  if (!project && project.error().code != Errc::not_found) return project.error();
+  if (project) run.notes = project->notes;
+  if (auto checked = check_origin(); !checked) return checked;
+  if (!project || project->state != ProjectState::active) {
+    ProjectOptions settings{.role = project && spec.role.empty() ? project->role : spec.role};
+    // The batches of a removed project run again, because their effects may have gone with it.
+    for (const auto& [key, note] : run.notes) {
+      if (key.starts_with(job_note_prefix)) settings.notes[key] = "";
+    }
+    if (!project) warn_about_default_project(run);
+    if (!spec.origin.empty()) settings.notes[origin_note] = spec.origin;
+    project = run.client.create_project(spec.project, settings).get();
+    if (!project) return project.error();
+    run.notes = project->notes;
+    run.report({.text = "created project " + spec.project});
+  }
+  if (!spec.role.empty() && spec.role != project->role) {
+    return Error{Errc::conflict, fmt::format("project {} belongs to role {}, not to {}",
+                                             spec.project, project->role, spec.role)};
+  }
+  return spec.origin.empty() ? Result<void>() : run.set_notes({{origin_note, spec.origin}});
+}
+
+Result<void> read_secret_times(ApplicationRun& run) {
+  const auto secrets = run.client.secrets().get();
+  if (!secrets) return secrets.error();
+  for (const SecretInfo& secret : *secrets) run.secret_times[secret.name] = secret.set_at;
+  return {};
+}
+
+Result<void> check_external_secrets(ApplicationRun& run) {
+  // A caller may use secrets without being allowed to list them.
+  if (auto read = read_secret_times(run); !read)
+    return read.error().code == Errc::permission ? Result<void>() : read;
+  for (const ApplicationJob& job : run.spec.jobs) {
+    for (const StageSpec& stage : job.spec.stages) {
+      for (const SecretUse& use : stage.settings.secrets) {
+        if (run.spec.secrets.contains(use.name) || run.secret_times.contains(run.key(use.name)))
+          continue;
+        return Error{
+            Errc::not_found,
+            fmt::format("{} needs a secret that is not set: `cluster secrets set --project {} {}`",
+                        job.spec.name, run.spec.project, use.name)};
+      }
+    }
+  }
+  return {};
+}
+
+Result<void> build_application_images(ApplicationRun& run) {
+  std::map<std::string, std::string> by_tag;
+  for (ApplicationJob& job : run.spec.jobs) {
+    if (!job.build) continue;
+    const auto show = [&](const std::string& line) {
+      run.report({.name = job.spec.name, .text = line});
+    };
+    show("building its image");
+    if (job.build->name.empty()) job.build->name = job.spec.name;
+    const auto built = build_image(run.call, *job.build, {.on_output = show});
+    if (!built) return Error{built.error().code, job.spec.name + ": " + built.error().context};
+    for (StageSpec& stage : job.spec.stages)
+      by_tag[std::exchange(stage.settings.image, built->image)] = built->image;
+  }
+  by_tag.erase("");
+  for (ApplicationJob& job : run.spec.jobs) {
+    for (StageSpec& stage : job.spec.stages) {
+      if (const auto built = by_tag.find(stage.settings.image); built != by_tag.end())
+        stage.settings.image = built->second;
+    }
+  }
+  return {};
+}
+
+Result<void> provide_application_mounts(ApplicationRun& run) {
+  std::vector<JobSpec*> specs;
+  specs.reserve(run.spec.jobs.size());
+  for (ApplicationJob& job : run.spec.jobs) specs.push_back(&job.spec);
+  const auto notices = resolve_local_mounts(run.call, specs,
+                                            {.project = run.spec.project,
+                                             .directory = run.spec.directory,
+                                             .paths = run.spec.local_paths});
+  if (!notices) return notices.error();
+  for (const std::string& notice : *notices) run.report({.text = notice});
+  return {};
+}
+
+Result<void> store_application_secrets(ApplicationRun& run) {
+  if (run.spec.secrets.empty()) return {};
+  if (auto safe = run.call.check_privacy("the application's secrets"); !safe) return safe;
+  for (const auto& [name, value] : run.spec.secrets) {
+    const wire::SetSecretRequest request{
+        .name = run.key(name), .value = value, .keeps_equal = true};
+    const auto stored = run.call.change<void>(request, {}).get();
+    if (!stored)
+      return Error{stored.error().code, "secret " + name + ": " + stored.error().context};
+  }
+  auto before = run.secret_times;
+  if (auto read = read_secret_times(run); !read) return read;
+  for (const auto& [name, value] : run.spec.secrets) {
+    if (before[run.key(name)] != run.secret_times[run.key(name)])
+      run.report({.kind = ApplicationEventKind::deployed, .text = "stored secret " + name});
+  }
+  return {};
+}
+
+template <class T>
+Result<void> outcome_only(const Result<T>& result) {
+  return result ? Result<void>() : result.error();
+}
+
+// Fails with `not_found` if nothing of the job is active.
+Result<void> find_deployed_job(const Client& client, const std::string& name,
+                               const std::string& note) {
+  if (note == "service") return outcome_only(client.service(name).get());
+  if (note == "schedule") return outcome_only(client.schedule(name).get());
+  const auto job = client.job(name).get();
+  if (job && is_terminal(job->state)) return Error{Errc::not_found, name + " has ended"};
+  return outcome_only(job);
+}
+
+Result<void> remove_deployed_job(const Client& client, const std::string& name,
+                                 const std::string& note) {
+  if (note == "schedule") return client.remove_schedule(name).get();
+  if (note != "service") return outcome_only(client.stop_job(name).get());
+  const auto removal = client.remove_service(name).get();
+  return removal ? outcome_only(client.wait(*removal).get()) : removal.error();
+}
+
+// Orphans go first, because a renamed service needs the ports and volumes of the old one.
+Result<void> reconcile_job_notes(ApplicationRun& run) {
+  std::map<std::string, std::string> changed;
+  for (const ApplicationJob& job : run.spec.jobs)
+    changed[std::string(job_note_prefix) + job.spec.name] = deployed_kind(job.spec);
+  for (const auto& [key, note] : run.notes) {
+    if (!key.starts_with(job_note_prefix)) continue;
+    const std::string name = key.substr(job_note_prefix.size());
+    const bool is_orphan = !changed.contains(key);
+    if (is_orphan ? std::ranges::count(run.spec.inactive, name) > 0
+                  : note.starts_with(changed[key])) {
+      changed.erase(key);
+      continue;
+    }
+    Result<void> done = find_deployed_job(run.client, name, note);
+    if (done && is_orphan && !run.options.remove_orphans) {
+      run.report({.kind = ApplicationEventKind::warning,
+                  .name = name,
+                  .text = "still runs, but has left the application; --remove-orphans removes it"});
+      continue;
+    }
+    if (done) done = remove_deployed_job(run.client, name, note);
+    if (!done && done.error().code != Errc::not_found) return done;
+    if (done)
+      run.report({.kind = ApplicationEventKind::removed,
+                  .name = name,
+                  .text = "removed; its volumes stay"});
+    changed.emplace(key, "");
+  }
+  return run.set_notes(std::move(changed));
+}
+
+}  // namespace
+
+Result<void> ApplicationRun::set_notes(std::map<std::string, std::string> changed) {
+  std::erase_if(changed, [&](const auto& note) {
+    return notes.contains(note.first) && notes[note.first] == note.second;
+  });
+  if (changed.empty()) return {};
+  const auto project = client.change_project(spec.project, {.notes = std::move(changed)}).get();
+  if (project) notes = project->notes;
+  return outcome_only(project);
+}
+
+std::string deployed_kind(const JobSpec& spec) {
+  return spec.schedule.times.empty() ? std::string(word_of(spec.kind)) : "schedule";
+}
+
+Result<void> prepare_application(ApplicationRun& run) {
+  for (const auto step :
+       {open_application_project, check_external_secrets, provide_application_mounts,
+        build_application_images, store_application_secrets, reconcile_job_notes}) {
+    if (auto done = step(run); !done) return done;
+  }
+  return {};
+}
+
+}  // namespace cluster::calls
