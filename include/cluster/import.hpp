@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/client/applications.hpp"
 #include "cluster/job_spec.hpp"
 #include "cluster/result.hpp"
 
@@ -47,6 +48,15 @@ struct ImportRequest {
   std::vector<ImportFile> variable_files{};          // As `nomad job run -var-file` reads them.
   // Reads what a file refers to, relative to that file. Missing: nothing can be read.
   std::function<Result<std::string>(const std::string& file, const std::string& path)> read_file{};
+  // Default: the name in the files, or that of their directory. `import_jobs` has this default only
+  // for Docker Compose.
+  std::string project{};
+  std::vector<std::string> profiles{};  // Active profiles of Docker Compose; "*" means all.
+  std::vector<ImportFile> env_files{};  // They replace Docker Compose's `.env`.
+  // Adds compose.override.yaml if the only file of Docker Compose has a default name.
+  bool finds_override = true;
+  std::string
+      directory{};  // The absolute path of the application. Default: that of the first file.
 };
 
 // Something that was not converted, or only in part.
@@ -55,7 +65,8 @@ struct ImportRemark {
   int line = 1;
   std::string place{};  // "spec.template.spec.containers[0].lifecycle"
   std::string what{};
-  bool is_loss = true;  // False: the field has no effect here.
+  bool is_loss = true;    // False: the field has no effect here.
+  bool is_fatal = false;  // The loss would break or expose the application.
 };
 
 struct ImportError {
@@ -73,6 +84,8 @@ struct ConvertedJob {
   // Values that are given when it is submitted, with their defaults. None: it must be given. Texts
   // of the job name them as {{NAME}}.
   std::map<std::string, std::optional<std::string>> parameters{};
+  std::map<std::string, std::string> secret_files{};  // The paths of the values of other secrets.
+  bool is_active = true;  // False: it belongs to a profile that is not active.
 };
 
 struct ImportResult {
@@ -83,5 +96,18 @@ struct ImportResult {
 
 // Reads files in any common encoding, whose objects may refer to each other.
 ImportResult import_jobs(const ImportRequest&);
+
+struct ImportedApplication {
+  ApplicationSpec spec{};  // Deploy it only if there is no error and no fatal remark.
+  std::vector<ImportRemark> remarks{};
+  std::vector<ImportError> errors{};
+};
+
+// Converts the files for `Client::deploy_application`. It also takes job files that end in ".toml".
+ImportedApplication import_application(const ImportRequest&);
+
+// Makes a request with these files and folders of this machine, and with this program's
+// environment. A folder that has a compose.yaml stands for that file alone.
+Result<ImportRequest> read_import_files(const std::vector<std::string>& paths);
 
 }  // namespace cluster

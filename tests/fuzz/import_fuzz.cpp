@@ -3,7 +3,8 @@
 // Converts files of Marathon, Nomad, Kubernetes and others, which people write. Whatever
 // they contain, each converted job can be submitted, and the reason for a refusal is told.
 //
-// The first byte of an input selects the format.
+// The first byte of an input selects the format. Files that it refers to contain what follows a
+// form feed.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -19,13 +20,15 @@ using namespace cluster;
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
   const std::string text(reinterpret_cast<const char*>(data) + 1, size - 1);
+  const std::size_t feed = text.find('\f');
   const importing::Imported imported = importing::import_files(
-      {.files = {{.name = "a", .bytes = text, .directory = "/a"}},
+      {.files = {{.name = "a", .bytes = text.substr(0, feed), .directory = "/a"}},
        .format = static_cast<importing::Format>(data[0] % 8),
        .variables = {{"a", text.substr(0, 20)}},
        .variable_files = {{.name = "b", .bytes = text}},
-       .read_file = [&](const std::string&, const std::string&) -> Result<std::string> {
-         return text.substr(text.size() / 2);
+       .read_file = [&](const std::string&, const std::string& path) -> Result<std::string> {
+         if (path == ".env") return std::string();
+         return text.substr(feed == text.npos ? text.size() / 2 : feed + 1);
        }});
   for (const importing::FileError& error : imported.errors) {
     CLUSTER_CHECK(!error.what.empty(), "a refusal says why");
@@ -67,6 +70,12 @@ std::vector<std::string> fuzz_corpus() {
       "services:\n  a: &a {image: 'b:${X:-1}', ports: ['80:81/udp'], command: 'c \"d\"', "
       "environment: "
       "[A=b:5]}\n  b: {<<: *a, extends: a, depends_on: [a], volumes: ['./x:/y:ro', 'v:/z']}\n");
+  add(4, "services: {a: {image: b, env_file: e}}\fA=\"x\\n${B:-$a}\" # c\nexport C: 'd\\''\nE\n");
+  add(4,
+      "include: [i/j]\nservices: {a: {extends: {file: k, service: b}, dns: !reset [], links: "
+      "['b:c']}}\f"
+      "services: {b: {build: {args: [A]}, networks: [n], secrets: [s], ports: "
+      "['[::1]:1-2:3-4']}}\nnetworks: {n: }\nsecrets: {s: {file: f}}");
   add(5,
       "A=b\nCRON_TZ=Asia/Tokyo\nSHELL=/bin/bash\n*/5 1-3 * * mon root /a/b.sh \\% c%d\n@daily e\n");
   add(6,

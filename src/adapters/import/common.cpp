@@ -27,6 +27,14 @@ std::string job_name(std::string_view text) {
   return rules::is_id(out) ? out : "job";
 }
 
+std::string project_name(std::string_view text) {
+  constexpr std::size_t label_length_max = 63;
+  std::string name = lower_case(variable_name(text.substr(0, label_length_max)));
+  std::ranges::replace(name, '_', '-');
+  name.erase(0, name.find_first_not_of('-'));
+  return name.substr(0, name.find_last_not_of('-') + 1);
+}
+
 std::string named_job(const std::string& text, const std::string& place, Findings& findings) {
   std::string name = job_name(text);
   if (text.empty()) findings.push_back({place, "is missing; the job is named " + name});
@@ -61,8 +69,9 @@ std::string capability_name(std::string_view text) {
 
 std::string image_name(std::string text, const std::string& place, Findings& findings) {
   const auto name = agentlib::parse_image_name(text, "docker.io");
-  if (text.empty() || name) return text;
-  findings.push_back({place, "must be corrected in the job file: " + name.error().context});
+  if (text.empty() || text.starts_with("cluster://") || name) return text;
+  findings.push_back(
+      fatal_finding(place, "must be corrected in the job file: " + name.error().context));
   // The rest of the job can be checked nevertheless.
   std::erase_if(text, [](char c) { return static_cast<unsigned char>(c) <= ' '; });
   return text.starts_with('-') || text.empty() ? "image" : text;

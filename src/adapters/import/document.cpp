@@ -41,8 +41,9 @@ std::string advice_in(std::string_view text) {
 
 }  // namespace
 
-int Document::line_of(std::string_view place) const {
-  if (marks_.empty()) return 1;
+Document::Location Document::locate(std::string_view place) const {
+  if (marks_.empty()) return {};
+  int depth = 0;
   std::uint32_t at = 0;
   while (place.starts_with('/')) {
     place.remove_prefix(1);
@@ -59,8 +60,24 @@ int Document::line_of(std::string_view place) const {
     }
     if (child >= marks_[at].end) break;
     at = child;
+    ++depth;
   }
-  return marks_[at].line;
+  return {.line = marks_[at].line, .depth = depth};
+}
+
+std::string_view Document::tag_of(const std::string& place) const {
+  const auto found = tags_.find(place);
+  return found == tags_.end() ? std::string_view() : found->second;
+}
+
+void DocumentBuilder::tag(std::string_view name) {
+  if (!name.starts_with('!')) return;
+  std::string place;
+  for (const Level& level : levels_) {
+    if (level.key == nullptr) return;
+    place = pointer(place, *level.key);
+  }
+  document_.tags_[place] = name;
 }
 
 Json& DocumentBuilder::next(int line) {

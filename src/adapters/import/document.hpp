@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@
 
 namespace cluster::importing {
 
+using marathon::fatal_finding;
 using marathon::FieldReader;
 using marathon::FieldTable;
 using marathon::Finding;
@@ -32,7 +34,13 @@ class Document {
   Json value{};
 
   // Returns the line of a place (a JSON pointer), or of the closest value around it.
-  int line_of(std::string_view place) const;
+  int line_of(std::string_view place) const { return locate(place).line; }
+  struct Location {
+    int line = 1;
+    int depth = 0;  // The number of the place's steps that exist.
+  };
+  Location locate(std::string_view place) const;
+  std::string_view tag_of(const std::string& place) const;  // A tag of YAML: "!reset", or "".
 
  private:
   friend class DocumentBuilder;
@@ -43,6 +51,7 @@ class Document {
     const std::string* key = nullptr;  // Null: an item of a list.
   };
   std::vector<Mark> marks_;
+  std::map<std::string, std::string> tags_;
 };
 
 // Makes a document of its parts, in the order in which a parser finds them.
@@ -56,6 +65,7 @@ class DocumentBuilder {
   void key(std::string_view name);
   // The next value has fields that the current object inherits, unless it has them itself.
   void key_of_inherited();
+  void tag(std::string_view);  // The next value has it. Tags within lists are dropped.
   void value(Json value, int line);
 
   bool is_in_object() const { return !levels_.empty() && levels_.back().object->is_object(); }
@@ -82,8 +92,12 @@ class DocumentBuilder {
 
 // Errors begin with "LINE:COLUMN: ".
 Result<Document> read_json(std::string_view text);
+enum class YamlNumbers : std::uint8_t {
+  decimal,
+  go,  // Programs in Go also read 010, 0x10, +1 and 1_000 as numbers.
+};
 // A YAML file may contain several documents.
-Result<std::vector<Document>> read_yaml(std::string_view text);
+Result<std::vector<Document>> read_yaml(std::string_view text, YamlNumbers = YamlNumbers::decimal);
 
 // "; indent with spaces, ...": advice for a syntax error in this line, from 1. Often "".
 std::string advice_for_line(std::string_view text, std::size_t line);

@@ -1,6 +1,7 @@
 // The formats that `import_files` knows, and what their conversions have in common.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <map>
 #include <set>
@@ -22,6 +23,7 @@ struct Source {
   std::string directory{};
   Format format = Format::unknown;
   Findings findings{};
+  std::string project{};  // The project that the document names, if any.
 
   // Says where a job was described.
   void mark(ImportedJob& job, const std::string& place) const {
@@ -30,15 +32,24 @@ struct Source {
   }
 };
 
+Remark remark_of(const Source&, const Finding&);
+
 // Each function appends jobs, and tells what it could not convert.
 void import_marathon(Source&, std::vector<ImportedJob>&);
 void import_nomad(Source&, std::vector<ImportedJob>&);
 // Objects of Kubernetes refer to each other, also across files.
 void import_kubernetes(std::vector<Source*>&, std::vector<ImportedJob>&);
-void import_compose(Source&, const ImportRequest&, std::vector<ImportedJob>&);
 void import_crontab(Source&, std::vector<ImportedJob>&);
 void import_slurm(Source&, std::vector<ImportedJob>&);
 void import_chronos(Source&, std::vector<ImportedJob>&);
+
+// Merges the files into one project, and also adds its remarks and errors.
+void import_compose(const std::vector<const Source*>&, const ImportRequest&, bool is_application,
+                    Imported&);
+// Docker Compose looks for these files in this order.
+inline constexpr std::array<std::string_view, 4> default_compose_names{
+    "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"};
+bool has_default_compose_name(std::string_view path);
 
 // True if the text is meant as a crontab, even if some of its lines are wrong.
 bool is_crontab(std::string_view text);
@@ -52,6 +63,8 @@ Document read_slurm_script(std::string_view text);
 // Renames the fields of Nomad's JSON to those of its job files: "TaskGroups" to "group".
 Document with_nomad_names(Document);
 
+// Returns a name that a project may have, or "" if the text has no letter or digit.
+std::string project_name(std::string_view text);
 // Returns a name that a job may have: other characters become '-'.
 std::string job_name(std::string_view text);
 // The same for the name of a job, which is reported if it differs from `text`.
@@ -90,31 +103,6 @@ struct HostPort {
   std::string protocol = "tcp";
 };
 void use_host_ports(std::vector<HostPort>, StageSpec&);
-
-// Finds texts that name another service of the same files as a host, such as "db:5432", because it
-// may have another name here.
-class KnownHosts {
- public:
-  // `job` is the name of the service here; empty: it was not converted.
-  void add(const std::string& host, const std::string& job) { jobs_.emplace(host, job); }
-  bool empty() const { return jobs_.empty(); }
-
-  // Looks into all texts of the value, and reports each service once. `on_port(job, port)` hears
-  // which ports clients expect, or 0 if a text names only the host. `name` is that of the variable
-  // with this value.
-  using OnPort = std::function<void(const std::string& job, std::uint16_t port)>;
-  void tell(const Json& value, const std::string& place, const std::string& name,
-            const OnPort& on_port, Findings&);
-  // From now on, services may be reported again.
-  void begin_next() { told_.clear(); }
-
- private:
-  void tell_text(std::string_view text, const std::string& place, const std::string& name,
-                 const OnPort& on_port, Findings&);
-
-  std::unordered_map<std::string, std::string> jobs_;
-  std::set<std::string> told_;
-};
 
 // Reads "90s", "1m30s" and numbers of nanoseconds.
 Result<Duration> go_duration(const Json&);

@@ -9,6 +9,7 @@
 #include "adapters/import/formats.hpp"
 #include "adapters/import/nomad/hcl.hpp"
 #include "adapters/import/valid_job.hpp"
+#include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::importing {
@@ -38,11 +39,13 @@ bool has_any(const Json& object, std::initializer_list<const char*> fields) {
 Format format_of(const Json& value) {
   if (value.is_array()) return value.empty() ? Format::unknown : format_of(value.front());
   if (!value.is_object()) return Format::unknown;
-  if (has_any(value, {"apiVersion", "kind"})) return Format::kubernetes;
+  if (has_any(value, {"apiVersion", "kind", "secretGenerator", "configMapGenerator"}))
+    return Format::kubernetes;
   if (has_any(value, {"Job", "TaskGroups", "job"})) return Format::nomad;
   if (value.contains("crontab")) return Format::crontab;
   if (value.contains("sbatch")) return Format::slurm;
   if (value.contains("services") && value["services"].is_object()) return Format::compose;
+  if (value.contains("include") && value["include"].is_array()) return Format::compose;
   if (has_any(value, {"app", "id", "apps", "groups"})) return Format::marathon;
   if (value.contains("name") && has_any(value, {"command", "schedule", "parents"})) {
     return Format::chronos;
@@ -77,9 +80,12 @@ bool is_hcl(std::string_view text) {
   return false;
 }
 
+bool is_job_file(std::string_view name) { return name.ends_with(".toml"); }
+
 class Importer {
  public:
-  explicit Importer(const ImportRequest& request) : request_(request) {}
+  Importer(const ImportRequest& request, bool is_application)
+      : request_(request), is_application_(is_application) {}
 
   Imported run() {
     read_variable_files();
@@ -90,17 +96,22 @@ class Importer {
       if (format == Format::kubernetes) manifests.push_back(&source);
       if (format == Format::marathon) import_marathon(source, result_.jobs);
       if (format == Format::nomad) import_nomad(source, result_.jobs);
-      if (format == Format::compose) import_compose(source, request_, result_.jobs);
       if (format == Format::crontab || format == Format::system_crontab)
         import_crontab(source, result_.jobs);
       if (format == Format::slurm) import_slurm(source, result_.jobs);
       if (format == Format::chronos) import_chronos(source, result_.jobs);
     }
+    for (const auto& files : compose_projects_)
+      import_compose(files, request_, is_application_, result_);
     if (!manifests.empty()) import_kubernetes(manifests, result_.jobs);
     for (const Source& source : sources_) add_remarks(source);
+    choose_project();
     finish_jobs();
-    std::ranges::stable_sort(result_.remarks, [](const Remark& a, const Remark& b) {
-      return a.file == b.file && a.line < b.line;
+    std::map<std::string, std::size_t> order;
+    for (const InputFile& file : request_.files) order.emplace(file.name, order.size());
+    for (const Remark& remark : result_.remarks) order.emplace(remark.file, order.size());
+    std::ranges::stable_sort(result_.remarks, {}, [&](const Remark& remark) {
+      return std::pair(order.at(remark.file), remark.line);
     });
     return std::move(result_);
   }
@@ -155,6 +166,8 @@ class Importer {
   }
 
   void read(const InputFile& file) {
+    if (is_job_file(file.name) && is_application_) return read_job_file(file);
+    if (is_job_file(file.name) && file.is_found) return;
     auto decoded = decode_text(file.bytes);
     if (!decoded) return fail(file.name, decoded.error().context);
     if (decoded->find('\0') != decoded->npos) {
@@ -188,9 +201,42 @@ class Importer {
       return;
     }
     auto documents = read_yaml(text);
+    if (documents && !documents->empty() &&
+        format_in(file, documents->front().value) == Format::compose) {
+      documents = read_yaml(text, YamlNumbers::go);
+    }
     if (!documents) return fail(file.name, documents.error().context);
     for (Document& document : *documents) add(file, std::move(document));
     if (documents->empty()) fail(file.name, "1:1: the file is empty");
+  }
+
+  void read_job_file(const InputFile& file) {
+    auto spec = JobSpec::parse(file.bytes, {.file_name = file.name});
+    if (!spec)
+      return fail(file.name, spec.error().context.substr(
+                                 std::min(file.name.size() + 1, spec.error().context.size())));
+    spec->upload_directory = file.directory;
+    ImportedJob job{.job = *spec,
+                    .settings = spec->service_settings,
+                    .schedule = spec->schedule,
+                    .starts_after = spec->service_settings.depends_on,
+                    .file = file.name};
+    for (const std::string& entry : spec->settings.after_jobs) {
+      // The masters evaluate this condition, but the other job must exist.
+      job.conditions.push_back({.name = entry.substr(0, entry.find(':')),
+                                .condition = DependencyCondition::started,
+                                .is_required = false});
+    }
+    result_.jobs.push_back(std::move(job));
+  }
+
+  Format format_in(const InputFile& file, const Json& value) const {
+    if (request_.format != Format::unknown) return request_.format;
+    const Format format = format_of(value);
+    // An override file need not have services.
+    const bool is_override = !file.is_found && !compose_projects_.empty() &&
+                             has_any(value, {"name", "networks", "volumes", "secrets", "configs"});
+    return format == Format::unknown && is_override ? Format::compose : format;
   }
 
   void read_hcl(const InputFile& file, std::string_view text) {
@@ -199,7 +245,8 @@ class Importer {
     HclSources sources = hcl_;
     if (request_.read_file) {
       sources.read_file = [&](const std::string& path) {
-        return request_.read_file(file.name, path);
+        const auto bytes = request_.read_file(file.name, path);
+        return bytes ? decode_text(*bytes) : bytes;
       };
     }
     HclDocument evaluated = evaluate_hcl(*body, sources);
@@ -209,8 +256,7 @@ class Importer {
   }
 
   void add(const InputFile& file, Document document) {
-    const Format format =
-        request_.format == Format::unknown ? format_of(document.value) : request_.format;
+    const Format format = format_in(file, document.value);
     if (format == Format::unknown) {
       if (file.is_found) {
         result_.remarks.push_back(
@@ -231,15 +277,29 @@ class Importer {
                         .file = file.name,
                         .directory = file.directory,
                         .format = format});
+    if (format != Format::compose) return;
+    const bool is_new_project = compose_projects_.empty() ||
+                                ((file.is_found || has_default_compose_name(file.name)) &&
+                                 file.directory != compose_projects_.back().front()->directory);
+    if (is_new_project) compose_projects_.emplace_back();
+    compose_projects_.back().push_back(&sources_.back());
   }
 
   void add_remarks(const Source& source) {
     for (const Finding& finding : source.findings) {
-      result_.remarks.push_back({.file = source.file,
-                                 .line = source.document->line_of(finding.place),
-                                 .place = shown_place(finding.place),
-                                 .what = finding.what,
-                                 .is_loss = finding.is_refusal});
+      result_.remarks.push_back(remark_of(source, finding));
+    }
+  }
+
+  void choose_project() {
+    std::string& project = result_.project = request_.project;
+    for (ImportedJob& one : result_.jobs) {
+      if (!request_.project.empty()) one.job.project = request_.project;
+      if (project.empty()) project = one.job.project;
+    }
+    for (const Source& source : sources_) {
+      if (project.empty() && source.project != default_project)
+        project = project_name(source.project);
     }
   }
 
@@ -248,8 +308,15 @@ class Importer {
     std::set<std::string> names;
     std::vector<ImportedJob> jobs = std::exchange(result_.jobs, {});
     for (ImportedJob& one : jobs) {
+      if (is_application_ && (!one.is_active || is_job_file(one.file))) {
+        result_.jobs.push_back(std::move(one));
+        continue;
+      }
       const auto tell = [&](std::string what) {
-        result_.remarks.push_back({.file = one.file, .line = one.line, .what = std::move(what)});
+        result_.remarks.push_back({.file = one.file,
+                                   .line = one.line,
+                                   .what = std::move(what),
+                                   .is_fatal = is_application_ && !has_suspended_stage(one.job)});
       };
       const std::string wanted = one.job.name;
       for (int number = 2; !names.insert(one.job.name).second; ++number) {
@@ -271,6 +338,8 @@ class Importer {
   }
 
   const ImportRequest& request_;
+  const bool is_application_;
+  std::vector<std::vector<const Source*>> compose_projects_;
   HclSources hcl_;
   std::deque<Document> documents_;
   std::deque<Source> sources_;
@@ -279,7 +348,18 @@ class Importer {
 
 }  // namespace
 
-Imported import_files(const ImportRequest& request) { return Importer(request).run(); }
+Remark remark_of(const Source& source, const Finding& finding) {
+  return {.file = source.file,
+          .line = source.document->line_of(finding.place),
+          .place = shown_place(finding.place),
+          .what = finding.what,
+          .is_loss = finding.is_refusal,
+          .is_fatal = finding.is_fatal};
+}
+
+Imported import_files(const ImportRequest& request, bool is_application) {
+  return Importer(request, is_application).run();
+}
 
 Result<Imported> import_text(std::string_view bytes, Format format) {
   Imported result =

@@ -35,19 +35,29 @@ struct ImportedJob {
   // Where it was described.
   std::string file{};
   int line = 1;
+  // Values of its secrets that must not be printed or written to files.
+  std::map<std::string, std::string> private_values{};
+  std::map<std::string, std::string> secret_files{};  // The paths of some of those values.
+  std::vector<ApplicationDependency> conditions{};    // They refine entries of `starts_after`.
+  std::optional<ImageBuild> build{};
+  std::vector<std::string> local_paths{};  // Sources of host volumes that were written as relative.
+  bool may_exit = false;                   // As in `ApplicationJob`.
+  bool is_active = true;
 };
 
 struct Imported {
   std::vector<ImportedJob> jobs{};  // Their names differ.
   std::vector<Remark> remarks{};    // In the order of the files and lines.
   std::vector<FileError> errors{};  // Files, or parts of them, from which nothing was converted.
+  std::string project{};            // The first one that the files name.
 };
 
 // Returns the end of the job file, which declares the job's parameters. Empty: it has none.
 std::string parameters_toml(const ImportedJob&);
 
-// Reads files in any common encoding, whose objects may refer to each other.
-Imported import_files(const ImportRequest&);
+// Reads files in any common encoding, whose objects may refer to each other. An application
+// may include job files, and its inactive jobs get no remarks.
+Imported import_files(const ImportRequest&, bool is_application = false);
 
 // The same for one file without a name. The error begins with "LINE:COLUMN: ".
 Result<Imported> import_text(std::string_view bytes, Format = Format::unknown);

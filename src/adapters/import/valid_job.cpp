@@ -118,7 +118,8 @@ std::string repair_stage(StageSpec& stage, std::vector<std::string>& told) {
   return repair(stage.settings, find_problem, parse_task_settings, told);
 }
 
-// True if a placement rule of `suspend` keeps a stage from starting.
+}  // namespace
+
 bool has_suspended_stage(const JobSpec& job) {
   return std::ranges::any_of(job.stages, [](const StageSpec& stage) {
     return std::ranges::any_of(stage.settings.placement, [](const PlacementRule& rule) {
@@ -126,8 +127,6 @@ bool has_suspended_stage(const JobSpec& job) {
     });
   });
 }
-
-}  // namespace
 
 std::string make_valid(ImportedJob& imported, std::vector<std::string>& told) {
   for (StageSpec& stage : imported.job.stages) {

@@ -12,4 +12,7 @@ namespace cluster::importing {
 // Returns what is wrong if the job cannot be submitted even so; otherwise "".
 std::string make_valid(ImportedJob&, std::vector<std::string>& told);
 
+// True if a placement rule of `suspend` keeps a stage from starting.
+bool has_suspended_stage(const JobSpec&);
+
 }  // namespace cluster::importing

@@ -36,6 +36,24 @@ Json plain_scalar(std::string_view text) {
   return is_number ? Json(number) : Json(text);
 }
 
+Json go_scalar(std::string_view text) {
+  if (text.find_first_of("+-0123456789") != 0) return plain_scalar(text);
+  std::string digits(text.substr(text.find_first_of("+-") == 0 ? 1 : 0));
+  std::erase(digits, '_');
+  using Base = std::pair<std::string_view, int>;
+  for (const auto& [prefix, base] :
+       {Base{"0x", 16}, Base{"0o", 8}, Base{"0b", 2}, Base{"0", 8}, Base{"", 10}}) {
+    if (!digits.starts_with(prefix)) continue;
+    const char* end = digits.data() + digits.size();
+    std::uint64_t number = 0;
+    const auto read = std::from_chars(digits.data() + prefix.size(), end, number, base);
+    if (read.ec != std::errc{} || read.ptr != end) continue;
+    if (text.front() != '-') return number;
+    if (number <= INT64_MAX) return -static_cast<std::int64_t>(number);
+  }
+  return plain_scalar(text);
+}
+
 class Parser {
  public:
   explicit Parser(std::string_view text) {
@@ -72,7 +90,10 @@ std::string_view text_of(const unsigned char* text) {
 
 class YamlReader {
  public:
-  explicit YamlReader(std::string_view text) : text_(text), parser_(text) {}
+  YamlReader(std::string_view text, YamlNumbers numbers)
+      : text_(text),
+        scalar_of_(numbers == YamlNumbers::go ? go_scalar : plain_scalar),
+        parser_(text) {}
 
   Result<std::vector<Document>> read() {
     while (const yaml_event_t* event = parser_.next()) {
@@ -113,8 +134,10 @@ class YamlReader {
       case YAML_SCALAR_EVENT: return read_scalar(event);
       case YAML_ALIAS_EVENT: return read_alias(event);
       case YAML_SEQUENCE_START_EVENT:
+        builder_.tag(text_of(event.data.sequence_start.tag));
         return open(event, false, text_of(event.data.sequence_start.anchor));
       case YAML_MAPPING_START_EVENT:
+        builder_.tag(text_of(event.data.mapping_start.tag));
         return open(event, true, text_of(event.data.mapping_start.anchor));
       case YAML_SEQUENCE_END_EVENT:
       case YAML_MAPPING_END_EVENT: return close();
@@ -142,7 +165,8 @@ class YamlReader {
       return is_plain && text == "<<" ? builder_.key_of_inherited() : builder_.key(text);
     }
     const bool is_text = !is_plain || text_of(scalar.tag) == YAML_STR_TAG;
-    Json value = is_text ? Json(text) : plain_scalar(text);
+    Json value = is_text ? Json(text) : scalar_of_(text);
+    builder_.tag(text_of(scalar.tag));
     if (scalar.anchor != nullptr) anchors_[std::string(text_of(scalar.anchor))] = {value, 1};
     builder_.value(std::move(value), static_cast<int>(event.start_mark.line) + 1);
     end_value();
@@ -181,6 +205,7 @@ class YamlReader {
   }
 
   const std::string_view text_;
+  Json (*const scalar_of_)(std::string_view);
   Parser parser_;
   DocumentBuilder builder_;
   std::vector<Document> documents_;
@@ -192,6 +217,8 @@ class YamlReader {
 
 }  // namespace
 
-Result<std::vector<Document>> read_yaml(std::string_view text) { return YamlReader(text).read(); }
+Result<std::vector<Document>> read_yaml(std::string_view text, YamlNumbers numbers) {
+  return YamlReader(text, numbers).read();
+}
 
 }  // namespace cluster::importing

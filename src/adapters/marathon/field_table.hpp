@@ -20,6 +20,7 @@ struct FieldGroup {
   Support support = Support::converted;
   std::string_view names{};  // With spaces between them.
   std::string_view why{};    // Why they are not converted: "tasks have no terminal".
+  bool is_fatal = false;     // Without them, the application would break or be exposed.
 };
 
 struct FieldTable {

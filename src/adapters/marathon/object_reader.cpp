@@ -66,7 +66,8 @@ std::string pointer(const std::string& place, std::size_t index) {
 
 ObjectReader::ObjectReader(const Json& object, std::string place, Findings& findings)
     : object_(object), place_(std::move(place)), findings_(findings) {
-  if (!object.is_object() && !object.is_null()) findings_.push_back({place_, "is an object"});
+  if (!object.is_object() && !object.is_null())
+    findings_.push_back(fatal_finding(place_, "is an object"));
 }
 
 ObjectReader::ObjectReader(ObjectReader& parent, std::string_view name)
@@ -94,7 +95,7 @@ std::string ObjectReader::text(std::string_view name, std::string otherwise) {
   const Json* value = take(name);
   if (value == nullptr) return otherwise;
   if (is_plain(*value)) return plain_text(*value);
-  refuse(name, "is a text");
+  fatal(name, "is a text");
   return otherwise;
 }
 
@@ -109,7 +110,7 @@ double ObjectReader::number(std::string_view name, double otherwise) {
     const auto [stopped, failure] = std::from_chars(text.data(), end, number);
     if (failure == std::errc{} && stopped == end && std::isfinite(number)) return number;
   }
-  refuse(name, "is a number");
+  fatal(name, "is a number");
   return otherwise;
 }
 
@@ -119,7 +120,7 @@ std::uint32_t ObjectReader::whole(std::string_view name, std::uint32_t otherwise
   if (value >= 0 && value <= most && value == std::floor(value)) {
     return static_cast<std::uint32_t>(value);
   }
-  refuse(name, "is a whole number from 0 to " + std::to_string(most));
+  fatal(name, "is a whole number from 0 to " + std::to_string(most));
   return otherwise;
 }
 
@@ -133,13 +134,13 @@ bool ObjectReader::truth(std::string_view name, bool otherwise) {
   for (const char* no : {"false", "no", "off", ""}) {
     if (*value == no) return false;
   }
-  refuse(name, "is true or false");
+  fatal(name, "is true or false");
   return otherwise;
 }
 
 Duration ObjectReader::seconds(std::string_view name, double otherwise) {
   const double value = number(name, otherwise);
-  if (value < 0) refuse(name, "is a number of seconds");
+  if (value < 0) fatal(name, "is a number of seconds");
   return Duration(std::llround(std::clamp(value, 0.0, seconds_max) * 1e6));
 }
 
@@ -147,7 +148,7 @@ std::vector<std::string> ObjectReader::texts(std::string_view name) {
   std::vector<std::string> all;
   each(name, [&](const Json& item, const std::string& place) {
     if (is_plain(item)) return all.push_back(plain_text(item));
-    findings_.push_back({place, "is a text"});
+    findings_.push_back(fatal_finding(place, "is a text"));
   });
   return all;
 }
@@ -157,14 +158,14 @@ std::map<std::string, std::string> ObjectReader::map(std::string_view name) {
   const Json* object = take(name);
   if (object == nullptr) return all;
   if (!object->is_object()) {
-    refuse(name, "is an object");
+    fatal(name, "is an object");
     return all;
   }
   for (const auto& [key, value] : object->items()) {
     if (is_plain(value)) {
       all[key] = plain_text(value);
     } else if (!value.is_null()) {
-      findings_.push_back({pointer(place_of(name), key), "is a text"});
+      findings_.push_back(fatal_finding(pointer(place_of(name), key), "is a text"));
     }
   }
   return all;
@@ -176,6 +177,10 @@ void ObjectReader::skip(std::initializer_list<std::string_view> names) {
 
 void ObjectReader::refuse(std::string_view name, std::string what) {
   findings_.push_back({place_of(name), std::move(what)});
+}
+
+void ObjectReader::fatal(std::string_view name, std::string what) {
+  findings_.push_back(fatal_finding(place_of(name), std::move(what)));
 }
 
 void ObjectReader::note(std::string_view name, std::string what) {
@@ -206,6 +211,8 @@ void ObjectReader::report_unread(const FieldTable& table) {
       continue;  // A feature that is switched off is not missed.
     } else if (group->support == Support::converted) {
       refuse(field.key(), "was not converted");
+    } else if (group->is_fatal) {
+      fatal(field.key(), because("is not supported"));
     } else {
       refuse(field.key(), because("is not supported"));
     }

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "adapters/marathon/field_table.hpp"
@@ -28,10 +29,15 @@ struct Finding {
   std::string what;
   // False: the rest works without it.
   bool is_refusal = true;
+  bool is_fatal = false;  // The loss would break or expose the application.
 
   friend bool operator==(const Finding&, const Finding&) = default;
 };
 using Findings = std::vector<Finding>;
+
+inline Finding fatal_finding(std::string place, std::string what) {
+  return {.place = std::move(place), .what = std::move(what), .is_fatal = true};
+}
 
 // Appends a key to a JSON pointer.
 std::string pointer(const std::string& place, std::string_view key);
@@ -63,12 +69,13 @@ class ObjectReader {
   void each(std::string_view name, F f) {
     const Json* list = take(name);
     if (list == nullptr) return;
-    if (!list->is_array()) return refuse(name, "is a list");
+    if (!list->is_array()) return fatal(name, "is a list");
     for (std::size_t i = 0; i < list->size(); ++i) f((*list)[i], pointer(place_of(name), i));
   }
   void skip(std::initializer_list<std::string_view> names);  // They mean nothing here.
 
   void refuse(std::string_view name, std::string what);
+  void fatal(std::string_view name, std::string what);
   void note(std::string_view name, std::string what);
   std::string place_of(std::string_view name) const { return pointer(place_, name); }
   const std::string& place() const { return place_; }

@@ -46,7 +46,8 @@ TEST_CASE("services of Docker Compose become job files", "[import]") {
         if (path == "web.env") return std::string("# a comment\nexport A='1 2'\nMODE=x\n");
         if (path == ".env") return std::string("MODE=fast\n");
         return Error{Errc::not_found, path};
-      }});
+      },
+      .profiles = {"tools"}});
   CHECK(shop.imported.errors.empty());
   const jobfile::JobFile& web = shop.file("web");
   const StageSpec& stage = web.job.stages.front();
@@ -66,8 +67,15 @@ TEST_CASE("services of Docker Compose become job files", "[import]") {
   CHECK(stage.settings.checks.front().purpose == CheckPurpose::readiness);
   CHECK(stage.settings.volumes ==
         std::vector<VolumeMount>{
-            {.source = "/srv/shop/html", .target = "/html", .read_only = true},
-            {.kind = VolumeKind::persistent, .source = "data", .target = "/data", .shared = true}});
+            {.source = "/srv/shop/html",
+             .target = "/html",
+             .read_only = true,
+             .map_ids = true,
+             .create = true},
+            {.kind = VolumeKind::persistent, .source = "data", .target = "/data"}});
+  CHECK_FALSE(stage.settings.colocate.empty());
+  CHECK(stage.settings.colocate == shop.stage("db").settings.colocate);
+  CHECK_FALSE(stage.settings.cpu_burst);
   CHECK(web.service.depends_on == Lines{"db"});
   // Other services reach this port without a word about it.
   CHECK(shop.stage("db").settings.network.ports == std::vector<PortMapping>{{.port = 5432}});
@@ -80,9 +88,11 @@ TEST_CASE("services of Docker Compose become job files", "[import]") {
   CHECK(migrate.job.kind == JobKind::batch);
   CHECK(migrate.job.stages.front().command.argv == Lines{"/bin/migrate", "--all"});
   CHECK_FALSE(migrate.job.stages.front().settings.image_entrypoint);
-  CHECK(shop.says("services.web.ports[0] offers port 8080"));
-  CHECK(shop.says("services.migrate.profiles has tools"));
-  CHECK(shop.says("cannot be waited for: start web after migrate has ended"));
+  CHECK(stage.settings.network.publish ==
+        std::vector<PublishedPort>{
+            {.port = 8080, .target = 80},
+            {.address = "127.0.0.1", .port = 9000, .target = 9000, .protocol = "udp"},
+            {.address = "127.0.0.1", .port = 9001, .target = 9001, .protocol = "udp"}});
   const auto imported_web = std::ranges::find_if(
       shop.imported.jobs, [](const ImportedJob& one) { return one.job.name == "web"; });
   REQUIRE(imported_web != shop.imported.jobs.end());
@@ -93,15 +103,75 @@ TEST_CASE("a small file of Docker Compose is a service", "[import]") {
   const Converted web = convert("services:\n  web:\n    image: nginx\n    ports: [\"8080:80\"]\n");
   CHECK(web.file("web").job.kind == JobKind::service);
   CHECK(web.only().settings.network.ports.front().port == 80);
-  CHECK(web.only().resources.to_string() == "cpus:0.1");
-  CHECK(web.says("has no limit of its memory"));
+  CHECK(web.only().resources.to_string() == "cpus:0.05");
+  CHECK(web.only().settings.cpu_burst);
   CHECK(web.only().settings.unreachable_max == 0s);
   const Converted once = convert(
-      "services:\n  a:\n    image: \"b:${X}${Y:?must be set}\"\n    restart: \"no\"\n    nonsense: "
+      "services:\n  a:\n    image: \"b:${X}1\"\n    restart: \"no\"\n    nonsense: "
       "1\n");
   CHECK(once.file("a").job.kind == JobKind::batch);
   CHECK(once.says("uses the variable X, which has no value"));
   CHECK(once.says("nonsense is not known"));
+}
+
+TEST_CASE("services of Docker Compose keep their names and their separation", "[import][compose]") {
+  const Converted shop = convert(R"(services:
+  db: {image: x, container_name: shop_db, networks: {back: {aliases: [sql]}}}
+  web: {image: x, networks: [back, default], links: ["db:store"]}
+networks: {back: {internal: true}}
+)");
+  const NetworkSettings& db = shop.stage("db").settings.network;
+  CHECK(db.mode == NetworkMode::cluster);
+  CHECK(db.aliases ==
+        std::vector<ServiceAlias>{{.name = "shop_db"}, {.name = "sql"}, {.name = "store"}});
+  CHECK(db.segments == Lines{"back"});
+  CHECK(db.internal);
+  CHECK_FALSE(shop.stage("web").settings.network.internal);
+  CHECK(shop.imported.remarks.empty());
+}
+
+TEST_CASE("empty entrypoints, unlimited limits and anonymous volumes are converted",
+          "[import][compose]") {
+  const Converted shop = convert(R"(services:
+  a: {image: x, entrypoint: [], ulimits: {memlock: -1}, volumes: [/data]}
+  b: {image: x, volumes_from: ["a:ro"]}
+)");
+  const TaskSettings& settings = shop.stage("a").settings;
+  CHECK_FALSE(settings.image_entrypoint);
+  CHECK(settings.limits.at("memlock").soft == unlimited_process_limit);
+  CHECK(settings.volumes.at(0).kind == VolumeKind::persistent);
+  CHECK(shop.stage("b").settings.volumes.at(0).source == settings.volumes.at(0).source);
+  CHECK(shop.stage("b").settings.volumes.at(0).read_only);
+}
+
+TEST_CASE("a program that restarts on failure is a service if it has clients",
+          "[import][compose]") {
+  const Converted shop = convert(R"(services:
+  redis: {image: redis, command: redis-server, restart: on-failure}
+  load: {image: x, command: load, restart: on-failure, depends_on: [redis]}
+)");
+  CHECK(shop.file("redis").job.kind == JobKind::service);
+  CHECK(shop.file("load").job.kind == JobKind::batch);
+}
+
+TEST_CASE("a config of Docker Compose keeps its mode", "[import][compose]") {
+  const Converted one = convert(
+      "services: {a: {image: x, configs: [{source: c, mode: 0550}]}}\nconfigs: {c: {content: y}}");
+  CHECK(one.only().settings.secrets ==
+        std::vector<SecretUse>{{.name = "c", .file = "/c", .mode = "0550"}});
+}
+
+TEST_CASE("losses that break a service of Docker Compose are fatal", "[import][compose]") {
+  for (const char* field :
+       {"network_mode: 'service:vpn'", "volumes: ['/var/run/docker.sock:/s']",
+        "volumes: ['undefined:/v']", "volumes: [':/v']", "env_file: missing", "ports: ['80:x']",
+        "ports: ['1-2:3-9']", "secrets: [undefined]", "depends_on: [b]", "enviroment: [A=1]",
+        "networks: {default: {ipv4_address: 10.0.0.2}}"}) {
+    INFO(field);
+    const Converted one = convert(std::string("services: {a: {image: x, ") + field + "}}");
+    CHECK(std::ranges::any_of(one.imported.remarks, &Remark::is_fatal));
+    CHECK(one.only().settings.network.mode == NetworkMode::cluster);
+  }
 }
 
 }  // namespace cluster::importing

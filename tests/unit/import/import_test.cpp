@@ -102,8 +102,9 @@ services:
     image: web
     restart: unless-stopped
 )yaml");
+  // Docker Compose reads an unquoted 010 as an octal number.
   const std::map<std::string, std::string> expected{
-      {"A", "010"}, {"B", "010"}, {"C", "1.5"}, {"E", "yes"}};
+      {"A", "010"}, {"B", "8"}, {"C", "1.5"}, {"E", "yes"}};
   CHECK(web.only().command.environment == expected);
   CHECK(web.only().settings.network.ports.front().port == 80);
   CHECK(web.says("environment.D has no value"));

@@ -3,19 +3,22 @@
 
 #include "adapters/import/compose/compose_parts.hpp"
 #include "base/task/spec_rules.hpp"
-#include "base/task/usual_resources.hpp"
 
 namespace cluster::importing::compose {
 namespace {
 
 constexpr double bytes_per_mebibyte = 1 << 20;
+constexpr int default_millicpus = 50;
+// Programs without `depends_on` often crash until their database is up.
+constexpr std::uint32_t failures_with_restart = 15;    // About 90 seconds.
+constexpr std::uint32_t failures_without_restart = 7;  // About 15 seconds.
 
 class DeploymentReader {
  public:
   DeploymentReader(const std::string& name, Project& project, ImportedJob& job)
-      : name_(name), project_(project), findings_(project.findings()), job_(job) {}
+      : name_(name), project_(project), findings_(project.findings), job_(job) {}
 
-  void read(FieldReader<service_fields>& in) {
+  void read(ServiceFields& in) {
     FieldReader<deploy_fields> deploy(in, "deploy");
     read_instances(in, deploy);
     read_resources(in, deploy);
@@ -27,20 +30,11 @@ class DeploymentReader {
   StageSpec& stage() { return job_.job.stages.front(); }
   TaskSettings& settings() { return stage().settings; }
 
-  void read_instances(FieldReader<service_fields>& in, FieldReader<deploy_fields>& deploy) {
+  void read_instances(ServiceFields& in, FieldReader<deploy_fields>& deploy) {
     const std::uint32_t scale = in.whole("scale", 1, rules::instances_max);
     const std::uint32_t count = deploy.whole("replicas", scale, rules::instances_max);
     stage().instances = std::max(count, 1u);
     if (count == 0) suspend(stage(), deploy.place_of("replicas"), findings_);
-    if (count > 1) {
-      for (VolumeMount& volume : settings().volumes) {
-        volume.shared = volume.kind == VolumeKind::persistent;
-        if (!volume.shared || volume.read_only) continue;
-        findings_.push_back({deploy.place_of("replicas"),
-                             "starts several tasks, each with the volume " + volume.source +
-                                 " of its machine; ordered = true would give each one its own"});
-      }
-    }
     const std::string mode = deploy.text("mode", "replicated");
     if (mode.ends_with("-job")) is_batch_ = true;
     if (mode.starts_with("global")) {
@@ -64,7 +58,7 @@ class DeploymentReader {
     if (monitor > Duration() && monitor < deployment.deadline) deployment.healthy_for = monitor;
   }
 
-  void read_resources(FieldReader<service_fields>& in, FieldReader<deploy_fields>& deploy) {
+  void read_resources(ServiceFields& in, FieldReader<deploy_fields>& deploy) {
     FieldReader<resources_fields> resources(deploy, "resources");
     FieldReader<limits_fields> limits(resources, "limits");
     FieldReader<limits_fields> reserved(resources, "reservations");
@@ -72,33 +66,23 @@ class DeploymentReader {
       const Json* value = of.take(field);
       if (value == nullptr) return 0.0;
       const auto size = read_size(*value);
-      if (!size) of.refuse(field, size.error().context);
+      if (!size) of.fatal(field, size.error().context);
       return size ? *size / bytes_per_mebibyte : 0.0;
     };
-    const Resources usual = usual_resources();
     Resources& all = stage().resources;
     const double own_cpus = in.number("cpus", 0);
     const double limited = limits.number("cpus", own_cpus);
     const double cpus = reserved.number("cpus", limited);
-    all.set("cpus",
-            cpus > 0 ? std::max(Scalar::from_double(cpus), Scalar::thousandths(1)) : usual.cpus());
+    all.set("cpus", cpus > 0 ? std::max(Scalar::from_double(cpus), Scalar::thousandths(1))
+                             : Scalar::thousandths(default_millicpus));
+    settings().cpu_burst = limited <= 0 || limited > cpus;
     const double limit = std::max(size_of(limits, "memory"), size_of(in, "mem_limit"));
     const double request = std::max(size_of(reserved, "memory"), size_of(in, "mem_reservation"));
-    const double memory = limit > 0 ? limit : request;
-    if (memory > 0) {
-      all.set("mem", std::max(Scalar::from_double(memory), Scalar::thousandths(1)));
-    }
-    if (limit == 0 && request > 0) {
-      findings_.push_back({in.place(),
-                           "only reserves memory, but the task is killed if it uses more; raise "
-                           "mem, or write mem = 0 for no limit"});
-    }
-    if (memory == 0) {
-      findings_.push_back({in.place(),
-                           "has no limit of its memory, so mem is 0: the task may use up that of "
-                           "its machine; set mem to what it needs"});
-    }
-    const std::uint32_t pids = in.whole("pids_limit", 0, 1'000'000'000);
+    if (limit > 0) all.set("mem", std::max(Scalar::from_double(limit), Scalar::thousandths(1)));
+    if (limit == 0 && request > 0)
+      in.note("mem_reservation", "has no effect without a memory limit");
+    const std::uint32_t pids =
+        in.number("pids_limit", 0) < 0 ? 0 : in.whole("pids_limit", 0, 1'000'000'000);
     settings().processes_max = limits.whole("pids", pids, 1'000'000'000);
     reserved.each("devices", [&](const Json& item, const std::string& at) {
       FieldReader<device_fields> device(item, at, findings_);
@@ -113,7 +97,7 @@ class DeploymentReader {
   }
 
   // Docker Compose does not say whether a program shall end.
-  void read_kind(FieldReader<service_fields>& in, FieldReader<deploy_fields>& deploy) {
+  void read_kind(ServiceFields& in, FieldReader<deploy_fields>& deploy) {
     FieldReader<restart_fields> policy(deploy, "restart_policy");
     std::string restart = in.text("restart");
     if (restart == "false") restart = "no";  // YAML reads `no` so.
@@ -121,9 +105,13 @@ class DeploymentReader {
     const std::uint32_t attempts = policy.whole("max_attempts", 0, 1'000'000);
     if (condition == "none") restart = "no";
     if (condition == "on-failure") restart = "on-failure:" + std::to_string(attempts);
+    const ServiceReferences& references = project_.references[name_];
     const bool is_server = !settings().network.ports.empty() || !settings().checks.empty();
+    // A stock image with its own command is most likely a server whose ports are not declared.
+    const bool is_script =
+        !is_server && !references.has_clients && (restart == "no" || !stage().command.argv.empty());
     const bool may_end = restart == "no" || restart.starts_with("on-failure");
-    const bool is_batch = is_batch_ || project_.batches.contains(name_) || (may_end && !is_server);
+    const bool is_batch = is_batch_ || references.must_complete || (may_end && is_script);
     job_.job.kind = is_batch ? JobKind::batch : JobKind::service;
     if (is_batch && restart.starts_with("on-failure")) {
       const std::size_t colon = restart.find(':');
@@ -132,16 +120,31 @@ class DeploymentReader {
                                        : static_cast<std::uint32_t>(std::min<unsigned long>(
                                              most + 1, rules::attempts_limit));
     }
-    if (is_batch) job_.settings = {};
-    if (!is_batch && may_end) {
-      in.refuse("restart", "is " + restart + ", but the service starts again whenever it ends");
+    if (is_batch) return drop_service_settings(in);
+    const bool restarts = restart != "no" && (!restart.empty() || !condition.empty());
+    job_.settings.deployment.failures_max =
+        restarts ? failures_with_restart : failures_without_restart;
+    job_.may_exit = may_end || !restarts;
+    if (job_.may_exit && is_script) {
+      in.refuse("restart",
+                "is missing, but a service starts again if it exits after its deployment; write "
+                "restart: \"no\" for a one-time command");
     }
-    if (!is_batch && restart.empty() && condition.empty() && !is_server) {
-      findings_.push_back({in.place(),
-                           "has no `restart`, so Docker Compose starts it once; the service "
-                           "starts again whenever it ends. Write kind = \"batch\" if it "
-                           "shall end"});
+    // Two versions could not listen on the same ports of a machine.
+    if (settings().network.mode == NetworkMode::host && !deploy.has("update_config")) {
+      job_.settings.deployment.healthy_min = 0;
+      job_.settings.deployment.extra_max = 0;
     }
+  }
+
+  void drop_service_settings(ServiceFields& in) {
+    NetworkSettings& network = settings().network;
+    if (!network.publish.empty())
+      in.refuse("ports", "are not published, because the service runs only once");
+    network.publish.clear();
+    network.aliases.clear();
+    network.route_unready = false;
+    job_.settings = {};
   }
 
   void read_placement(FieldReader<deploy_fields>& deploy) {
@@ -190,7 +193,7 @@ class DeploymentReader {
 
 }  // namespace
 
-void read_deployment(FieldReader<service_fields>& in, const std::string& name, Project& project,
+void read_deployment(ServiceFields& in, const std::string& name, Project& project,
                      ImportedJob& job) {
   DeploymentReader(name, project, job).read(in);
 }

@@ -12,72 +12,90 @@ inline constexpr std::string_view own_limits = "write cpus and mem";
 
 inline constexpr FieldTable file_fields{
     "file",
-    {{{converted, "services volumes secrets configs"},
-      {without_effect, "version name", "the job files have names of their own"},
-      {without_effect, "networks", in_discovery},
-      {unsupported, "include", "import these files together with this one"},
-      {unsupported, "models"}}}};
+    {{{converted, "name version include services volumes networks secrets configs"},
+      {unsupported, "models", "", true}}}};
 inline constexpr FieldTable service_fields{
     "service",
     {{{converted,
-       "image build command entrypoint environment env_file ports expose volumes depends_on "
-       "healthcheck deploy restart user working_dir hostname cap_add cap_drop privileged read_only "
-       "tmpfs ulimits devices dns extra_hosts stop_grace_period stop_signal network_mode "
-       "pids_limit "
+       "image build command entrypoint environment env_file ports expose volumes volumes_from "
+       "depends_on healthcheck deploy restart user working_dir hostname cap_add cap_drop "
+       "privileged read_only security_opt tmpfs ulimits devices dns dns_search extra_hosts "
+       "stop_grace_period stop_signal network_mode networks links container_name pids_limit "
        "cpuset mem_limit mem_reservation cpus scale profiles extends secrets configs"},
-      {without_effect, "container_name", "tasks have names of their own"},
-      {without_effect, "networks links external_links", in_discovery},
-      {without_effect, "pull_policy", "agents look up each tag again"},
-      {without_effect, "labels annotations label_file logging attach",
-       "`cluster logs` shows all output"},
+      {without_effect, "pull_policy", "each deployment looks up the tag"},
+      {without_effect, "platform", "images are for the agent's platform"},
+      {without_effect, "labels annotations label_file develop isolation"},
+      {without_effect, "logging attach", "`cluster logs` shows all output"},
       {without_effect, "init", "a task's first process is a supervisor"},
-      {unsupported, "tty stdin_open", "tasks have no terminal"},
+      {without_effect, "shm_size", "/dev/shm may use half of the machine's memory"},
+      {unsupported, "tty stdin_open", "a service has no terminal, and its input is empty"},
       {unsupported,
        "cpu_count cpu_percent cpu_shares cpu_period cpu_quota cpu_rt_runtime "
        "cpu_rt_period memswap_limit mem_swappiness",
        own_limits},
       {unsupported,
-       "domainname ipc pid uts sysctls shm_size security_opt cgroup cgroup_parent runtime "
-       "mac_address blkio_config develop post_start pre_stop dns_search dns_opt group_add "
-       "isolation "
-       "oom_kill_disable oom_score_adj storage_opt userns_mode volumes_from credential_spec "
-       "device_cgroup_rules gpus platform provider models use_api_socket"}}}};
-inline constexpr FieldTable extends_fields{"extends", {{{converted, "service file"}}}};
-inline constexpr FieldTable env_file_fields{
-    "env_file", {{{converted, "path required"}, {unsupported, "format"}}}};
+       "domainname ipc uts sysctls cgroup cgroup_parent mac_address blkio_config pre_stop "
+       "dns_opt group_add oom_kill_disable oom_score_adj storage_opt userns_mode"},
+      {unsupported,
+       "pid runtime post_start external_links credential_spec device_cgroup_rules gpus "
+       "provider models use_api_socket",
+       "", true}}}};
+inline constexpr FieldTable build_fields{
+    "build",
+    {{{converted,
+       "context dockerfile dockerfile_inline target args labels additional_contexts secrets "
+       "no_cache pull"},
+      {without_effect, "cache_from cache_to tags platforms provenance sbom isolation"},
+      {unsupported, "network extra_hosts shm_size ulimits ssh privileged entitlements"}}}};
+inline constexpr FieldTable env_file_fields{"env_file", {{{converted, "path required format"}}}};
 inline constexpr FieldTable port_fields{
     "ports",
-    {{{converted, "target published protocol name"},
-      {without_effect, "mode app_protocol", in_discovery},
-      {unsupported, "host_ip", "ports are reachable at all addresses"}}}};
-inline constexpr FieldTable dependency_fields{
-    "depends_on",
-    {{{converted, "condition"},
-      {without_effect, "required", "a service waits for those that exist"},
-      {unsupported, "restart"}}}};
+    {{{converted, "target published protocol name host_ip"},
+      {without_effect, "mode app_protocol", "ports are published on all machines"}}}};
+inline constexpr FieldTable network_fields{
+    "networks",
+    {{{converted, "driver internal"},
+      {without_effect, "name labels attachable driver_opts enable_ipv4"},
+      {unsupported, "external",
+       "only this project is on it; `cluster projects set --allow` admits others"},
+      {unsupported, "ipam enable_ipv6", "tasks get IPv4 addresses of the cluster's range"}}}};
+inline constexpr FieldTable network_use_fields{
+    "networks of a service",
+    {{{converted, "aliases"},
+      {without_effect, "priority gw_priority interface_name driver_opts mac_address",
+       "a task has one interface"},
+      {unsupported, "ipv4_address ipv6_address link_local_ips",
+       "use the service's name instead of a fixed address", true}}}};
+inline constexpr FieldTable dependency_fields{"depends_on",
+                                              {{{converted, "condition required restart"}}}};
 inline constexpr FieldTable healthcheck_fields{
     "healthcheck",
-    {{{converted, "test interval timeout retries start_period disable"},
-      {unsupported, "start_interval"}}}};
+    {{{converted, "test interval timeout retries start_period start_interval disable"}}}};
 inline constexpr FieldTable volume_fields{
     "volumes of a service",
-    {{{converted, "type source target read_only tmpfs"},
-      {without_effect, "bind consistency", "the path must exist"},
-      {unsupported, "volume image", "the whole volume appears"}}}};
+    {{{converted, "type source target read_only tmpfs bind volume"},
+      {without_effect, "consistency"},
+      {unsupported, "image", "", true}}}};
+inline constexpr FieldTable bind_fields{"bind",
+                                        {{{converted, "create_host_path"},
+                                          {without_effect, "selinux"},
+                                          {unsupported, "propagation recursive"}}}};
+inline constexpr FieldTable volume_option_fields{
+    "volume",
+    {{{without_effect, "labels"},
+      {unsupported, "nocopy", "a new volume gets the image's files"},
+      {unsupported, "subpath", "the whole volume would appear", true}}}};
 inline constexpr FieldTable tmpfs_fields{"tmpfs", {{{converted, "size"}, {unsupported, "mode"}}}};
 inline constexpr FieldTable named_volume_fields{
-    "volumes",
-    {{{converted, "name"},
-      {without_effect, "labels external", "a volume is created on first use"},
-      {unsupported, "driver driver_opts", "a volume is a directory of a machine"}}}};
+    "volumes", {{{converted, "name external driver driver_opts"}, {without_effect, "labels"}}}};
 inline constexpr FieldTable value_fields{
     "secrets, configs",
     {{{converted, "file environment content external name"},
       {unsupported, "driver driver_opts template_driver labels"}}}};
 inline constexpr FieldTable value_use_fields{
     "secrets and configs of a service",
-    {{{converted, "source target"},
-      {without_effect, "uid gid mode", "only the task's user can read the file"}}}};
+    {{{converted, "source target mode"},
+      {without_effect, "uid gid", "all users within the task can read the file"}}}};
 inline constexpr FieldTable device_use_fields{
     "devices",
     {{{converted, "source permissions"},
@@ -109,11 +127,12 @@ inline constexpr FieldTable placement_fields{
 inline constexpr FieldTable preference_fields{"preferences", {{{converted, "spread"}}}};
 
 inline constexpr const FieldTable* all_fields[] = {
-    &file_fields,       &service_fields,      &extends_fields,     &env_file_fields,
-    &port_fields,       &dependency_fields,   &healthcheck_fields, &volume_fields,
-    &tmpfs_fields,      &named_volume_fields, &value_fields,       &value_use_fields,
-    &device_use_fields, &ulimit_fields,       &deploy_fields,      &resources_fields,
-    &limits_fields,     &device_fields,       &restart_fields,     &update_fields,
-    &placement_fields,  &preference_fields};
+    &file_fields,        &service_fields,      &build_fields,   &network_fields,
+    &network_use_fields, &env_file_fields,     &port_fields,    &dependency_fields,
+    &healthcheck_fields, &volume_fields,       &bind_fields,    &volume_option_fields,
+    &tmpfs_fields,       &named_volume_fields, &value_fields,   &value_use_fields,
+    &device_use_fields,  &ulimit_fields,       &deploy_fields,  &resources_fields,
+    &limits_fields,      &device_fields,       &restart_fields, &update_fields,
+    &placement_fields,   &preference_fields};
 
 }  // namespace cluster::importing::compose

@@ -1,263 +1,239 @@
-// Files of Docker Compose: each service becomes a job file.
+// Converts a project of Docker Compose: each service becomes a job.
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
+#include "adapters/import/application_volumes.hpp"
 #include "adapters/import/compose/compose_parts.hpp"
-#include "base/text/json_text.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::importing {
 namespace compose {
 namespace {
 
-constexpr int extends_max = 8;
-
-// ["A=1"] and {A: 1} are the same.
-Json as_object(const Json& value) {
-  if (!value.is_array()) return value;
-  Json object = Json::object();
-  for (const Json& item : value) {
-    if (!item.is_string()) return value;
-    const std::string text = item.get<std::string>();
-    const std::size_t equals = text.find('=');
-    object[text.substr(0, equals)] = equals == text.npos ? Json() : Json(text.substr(equals + 1));
+// Returns `depends_on` with the dependencies that `links` and `volumes_from` imply.
+Json dependencies_of(const Json& service) {
+  Json all = field_of(service, "depends_on");
+  if (!all.is_object()) all = Json::object();
+  for (const char* field : {"links", "volumes_from"}) {
+    for (const Json& item : field_of(service, field))
+      all.emplace(split_at(scalar_text(item), ':').front(), Json::object());
   }
-  return object;
+  return all;
 }
 
-// The fields of a service after it has extended another one.
-Json merged(Json base, const Json& own, const std::string& field = {}) {
-  if (field == "environment") {
-    base = as_object(base);
-    if (own.is_array()) return merged(std::move(base), as_object(own));
-  }
-  const bool is_replaced = field == "command" || field == "entrypoint" || field == "test";
-  if (is_replaced || base.type() != own.type() || !own.is_structured()) return own;
-  if (own.is_array()) {
-    for (const Json& item : own) {
-      if (std::ranges::find(base, item) == base.end()) base.push_back(item);
-    }
-    return base;
-  }
-  for (auto item = own.begin(); item != own.end(); ++item) {
-    const auto inherited = base.find(item.key());
-    base[item.key()] = inherited == base.end() ? *item : merged(*inherited, *item, item.key());
-  }
-  return base;
-}
-
-class FileReader {
+class ProjectReader {
  public:
-  FileReader(Source& source, const ImportRequest& request, std::vector<ImportedJob>& jobs)
-      : source_(source), jobs_(jobs), project_{.source = source, .read_file = {}} {
-    if (request.read_file) {
-      project_.read_file = [&request, file = source.file](const std::string& path) {
-        return request.read_file(file, path);
-      };
-      if (const auto text = project_.read_file(".env")) {
-        project_.variables = read_variable_lines(*text);
-      }
-    }
-    for (const Texts* more : {&request.environment, &request.variables}) {
-      for (const auto& [name, value] : *more) project_.variables[name] = value;
-    }
-  }
+  ProjectReader(const Loader& files, const ImportRequest& request, bool is_application)
+      : request_(request),
+        is_application_(is_application),
+        services_(field_of(files.model(), "services")),
+        project_{.files = files} {}
 
-  void read() {
-    Json file = source_.document->value;
-    std::set<std::string> told;
-    insert_variables(file, "", project_.variables, told, source_.findings);
-    FieldReader<file_fields> in(file, "", source_.findings);
-    read_shared(in);
-    const Json* services = in.take("services");
-    if (services == nullptr || !services->is_object()) return in.refuse("services", "is an object");
-    const std::size_t first = jobs_.size();
-    std::map<std::string, Json> complete;
-    for (auto one = services->begin(); one != services->end(); ++one) {
-      const std::string place = pointer("/services", one.key());
-      complete[one.key()] = extended(*one, *services, place, 0);
-      collect(complete[one.key()]);
+  void read(Imported& result) {
+    {
+      FieldReader<file_fields> in(project_.files.model(), "", project_.findings);
+      in.skip({"name", "version", "services", "volumes", "networks", "secrets", "configs"});
+      if (!services_.is_object()) in.fatal("services", "is an object");
     }
-    for (const auto& [name, service] : complete) {
-      const std::string place = pointer("/services", name);
-      if (!service.is_object()) {
-        source_.findings.push_back({place, "is an object"});
-        continue;
-      }
-      jobs_.push_back(read_service(service, name, place, project_));
-      source_.mark(jobs_.back(), place);
+    if (services_.is_object()) read_services();
+    std::set<std::pair<std::string, std::string>> reported;
+    for (Finding& finding : project_.findings) {
+      if (!reported.emplace(finding.place, finding.what).second) continue;
+      // Docker Compose rejects unknown fields too. Most are misspelled.
+      if (finding.what == "is not known") finding.is_fatal = true;
+      result.remarks.push_back(remark_of(project_.files.source_of(finding.place), finding));
     }
-    std::size_t index = first;
-    for (const auto& [name, service] : complete) {
-      if (service.is_object()) connect(service, pointer("/services", name), first, index++);
-    }
-    for (const auto& [job, place] : named_) {
-      const NetworkSettings& network = find(first, job)->job.stages.front().settings.network;
-      if (network.mode != NetworkMode::host || !network.ports.empty()) continue;
-      source_.findings.push_back(
-          {place, "names the host " + job + ", but no port of it: add those " +
-                      "that clients use to its job file, as in ports = [5432]"});
-    }
+    for (auto& [name, job] : jobs_) result.jobs.push_back(std::move(job));
   }
 
  private:
-  void read_shared(FieldReader<file_fields>& in) {
-    const auto each = [&](FieldReader<file_fields>::Name field, auto f) {
-      const Json* all = in.take(field);
-      if (all == nullptr || !all->is_object()) return;
-      for (auto one = all->begin(); one != all->end(); ++one) {
-        f(one.key(), *one, pointer(in.place_of(field.view()), one.key()));
+  void read_services() {
+    for (const auto& [name, service] : services_.items()) collect_references(service);
+    for (const auto& [name, service] : services_.items()) {
+      const std::string place = pointer("/services", name);
+      const std::size_t findings_before = project_.findings.size();
+      ImportedJob& job = jobs_[name] = read_service(service, name, place, project_);
+      project_.files.source_of(place).mark(job, place);
+      job.job.project = project_name(project_.files.name());
+      job.is_active = is_active(service);
+      if (is_application_ && !job.is_active) project_.findings.resize(findings_before);
+      if (!is_application_) explain_manual_steps(job, service, place);
+    }
+    std::vector<JobSpec*> specs;
+    for (auto& [name, job] : jobs_) {
+      if (job.is_active || !is_application_) add_dependencies(name, job);
+      inherit_volumes(name);
+      specs.push_back(&job.job);
+    }
+    // Inactive services count too, so that activating a profile changes no other service.
+    place_with_volumes(specs);
+  }
+
+  bool is_active(const Json& service) const {
+    std::vector<std::string> active = request_.profiles;
+    const std::string* variable = lookup_in(project_.files.variables())("COMPOSE_PROFILES");
+    if (active.empty() && variable != nullptr) active = split_at(*variable, ',');
+    const Json& profiles = field_of(service, "profiles");
+    for (const Json& profile : profiles) {
+      for (const std::string& one : active) {
+        if (one == "*" || without_spaces(one) == scalar_text(profile)) return true;
       }
+    }
+    return profiles.empty();
+  }
+
+  void explain_manual_steps(const ImportedJob& job, const Json& service, const std::string& place) {
+    const auto tell = [&](const char* field, std::string what) {
+      project_.findings.push_back({pointer(place, field), std::move(what)});
     };
-    each("volumes", [&](const std::string& name, const Json& value, const std::string& at) {
-      FieldReader<named_volume_fields> volume(value, at, source_.findings);
-      project_.volumes[name] = volume.text("name", name);
-    });
-    const auto read_value = [&](const std::string& name, const Json& value, const std::string& at) {
-      FieldReader<value_fields> one(value, at, source_.findings);
-      const std::string path = one.text("file");
-      const std::string variable = one.text("environment");
-      const std::string content = one.text("content");
-      if (!content.empty()) project_.contents[name] = content;
-      one.take("external");
-      one.take("name");
-      project_.values[name] = !path.empty()       ? " --file " + path
-                              : !variable.empty() ? ", with the value of $" + variable
-                                                  : "";
-    };
-    each("secrets", read_value);
-    each("configs", read_value);
-  }
-
-  // Adds what the service inherits by "extends".
-  Json extended(const Json& service, const Json& services, const std::string& place, int depth) {
-    if (!service.is_object() || !service.contains("extends")) return service;
-    Json reference = service["extends"];
-    if (reference.is_string()) reference = {{"service", reference}};
-    FieldReader<extends_fields> in(reference, pointer(place, "extends"), source_.findings);
-    const std::string name = in.text("service");
-    const std::string file = in.text("file");
-    Json others = services;
-    if (!file.empty()) {
-      const auto text =
-          project_.read_file ? project_.read_file(file) : Result<std::string>(Errc::not_found, "");
-      const auto documents = text ? read_yaml(*text) : Result<std::vector<Document>>(text.error());
-      const bool is_read = documents && !documents->empty() && documents->front().value.is_object();
-      others = is_read ? documents->front().value.value("services", Json()) : Json();
-      std::set<std::string> told;
-      insert_variables(others, place, project_.variables, told, source_.findings);
+    if (!job.is_active) {
+      tell("profiles", "has " + scalar_text(field_of(service, "profiles").front()) +
+                           ", which is not active; deploy its job file only if you want it");
     }
-    if (!others.is_object() || !others.contains(name) || depth > extends_max) {
-      in.refuse("service",
-                "names " + name + ", which was not found" + (file.empty() ? "" : " in " + file));
-      return service;
-    }
-    Json base = extended(others[name], others, place, depth + 1);
-    if (base.is_object()) base.erase("extends");
-    return merged(std::move(base), service);
-  }
-
-  // Notes what services say about each other.
-  void collect(const Json& service) {
-    if (!service.is_object()) return;
-    const Json volumes = service.value("volumes", Json::array());
-    for (const Json& volume : volumes) {
-      const std::string text = volume.is_string()   ? volume.get<std::string>()
-                               : volume.is_object() ? printed(volume.value("source", Json("")))
-                                                    : "";
-      std::string name = text.substr(0, text.find(':'));
-      std::erase(name, '"');
-      ++project_.users[name];
-    }
-    const Json others = service.value("depends_on", Json());
-    if (!others.is_object()) return;
-    for (auto one = others.begin(); one != others.end(); ++one) {
-      const bool must_end =
-          one->is_object() && one->value("condition", Json()) == "service_completed_successfully";
-      if (must_end) project_.batches.insert(one.key());
+    if (job.build)
+      tell("build",
+           "is run only by `cluster deploy` of this file; for the job file, use `cluster build`");
+    for (const VolumeMount& mount : job.job.stages.front().settings.volumes) {
+      if (mount.kind == VolumeKind::host)
+        tell("volumes", "has " + mount.source + ", which the agents must allow (--host-path)");
     }
   }
 
-  ImportedJob* find(std::size_t first, const std::string& service) {
-    const auto found =
-        std::find_if(jobs_.begin() + static_cast<std::ptrdiff_t>(first), jobs_.end(),
-                     [&](const ImportedJob& one) { return one.job.name == job_name(service); });
-    return found == jobs_.end() ? nullptr : &*found;
-  }
-
-  // Adds dependencies, and the ports at which other services expect one.
-  void connect(const Json& service, const std::string& place, std::size_t first,
-               std::size_t index) {
-    const Json names = service.value("depends_on", Json());
-    const auto depend = [&](const std::string& name, const std::string& at) {
-      const ImportedJob* other = find(first, name);
-      ImportedJob& own = jobs_[index];
-      if (other == nullptr)
-        return source_.findings.push_back({at, "names no service of this file"});
-      own.starts_after.push_back(other->job.name);
-      if (own.job.kind == JobKind::service && other->job.kind == JobKind::service) {
-        return own.settings.depends_on.push_back(other->job.name);
-      }
-      source_.findings.push_back(
-          {at, "cannot be waited for: start " + own.job.name + " after " + other->job.name +
-                   (other->job.kind == JobKind::batch ? " has ended: cluster submit --wait"
-                                                      : " is ready")});
-    };
-    if (names.is_array()) {
-      for (std::size_t i = 0; i < names.size(); ++i) {
-        if (names[i].is_string())
-          depend(names[i].get<std::string>(), pointer(place + "/depends_on", i));
-      }
-    } else if (names.is_object()) {
-      for (auto one = names.begin(); one != names.end(); ++one) {
-        const std::string at = pointer(place + "/depends_on", one.key());
-        FieldReader<dependency_fields>(*one, at, source_.findings).take("condition");
-        depend(one.key(), at);
-      }
+  void collect_references(const Json& service) {
+    const Json dependencies = dependencies_of(service);
+    for (const auto& [name, dependency] : dependencies.items()) {
+      ServiceReferences& other = project_.references[name];
+      const bool must_complete =
+          field_of(dependency, "condition") == "service_completed_successfully";
+      (must_complete ? other.must_complete : other.has_clients) = true;
     }
-    tell_hosts(service, place, first);
-  }
-
-  void tell_hosts(const Json& service, const std::string& place, std::size_t first) {
-    if (hosts_.empty()) {
-      for (std::size_t i = first; i < jobs_.size(); ++i) {
-        hosts_.add(jobs_[i].job.name, jobs_[i].job.name);
-      }
+    for (const Json& link : field_of(service, "links")) {
+      const std::vector<std::string> names = split_at(scalar_text(link), ':');
+      project_.references[names.front()].aliases.insert(names.back());
     }
-    hosts_.begin_next();
-    const auto add_port = [&](const std::string& job, std::uint16_t port) {
-      ImportedJob* other = find(first, job);
-      if (other == nullptr) return;
-      named_.emplace(job, place);
-      if (port == 0) return;
-      NetworkSettings& network = other->job.stages.front().settings.network;
-      const bool is_known =
-          network.mode == NetworkMode::none ||
-          std::ranges::find(network.ports, port, &PortMapping::port) != network.ports.end();
-      // In the network of a file every port can be reached; here it has to be named.
-      if (is_known) return;
-      if (network.ports.empty()) network.mode = NetworkMode::bridge;
-      if (network.mode == NetworkMode::bridge) network.ports.push_back({.port = port});
-    };
+    for (const auto& [variable, value] : field_of(service, "environment").items()) {
+      if (variable.find("HOST") != std::string::npos)
+        project_.references[scalar_text(value)].has_clients = true;
+    }
     for (const char* field : {"environment", "command", "entrypoint"}) {
-      if (!service.contains(field)) continue;
-      const Json value =
-          field == std::string_view("environment") ? as_object(service[field]) : service[field];
-      hosts_.tell(value, pointer(place, field), "", add_port, source_.findings);
+      for (const Json& value : field_of(service, field)) collect_hosts(scalar_text(value));
     }
   }
 
-  Source& source_;
-  std::vector<ImportedJob>& jobs_;
+  // Finds the names of services in texts such as "db:5432" and "http://api/".
+  void collect_hosts(std::string_view text) {
+    for (std::size_t at = 0, end = 0; at < text.size(); at = end + 1) {
+      end = std::min(text.find_first_of(" \t\n\"'/@:,;=()", at), text.size());
+      const std::string word(text.substr(at, end - at));
+      if (!services_.contains(word)) continue;
+      std::uint16_t port = 0;
+      if (text.substr(end).starts_with(':'))
+        std::from_chars(text.data() + end + 1, text.data() + text.size(), port);
+      ServiceReferences& other = project_.references[word];
+      if (port != 0) other.ports.insert(port);
+      if (text.substr(0, at).ends_with("//") || text.substr(0, at).ends_with('@'))
+        other.has_clients = true;
+    }
+  }
+
+  void add_dependencies(const std::string& service, ImportedJob& job) {
+    const Json dependencies = dependencies_of(services_[service]);
+    for (const auto& [name, value] : dependencies.items()) {
+      const std::string place = pointer(pointer("/services", service) + "/depends_on", name);
+      FieldReader<dependency_fields> in(value, place, project_.findings);
+      const std::string condition = in.text("condition", "service_started");
+      const bool is_healthy = condition == "service_healthy";
+      const bool is_ready = is_healthy || condition == "service_completed_successfully";
+      if (!is_ready && condition != "service_started")
+        in.fatal("condition",
+                 "is service_started, service_healthy or service_completed_successfully");
+      const ApplicationDependency dependency{
+          .name = job_name(name),
+          .condition = is_ready ? DependencyCondition::ready : DependencyCondition::started,
+          .is_required = in.truth("required", true),
+          .restarts = in.truth("restart", false)};
+      const auto other = jobs_.find(name);
+      if (other == jobs_.end() || (job.is_active && !other->second.is_active)) {
+        if (dependency.is_required)
+          project_.findings.push_back(fatal_finding(
+              place, other == jobs_.end()
+                         ? "names no service of this project"
+                         : "names a service whose profile is not active; add --profile"));
+        continue;
+      }
+      job.starts_after.push_back(dependency.name);
+      job.conditions.push_back(dependency);
+      const JobSpec& awaited = other->second.job;
+      if (is_healthy && awaited.stages.front().settings.checks.empty()) {
+        in.refuse("condition", "waits only until " + name +
+                                   " has run for 5 seconds, because an image's HEALTHCHECK is not "
+                                   "used; give it a `healthcheck`");
+      }
+      if (is_healthy && dependency.is_required && job.job.kind == JobKind::service &&
+          awaited.kind == JobKind::service) {
+        job.settings.depends_on.push_back(dependency.name);
+      }
+    }
+  }
+
+  void inherit_volumes(const std::string& service) {
+    if (!has_inherited_.insert(service).second) return;
+    ImportedJob& job = jobs_.at(service);
+    std::vector<VolumeMount>& own = job.job.stages.front().settings.volumes;
+    for (const Json& item : field_of(services_[service], "volumes_from")) {
+      const std::vector<std::string> parts = split_at(scalar_text(item), ':');
+      const auto other = jobs_.find(parts.front());
+      if (other == jobs_.end() || other->first == service) continue;
+      inherit_volumes(other->first);
+      const std::vector<VolumeMount>& mounts = other->second.job.stages.front().settings.volumes;
+      if (mounts.empty() && job.is_active) {
+        project_.findings.push_back(fatal_finding(
+            pointer("/services", service) + "/volumes_from",
+            "cannot share the volumes that an image declares; list them in `volumes` of " +
+                other->first));
+      }
+      for (VolumeMount mount : mounts) {
+        if (mount.kind == VolumeKind::tmpfs ||
+            std::ranges::count(own, mount.target, &VolumeMount::target) > 0)
+          continue;
+        if (parts.size() > 1 && parts.back() == "ro") mount.read_only = true;
+        own.push_back(std::move(mount));
+      }
+    }
+  }
+
+  const ImportRequest& request_;
+  const bool is_application_;
+  const Json& services_;
   Project project_;
-  KnownHosts hosts_;
-  std::map<std::string, std::string> named_;  // Jobs whose names others use, and where.
+  std::map<std::string, ImportedJob> jobs_;
+  std::set<std::string> has_inherited_;
 };
 
 }  // namespace
+
+const Json* Project::definition(const std::string& kind, const std::string& name,
+                                const std::string& place) {
+  const Json& all = field_of(files.model(), kind);
+  if (all.contains(name)) return &all[name];
+  findings.push_back(
+      fatal_finding(place, "names " + name + ", which is missing in the top-level `" + kind + "`"));
+  return nullptr;
+}
+
 }  // namespace compose
 
-void import_compose(Source& source, const ImportRequest& request, std::vector<ImportedJob>& jobs) {
-  compose::FileReader(source, request, jobs).read();
+bool has_default_compose_name(std::string_view path) {
+  return std::ranges::count(default_compose_names, path.substr(path.rfind('/') + 1)) > 0;
+}
+
+void import_compose(const std::vector<const Source*>& sources, const ImportRequest& request,
+                    bool is_application, Imported& result) {
+  const std::size_t errors_before = result.errors.size();
+  const compose::Loader files(sources, request, result);
+  if (result.errors.size() == errors_before)
+    compose::ProjectReader(files, request, is_application).read(result);
 }
 
 }  // namespace cluster::importing

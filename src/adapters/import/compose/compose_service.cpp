@@ -1,47 +1,56 @@
 // A service of Docker Compose.
 #include <algorithm>
-#include <limits>
+#include <utility>
 
 #include "adapters/import/compose/compose_parts.hpp"
 #include "base/task/spec_rules.hpp"
-#include "base/text/json_text.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace cluster::importing::compose {
 namespace {
 
 // A list of texts, or a line that is divided into words.
-std::vector<std::string> words_of(FieldReader<service_fields>& in,
-                                  FieldReader<service_fields>::Name name) {
+std::vector<std::string> words_of(ServiceFields& in, ServiceFields::Name name) {
   const Json* value = in.take(name);
-  if (value != nullptr && value->is_string()) return split_words(value->get<std::string>());
-  return in.texts(name);
+  if (value == nullptr || !value->is_string()) return in.texts(name);
+  std::string_view line = value->get_ref<const std::string&>();
+  std::vector<std::string> words = take_words(line);
+  if (!line.empty()) {
+    in.refuse(name.view(), std::string("ends before its '") + line.front() +
+                               "', as in Docker Compose; write sh -c '...' to use a shell");
+  }
+  return words;
 }
 
 class ServiceReader {
  public:
   ServiceReader(const std::string& name, Project& project)
-      : name_(name), project_(project), findings_(project.findings()) {
+      : name_(name), project_(project), findings_(project.findings) {
     job_.job.name = job_name(name);
     job_.job.stages.push_back({.name = "main"});
   }
 
   ImportedJob read(const Json& object, const std::string& place) {
-    FieldReader<service_fields> in(object, place, findings_);
-    in.take("extends");
-    in.take("depends_on");
+    ServiceFields in(object, place, findings_);
+    // The project evaluates these fields, so only their types are checked here.
+    const Json* dependencies = in.take("depends_on");
+    if (dependencies != nullptr && !dependencies->is_object())
+      in.fatal("depends_on", "is a list of names");
+    in.texts("links");
+    in.texts("volumes_from");
+    in.texts("profiles");
     read_program(in);
     read_environment(in);
-    read_network(in);
+    read_network(in, name_, project_, job_);
     read_storage(in, project_, job_);
     read_security(in);
     read_health(in);
     read_deployment(in, name_, project_, job_);
-    stay_with_volumes(stage());
-    if (const std::vector<std::string> profiles = in.texts("profiles"); !profiles.empty()) {
-      in.refuse("profiles", "has " + profiles.front() +
-                                "; Docker Compose starts the service only with this profile, so "
-                                "deploy its job file only if you want it");
-    }
+    // Servers such as Kafka listen on the address that their service's name resolves to.
+    const bool is_only_instance =
+        stage().instances == 1 && settings().network.mode == NetworkMode::cluster;
+    if (is_only_instance && settings().hostname.empty() && !settings().image.empty())
+      settings().hostname = job_.job.name.substr(0, 63);
     return std::move(job_);
   }
 
@@ -49,20 +58,20 @@ class ServiceReader {
   StageSpec& stage() { return job_.job.stages.front(); }
   TaskSettings& settings() { return stage().settings; }
 
-  void read_program(FieldReader<service_fields>& in) {
+  void read_program(ServiceFields& in) {
     settings().image = in.text("image");
-    const bool is_built = in.take("build") != nullptr;
-    if (is_built && settings().image.empty()) settings().image = job_.job.name;
-    if (is_built) {
-      in.refuse("build", "is not done here: build the image " + settings().image +
-                             " and push it to a registry");
+    if (in.has("build")) {
+      read_build(in);
+      // The prefix keeps it apart from public images that have the service's name.
+      if (settings().image.empty()) settings().image = "localhost/" + lower_case(job_.job.name);
     } else if (settings().image.empty()) {
-      in.refuse("image", "is missing");
+      in.fatal("image", "is missing");
     }
     settings().image = image_name(settings().image, in.place_of("image"), findings_);
     std::vector<std::string> entrypoint = words_of(in, "entrypoint");
     const std::vector<std::string> command = words_of(in, "command");
-    settings().image_entrypoint = entrypoint.empty();
+    settings().image_entrypoint = !in.has("entrypoint");
+    if (entrypoint.size() == 1 && entrypoint.front().empty()) entrypoint.clear();
     stage().command.argv = std::move(entrypoint);
     for (const std::string& one : command) stage().command.argv.push_back(one);
     settings().user = in.text("user");
@@ -74,149 +83,87 @@ class ServiceReader {
     settings().stop_signal = in.text("stop_signal");
   }
 
-  void read_environment(FieldReader<service_fields>& in) {
-    Texts& environment = stage().command.environment;
-    const Json* files = in.take("env_file");
-    const auto read_file = [&](const std::string& path, bool is_required, const std::string& at) {
-      const auto text = project_.read_file ? project_.read_file(path)
-                                           : Result<std::string>(Errc::not_found, "not given");
-      if (!text && is_required) {
-        findings_.push_back({at, "names " + path + ", which cannot be read; add its variables"});
-      }
-      if (!text) return;
-      for (const auto& [name, value] : read_variable_lines(*text)) environment[name] = value;
+  void read_build(ServiceFields& service) {
+    FieldReader<build_fields> in(service, "build");
+    const auto context_of = [&](const std::string& path) {
+      return is_remote_context(path) ? path : project_.files.absolute(path);
     };
-    if (files != nullptr && files->is_string()) {
-      read_file(files->get<std::string>(), true, in.place_of("env_file"));
-    } else if (files != nullptr) {
-      in.each("env_file", [&](const Json& item, const std::string& at) {
-        if (item.is_string()) return read_file(item.get<std::string>(), true, at);
-        FieldReader<env_file_fields> file(item, at, findings_);
-        const std::string path = file.text("path");
-        read_file(path, file.truth("required", true), at);
-      });
+    ImageBuild build{.name = job_.job.name,
+                     .context = context_of(in.text("context", ".")),
+                     .dockerfile = in.text("dockerfile"),
+                     .dockerfile_text = in.text("dockerfile_inline"),
+                     .target = in.text("target"),
+                     .labels = in.map("labels"),
+                     .no_cache = in.truth("no_cache", false),
+                     .pull = in.truth("pull", false)};
+    read_variables(in, "args", build.arguments);
+    for (const auto& [name, path] : in.map("additional_contexts")) {
+      if (path.starts_with("service:"))
+        in.fatal("additional_contexts", "has " + path + "; use stages of one Dockerfile");
+      build.contexts[name] = context_of(path);
     }
-    const Json* variables = in.take("environment");
-    if (variables == nullptr) return;
-    const auto from_outside = [&](const std::string& name, const std::string& at) {
-      const auto known = project_.variables.find(name);
-      if (known != project_.variables.end()) environment[name] = known->second;
-      if (known == project_.variables.end()) findings_.push_back({at, "has no value; add it"});
-    };
-    if (variables->is_object()) {
-      for (auto field = variables->begin(); field != variables->end(); ++field) {
-        if (field->is_null())
-          from_outside(field.key(), pointer(in.place_of("environment"), field.key()));
-      }
-      for (const auto& [name, value] : in.map("environment")) environment[name] = value;
-      return;
-    }
-    std::size_t index = 0;
-    for (const std::string& line : in.texts("environment")) {
-      const std::string at = pointer(in.place_of("environment"), index++);
-      const std::size_t equals = line.find('=');
-      if (equals == line.npos) {
-        from_outside(line, at);
+    in.each("secrets", [&](const Json& item, const std::string& at) {
+      const std::string source = scalar_text(item.is_object() ? field_of(item, "source") : item);
+      const std::string target = scalar_text(field_of(item, "target"));
+      const Json* secret = project_.definition("secrets", source, at);
+      if (secret == nullptr) return;
+      const std::string path = scalar_text(field_of(*secret, "file"));
+      if (path.empty())
+        return findings_.push_back(fatal_finding(at, "needs a secret with a `file`"));
+      build.secrets[target.empty() ? source : target] = project_.files.absolute(path);
+    });
+    job_.build = std::move(build);
+  }
+
+  // A name without a value takes that of the project's variable, or else is unset.
+  void read_variables(ObjectReader& in, std::string_view field, Texts& values) {
+    const Json* all = in.take(field);
+    if (all == nullptr) return;
+    if (!all->is_object()) return in.fatal(field, "is an object, or a list of NAME=VALUE");
+    const VariableLookup outer = lookup_in(project_.files.variables_of(name_));
+    for (const auto& [name, value] : all->items()) {
+      if (value.is_structured()) {
+        findings_.push_back(fatal_finding(pointer(in.place_of(field), name), "is a text"));
+      } else if (!value.is_null()) {
+        values[name] = scalar_text(value);
+      } else if (const std::string* inherited = outer(name)) {
+        values[name] = *inherited;
       } else {
-        environment[line.substr(0, equals)] = line.substr(equals + 1);
+        values.erase(name);
+        findings_.push_back(
+            {pointer(in.place_of(field), name), "has no value, so it is not set", false});
       }
     }
   }
 
-  void add_port(std::uint32_t inside, const std::string& protocol, const std::string& name) {
-    auto& ports = settings().network.ports;
-    const bool is_known = std::ranges::any_of(ports, [&](const PortMapping& one) {
-      return one.port == inside && one.protocol == protocol;
+  void read_environment(ServiceFields& in) {
+    Texts& environment = stage().command.environment;
+    Texts outer;
+    read_variables(in, "environment", outer);
+    for (const auto& [name, value] : project_.files.variables_of(name_)) outer[name] = value;
+    in.each("env_file", [&](const Json& item, const std::string& at) {
+      FieldReader<env_file_fields> file(item, at, findings_);
+      const std::string path = file.text("path");
+      const bool is_required = file.truth("required", true);
+      const bool is_raw = file.text("format") == "raw";
+      const auto bytes = project_.files.read(path);
+      if (!bytes) {
+        if (is_required || bytes.error().code == Errc::permission)
+          findings_.push_back(fatal_finding(at, "needs " + bytes.error().context));
+        return;
+      }
+      if (is_raw) return read_raw_env_file(*bytes, lookup_in(outer), environment);
+      std::set<std::string> unset;
+      const auto done = read_env_file(*bytes, lookup_in(outer), environment, unset);
+      if (!done)
+        findings_.push_back(
+            fatal_finding(at, "has an error: " + path + ":" + done.error().context));
+      for (const std::string& name : unset) findings_.push_back({at, unset_variable_text(name)});
     });
-    if (is_known || inside == 0 || inside > std::numeric_limits<std::uint16_t>::max()) return;
-    ports.push_back({.name = variable_name(name),
-                     .port = static_cast<std::uint16_t>(inside),
-                     .protocol = protocol});
+    read_variables(in, "environment", environment);
   }
 
-  void tell_published(const std::string& port, const std::string& place) {
-    if (port.empty() || port == "0") return;
-    findings_.push_back({place, "offers port " + port +
-                                    " of the machine, which is not reserved: the task gets another "
-                                    "one, which `cluster instances " +
-                                    job_.job.name + "` shows"});
-  }
-
-  // "[ADDRESS:][PUBLISHED:]PORT[/PROTOCOL]", where both ports may be ranges.
-  void read_port_text(std::string text, const std::string& place) {
-    constexpr std::uint32_t range_max = 100;
-    const std::size_t slash = std::min(text.find('/'), text.size());
-    const std::string protocol = text.substr(slash) == "/udp" ? "udp" : "tcp";
-    text.resize(slash);
-    const std::size_t colon = text.rfind(':');
-    const std::string inside = colon == text.npos ? text : text.substr(colon + 1);
-    if (colon != text.npos) {
-      const std::string before = text.substr(0, colon);
-      tell_published(before.substr(before.rfind(':') + 1), place);
-    }
-    const std::size_t dash = inside.find('-');
-    const auto first = static_cast<std::uint32_t>(std::strtoul(inside.c_str(), nullptr, 10));
-    const auto last =
-        dash == inside.npos
-            ? first
-            : static_cast<std::uint32_t>(std::strtoul(&inside[dash + 1], nullptr, 10));
-    if (first == 0 || first > std::numeric_limits<std::uint16_t>::max()) {
-      return findings_.push_back({place, "is " + text + ", which is no port"});
-    }
-    if (last >= first + range_max)
-      findings_.push_back({place, "has over 100 ports; the first were taken"});
-    for (std::uint32_t port = first; port <= std::min(last, first + range_max - 1); ++port) {
-      add_port(port, protocol, "");
-    }
-  }
-
-  void read_network(FieldReader<service_fields>& in) {
-    NetworkSettings& network = settings().network;
-    const std::string mode = in.text("network_mode", "bridge");
-    const bool is_private = mode == "bridge" || mode == "default";
-    if (mode == "none") network.mode = NetworkMode::none;
-    if (!is_private && mode != "host" && mode != "none") {
-      in.refuse("network_mode", "is " + mode + "; the task gets a network of its own");
-    }
-    in.each("ports", [&](const Json& item, const std::string& at) {
-      if (!item.is_object()) {
-        return read_port_text(item.is_string() ? item.get<std::string>() : printed(item), at);
-      }
-      FieldReader<port_fields> port(item, at, findings_);
-      const std::string protocol = port.text("protocol", "tcp");
-      tell_published(port.text("published"), at);
-      add_port(port.whole("target", 0, 65535), protocol, port.text("name"));
-    });
-    for (const std::string& one : in.texts("expose")) read_port_text(one, in.place_of("expose"));
-    if (mode == "host") {
-      std::vector<HostPort> ports;
-      for (const PortMapping& port : std::exchange(network.ports, {})) {
-        ports.push_back({.name = port.name, .port = port.port, .protocol = port.protocol});
-      }
-      use_host_ports(std::move(ports), stage());
-    } else if (mode == "none") {
-      network.ports.clear();
-    } else if (!network.ports.empty()) {
-      network.mode = NetworkMode::bridge;
-    }
-    network.dns = one_or_more(in, "dns");
-    const Json* hosts = in.take("extra_hosts");
-    if (hosts != nullptr && hosts->is_object()) {
-      network.hosts = in.map("extra_hosts");
-    } else {
-      for (const std::string& one : in.texts("extra_hosts")) {
-        const std::size_t mark = std::min(one.find_first_of(":="), one.size());
-        const std::string address = one.substr(std::min(mark + 1, one.size()));
-        if (address == "host-gateway") {
-          in.refuse("extra_hosts", "has " + one + "; write the address of the machine");
-        } else {
-          network.hosts[one.substr(0, mark)] = address;
-        }
-      }
-    }
-  }
-
-  void read_security(FieldReader<service_fields>& in) {
+  void read_security(ServiceFields& in) {
     for (const std::string& one : in.texts("cap_add")) {
       settings().add_capabilities.push_back(capability_name(one));
     }
@@ -228,6 +175,15 @@ class ServiceReader {
       settings().seccomp = "none";
     }
     settings().read_only = in.truth("read_only", false);
+    for (const std::string& option : in.texts("security_opt")) {
+      if (option == "seccomp:unconfined" || option == "seccomp=unconfined") {
+        settings().seccomp = "none";
+      } else if (!option.starts_with("no-new-privileges") && !option.ends_with("unconfined") &&
+                 !option.ends_with("disable")) {
+        in.fatal("security_opt",
+                 "has " + option + ", but custom security profiles are not supported");
+      }
+    }
     settings().cpuset = in.text("cpuset");
     const Json* limits = in.take("ulimits");
     if (limits != nullptr && limits->is_object()) {
@@ -237,9 +193,11 @@ class ServiceReader {
         FieldReader<ulimit_fields> limit(field->is_object() ? *field : holder, at, findings_);
         const double soft = limit.number("soft", 0);
         const double hard = limit.number("hard", soft);
-        if (soft < 0 || hard < 0) continue;  // -1: no limit.
-        settings().limits[field.key()] = {.soft = static_cast<std::uint64_t>(std::min(soft, 1e18)),
-                                          .hard = static_cast<std::uint64_t>(std::min(hard, 1e18))};
+        const auto limit_of = [](double value) {
+          return value < 0 || value > 1e18 ? unlimited_process_limit
+                                           : static_cast<std::uint64_t>(value);
+        };
+        settings().limits[field.key()] = {.soft = limit_of(soft), .hard = limit_of(hard)};
       }
     }
     in.each("devices", [&](const Json& item, const std::string& at) {
@@ -256,7 +214,7 @@ class ServiceReader {
     });
   }
 
-  void read_health(FieldReader<service_fields>& in) {
+  void read_health(ServiceFields& in) {
     FieldReader<healthcheck_fields> health(in, "healthcheck");
     if (health.is_missing()) return;
     constexpr Duration usual = std::chrono::seconds(30);
@@ -268,6 +226,10 @@ class ServiceReader {
                       .timeout = std::max<Duration>(duration_of(health, "timeout", usual),
                                                     std::chrono::milliseconds(1)),
                       .failures_max = std::max(health.whole("retries", 3, 1'000'000), 1u)};
+    // Docker's first check comes after one interval. Here, that time passes with quicker ones.
+    check.grace = std::max(check.grace, check.interval);
+    check.start_interval =
+        std::min(duration_of(health, "start_interval", std::chrono::seconds(1)), check.interval);
     const bool is_disabled = health.truth("disable", false);
     std::vector<std::string> test;
     const Json* line = health.take("test");

@@ -1,126 +1,172 @@
 // The volumes, secrets and configs of a service of Docker Compose.
 #include <algorithm>
+#include <charconv>
+#include <utility>
 
+#include "adapters/import/application_volumes.hpp"
 #include "adapters/import/compose/compose_parts.hpp"
 
 namespace cluster::importing::compose {
 namespace {
 
+std::uint64_t tmpfs_size(const Json& size) {
+  const auto bytes = read_size(size);
+  return bytes ? static_cast<std::uint64_t>(std::min(*bytes, 1e15)) : 0;
+}
+
+// Older files write the name as `external: {name: NAME}`.
+std::string external_name(const Json& definition, const std::string& key) {
+  std::string name = scalar_text(field_of(definition, "name"));
+  if (name.empty()) name = scalar_text(field_of(field_of(definition, "external"), "name"));
+  return job_name(name.empty() ? key : name);
+}
+
+bool is_external_object(const Json* external) {
+  return external != nullptr && scalar_text(*external) != "false";
+}
+
+// The file always belongs to the task's user, so another owner needs it to be readable by all.
+std::string file_mode_of(FieldReader<value_use_fields>& use, bool names_owner) {
+  unsigned mode = 0444;
+  if (const Json* given = use.take("mode")) {
+    const std::string text = scalar_text(*given);
+    std::from_chars(text.data(), text.data() + text.size(), mode, given->is_string() ? 8 : 10);
+  }
+  if (names_owner) mode |= 0444U;
+  return "0" + std::to_string(mode >> 6 & 7) + std::to_string(mode >> 3 & 7) +
+         std::to_string(mode & 7);
+}
+
 class StorageReader {
  public:
   StorageReader(Project& project, ImportedJob& job)
       : project_(project),
-        findings_(project.findings()),
+        findings_(project.findings),
         job_(job),
         settings_(job.job.stages.front().settings) {}
 
-  void read(FieldReader<service_fields>& in) {
-    read_volumes(in);
-    read_values(in, "secrets", "/run/secrets/");
-    read_values(in, "configs", "/");
+  void read(ServiceFields& in) {
+    in.each("volumes", [&](const Json& item, const std::string& at) { read_mount(item, at); });
+    for (const std::string& one : in.texts("tmpfs")) {
+      const std::vector<std::string> parts = split_at(one, ':');
+      VolumeMount mount{.kind = VolumeKind::tmpfs, .target = parts.front()};
+      for (const std::string& option : split_at(parts.back(), ',')) {
+        if (option.starts_with("size=")) mount.size_max = tmpfs_size(option.substr(5));
+      }
+      add(std::move(mount));
+    }
+    in.each("secrets",
+            [&](const Json& item, const std::string& at) { read_value(item, at, true); });
+    in.each("configs",
+            [&](const Json& item, const std::string& at) { read_value(item, at, false); });
   }
 
  private:
-  void add_volume(const std::string& source, VolumeMount volume, const std::string& place) {
-    const bool is_path =
-        source.starts_with('/') || source.starts_with('.') || source.starts_with('~');
-    if (source.empty()) {
-      volume.kind = VolumeKind::sandbox;
-      volume.source = "volumes/" + job_name(volume.target);
-    } else if (is_path) {
-      volume.source = source.starts_with('/') ? source : absolute_path(source);
-      findings_.push_back({place, "is " + volume.source +
-                                      ", which must exist on the agents, where "
-                                      "their operator must allow it (--host-path)"});
+  void add(VolumeMount mount) {
+    mount.target = joined_path("/", mount.target);
+    std::erase_if(settings_.volumes,
+                  [&](const VolumeMount& one) { return one.target == mount.target; });
+    settings_.volumes.push_back(std::move(mount));
+  }
+
+  void read_mount(const Json& item, const std::string& place) {
+    if (!item.is_object()) {
+      return findings_.push_back(
+          fatal_finding(place, "is '" + scalar_text(item) + "'; write [SOURCE:]TARGET[:ro]"));
+    }
+    FieldReader<volume_fields> in(item, place, findings_);
+    FieldReader<tmpfs_fields> memory(in, "tmpfs");
+    FieldReader<bind_fields> bind(in, "bind");
+    const FieldReader<volume_option_fields> options(in, "volume");
+    const std::string type = in.text("type", "volume");
+    VolumeMount mount{.kind = VolumeKind::persistent,
+                      .source = in.text("source"),
+                      .target = joined_path("/", in.text("target")),
+                      .read_only = in.truth("read_only", false)};
+    if (type == "tmpfs") {
+      mount.kind = VolumeKind::tmpfs;
+      if (const Json* size = memory.take("size")) mount.size_max = tmpfs_size(*size);
+    } else if (type == "bind" && !mount.source.empty()) {
+      mount.create = bind.truth("create_host_path", false);
+      if (mount.source.ends_with("/docker.sock")) {
+        return findings_.push_back(fatal_finding(
+            place, "mounts the Docker socket, but no Docker daemon manages these services"));
+      }
+      bind_source(mount);
+    } else if (type != "volume") {
+      return in.fatal("type", "is " + type + "; write volume, tmpfs, or bind with a source");
+    } else if (mount.source.empty()) {
+      mount.source = anonymous_volume(job_.job.name, mount.target);
     } else {
-      const auto known = project_.volumes.find(source);
-      volume.kind = VolumeKind::persistent;
-      volume.source = job_name(known == project_.volumes.end() ? source : known->second);
-      volume.shared = project_.users[source] > 1;
-      const std::string advice = volume.shared
-                                     ? "; add a placement rule for one machine to each service "
-                                       "that uses it, so that they find the same data"
-                                     : ", to which the service returns";
-      findings_.push_back({place, "became the volume " + volume.source +
-                                      ", which stays on the machine of its first task" + advice});
+      read_named_volume(mount, place);
     }
-    settings_.volumes.push_back(std::move(volume));
+    add(std::move(mount));
   }
 
-  // "./html" becomes a path beside the file.
-  std::string absolute_path(std::string path) const {
-    std::string base = project_.source.directory;
-    if (path.starts_with('~')) {
-      const auto home = project_.variables.find("HOME");
-      base = home == project_.variables.end() ? "/root" : home->second;
-      path.erase(0, 1);
-    }
-    while (!path.empty()) {
-      std::string step = path.substr(0, path.find('/'));
-      path.erase(0, step.size() + 1);
-      if (step == "..") {
-        base.resize(base.rfind('/') == base.npos ? 0 : base.rfind('/'));
-      } else if (!step.empty() && step != ".") {
-        base += "/" + step;
-      }
-    }
-    return base.empty() ? "/" : base;
+  void bind_source(VolumeMount& mount) {
+    const bool is_relative = !mount.source.starts_with('/');
+    mount.kind = VolumeKind::host;
+    mount.source = project_.files.absolute(mount.source);
+    mount.map_ids = true;
+    if (is_relative) job_.local_paths.push_back(mount.source);
   }
 
-  void read_volumes(FieldReader<service_fields>& in) {
-    in.each("volumes", [&](const Json& item, const std::string& at) {
-      if (item.is_string()) {
-        const std::string text = item.get<std::string>();
-        const std::size_t colon = text.find(':');
-        const std::string rest = colon == text.npos ? text : text.substr(colon + 1);
-        const std::size_t end = std::min(rest.find(':'), rest.size());
-        const std::string options = rest.substr(end);
-        VolumeMount volume{.target = rest.substr(0, end),
-                           .read_only = options.find("ro") != options.npos};
-        return add_volume(colon == text.npos ? "" : text.substr(0, colon), std::move(volume), at);
-      }
-      FieldReader<volume_fields> one(item, at, findings_);
-      const std::string type = one.text("type", "volume");
-      const std::string source = one.text("source");
-      VolumeMount volume{.target = one.text("target"), .read_only = one.truth("read_only", false)};
-      FieldReader<tmpfs_fields> memory(one, "tmpfs");
-      if (type != "tmpfs") return add_volume(source, std::move(volume), at);
-      volume.kind = VolumeKind::tmpfs;
-      const Json* size = memory.take("size");
-      if (size != nullptr && read_size(*size))
-        volume.size_max = static_cast<std::uint64_t>(*read_size(*size));
-      settings_.volumes.push_back(std::move(volume));
-    });
-    for (const std::string& one : one_or_more(in, "tmpfs")) {
-      VolumeMount volume{.kind = VolumeKind::tmpfs, .target = one.substr(0, one.find(':'))};
-      const std::size_t size = one.find("size=");
-      if (size != one.npos) {
-        const auto bytes = read_size(one.substr(size + 5, one.find(',', size) - size - 5));
-        if (bytes) volume.size_max = static_cast<std::uint64_t>(*bytes);
-      }
-      settings_.volumes.push_back(std::move(volume));
+  void read_named_volume(VolumeMount& mount, const std::string& place) {
+    const std::string key = std::exchange(mount.source, job_name(mount.source));
+    const Json* found = project_.definition("volumes", key, place);
+    if (found == nullptr) return;
+    FieldReader<named_volume_fields> in(*found, pointer("/volumes", key), findings_);
+    in.take("name");
+    mount.source = external_name(*found, key);
+    if (is_external_object(in.take("external"))) {
+      in.refuse("external",
+                "means the volume " + mount.source +
+                    " of this project, which starts empty; Docker's volumes are not used");
     }
+    if (in.text("driver", "local") != "local")
+      in.fatal("driver", "is not supported; use a CSI volume in a job file");
+    Texts options = in.map("driver_opts");
+    if (options.empty()) return;
+    if (options["o"].find("bind") != std::string::npos && !options["device"].empty()) {
+      mount.source = options["device"];
+      return bind_source(mount);
+    }
+    findings_.push_back({.place = in.place_of("driver_opts"),
+                         .what = "is not supported: the volume is a directory of a machine",
+                         .is_fatal = options["type"] != "tmpfs"});
   }
 
-  void read_values(FieldReader<service_fields>& in, FieldReader<service_fields>::Name field,
-                   const std::string& folder) {
-    in.each(field, [&](const Json& item, const std::string& at) {
-      std::string source = item.is_string() ? item.get<std::string>() : "";
-      std::string target = source;
-      if (!item.is_string()) {
-        FieldReader<value_use_fields> use(item, at, findings_);
-        source = use.text("source");
-        target = use.text("target", source);
-      }
-      const std::string secret = job_name(source);
-      settings_.secrets.push_back(
-          {.name = secret, .file = target.starts_with('/') ? target : folder + target});
-      const auto content = project_.contents.find(source);
-      if (content != project_.contents.end()) job_.values[secret] = content->second;
-      const auto known = project_.values.find(source);
-      findings_.push_back({at, "must be stored first: cluster secrets set " + secret +
-                                   (known == project_.values.end() ? "" : known->second)});
-    });
+  void read_value(const Json& item, const std::string& place, bool is_secret) {
+    FieldReader<value_use_fields> use(item, place, findings_);
+    const std::string kind = is_secret ? "secrets" : "configs";
+    const std::string key = use.text("source");
+    const std::string target =
+        joined_path(is_secret ? "/run/secrets" : "/", use.text("target", key));
+    const std::string mode = file_mode_of(use, item.contains("uid") || item.contains("gid"));
+    const Json* found = project_.definition(kind, key, place);
+    if (found == nullptr) return;
+    FieldReader<value_fields> in(*found, pointer("/" + kind, key), findings_);
+    in.take("name");
+    const bool is_external = is_external_object(in.take("external"));
+    const bool is_ambiguous =
+        !is_secret && field_of(project_.files.model(), "secrets").contains(key);
+    const std::string name =
+        is_external ? external_name(*found, key) : (is_ambiguous ? "configs/" : "") + job_name(key);
+    std::erase_if(settings_.secrets, [&](const SecretUse& one) { return one.file == target; });
+    settings_.secrets.push_back({.name = name, .file = target, .mode = mode});
+    if (in.has("file")) {
+      const auto bytes = project_.files.read(in.text("file"));
+      if (!bytes) return in.fatal("file", "needs " + bytes.error().context);
+      job_.private_values[name] = *bytes;
+      job_.secret_files[name] = project_.files.absolute(in.text("file"));
+    } else if (in.has("environment")) {
+      const std::string* value = lookup_in(project_.files.variables())(in.text("environment"));
+      if (value == nullptr)
+        return in.fatal("environment", "names " + in.text("environment") + ", which is not set");
+      job_.private_values[name] = *value;
+    } else if (in.has("content")) {
+      job_.values[name] = in.text("content");
+    }
   }
 
   Project& project_;
@@ -131,7 +177,7 @@ class StorageReader {
 
 }  // namespace
 
-void read_storage(FieldReader<service_fields>& in, Project& project, ImportedJob& job) {
+void read_storage(ServiceFields& in, Project& project, ImportedJob& job) {
   StorageReader(project, job).read(in);
 }
 

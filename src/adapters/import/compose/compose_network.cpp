@@ -1,0 +1,197 @@
+// The networks, ports and host names of a service of Docker Compose.
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "adapters/import/compose/compose_parts.hpp"
+#include "base/text/lower_case.hpp"
+#include "cluster/text.hpp"
+
+namespace cluster::importing::compose {
+namespace {
+
+constexpr std::size_t declared_ports_max = 32;  // Each reserves a port of the agent.
+constexpr std::size_t port_range_max = 1000;
+
+struct PortSpan {
+  std::size_t first = 0;
+  std::size_t count = 1;
+  std::uint16_t at(std::size_t index) const {
+    return static_cast<std::uint16_t>(first == 0 ? 0 : first + index);
+  }
+};
+
+// Reads "80", "8000-8010", or "" for any port.
+std::optional<PortSpan> port_span_of(const std::string& text) {
+  if (text.empty()) return PortSpan();
+  const std::vector<std::string> ends = split_at(text, '-');
+  const auto first = parse_whole_number(ends.front(), 0, UINT16_MAX);
+  const auto last = parse_whole_number(ends.back(), 0, UINT16_MAX);
+  if (ends.size() > 2 || !first || !last || *last < *first) return std::nullopt;
+  return PortSpan{.first = *first, .count = *last - *first + 1};
+}
+
+std::string without_brackets(std::string address) {
+  std::erase_if(address, [](char c) { return c == '[' || c == ']'; });
+  return address;
+}
+
+// Expands "[[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL]".
+Json long_port(const Json& item) {
+  if (item.is_object()) return item;
+  const std::vector<std::string> parts = split_at(scalar_text(item), '/');
+  Json port = {{"protocol", parts.size() > 1 ? parts.back() : "tcp"}};
+  std::string rest = parts.front();
+  for (const char* field : {"target", "published"}) {
+    const std::size_t colon = rest.rfind(':');
+    port[field] = rest.substr(colon + 1);
+    rest.resize(colon == rest.npos ? 0 : colon);
+  }
+  port["host_ip"] = rest;
+  return port;
+}
+
+class ComposeNetworkReader {
+ public:
+  ComposeNetworkReader(const std::string& name, Project& project, ImportedJob& job)
+      : references_(project.references[name]),
+        project_(project),
+        job_(job.job),
+        stage_(job_.stages.front()),
+        network_(stage_.settings.network) {}
+
+  void read(ServiceFields& in) {
+    const std::string mode = in.text("network_mode");
+    in.each("ports", [&](const Json& item, const std::string& at) { read_port(item, at, true); });
+    in.each("expose", [&](const Json& item, const std::string& at) { read_port(item, at, false); });
+    if (mode == "host" || mode == "none") {
+      leave_project_network(in, mode == "host");
+    } else {
+      join_project_network(in);
+      if (!mode.empty() && mode != "bridge" && mode != "default") {
+        in.fatal("network_mode", "is " + mode +
+                                     ", but services cannot share a network namespace; write both "
+                                     "as `containers` of one job file");
+      }
+    }
+    network_.dns = in.texts("dns");
+    for (const std::string& one : in.texts("extra_hosts")) {
+      const std::size_t mark = std::min(one.find_first_of(":="), one.size());
+      network_.hosts.emplace(one.substr(0, mark),
+                             without_brackets(one.substr(std::min(mark + 1, one.size()))));
+    }
+  }
+
+ private:
+  void leave_project_network(ServiceFields& in, bool is_host) {
+    in.take("container_name");
+    std::vector<HostPort> ports;
+    for (const PortMapping& port : network_.ports)
+      ports.push_back({.name = port.name, .port = port.port, .protocol = port.protocol});
+    network_ = {.mode = is_host ? NetworkMode::host : NetworkMode::none};
+    if (!is_host) return;
+    use_host_ports(std::move(ports), stage_);
+    job_.host_network_stages = {stage_.name};
+  }
+
+  void join_project_network(ServiceFields& in) {
+    network_.mode = NetworkMode::cluster;
+    network_.route_unready = true;  // Docker resolves names regardless of health checks.
+    network_.search = in.texts("dns_search");
+    for (const std::uint16_t port : references_.ports) declare({.port = port});
+    std::set<std::string> aliases = references_.aliases;
+    aliases.insert(in.text("container_name"));
+    aliases.insert(stage_.settings.hostname);
+    const Json* listed = in.take("networks");
+    if (listed != nullptr && !listed->is_object())
+      return in.fatal("networks", "is a list of names");
+    const Json networks =
+        listed == nullptr || listed->empty() ? Json{{"default", nullptr}} : *listed;
+    network_.internal = true;
+    for (const auto& [name, value] : networks.items()) {
+      const std::string at = pointer(in.place_of("networks"), name);
+      FieldReader<network_use_fields> use(value, at, project_.findings);
+      for (const std::string& alias : use.texts("aliases")) aliases.insert(alias);
+      network_.segments.push_back(job_name(name));
+      if (!is_internal(name, at)) network_.internal = false;
+    }
+    if (networks.size() == 1 && networks.contains("default")) network_.segments.clear();
+    if (network_.internal && !std::exchange(network_.publish, {}).empty()) {
+      in.refuse(
+          "ports",
+          "are not published, as in Docker, because all networks of the service are internal");
+    }
+    std::set<std::string> taken{"", "localhost", lower_case(job_.name)};
+    for (const std::string& alias : aliases) {
+      if (taken.insert(lower_case(alias)).second)
+        network_.aliases.push_back({.name = lower_case(alias)});
+    }
+  }
+
+  bool is_internal(const std::string& name, const std::string& place) {
+    const Json* found = name == "default"
+                            ? &field_of(field_of(project_.files.model(), "networks"), name)
+                            : project_.definition("networks", name, place);
+    if (found == nullptr) return false;
+    FieldReader<network_fields> in(*found, pointer("/networks", name), project_.findings);
+    const std::string driver = in.text("driver", "bridge");
+    if (driver != "bridge" && driver != "overlay")
+      in.fatal("driver", "is " + driver + "; use a CNI network in a job file");
+    return in.truth("internal", false);
+  }
+
+  void read_port(const Json& item, const std::string& place, bool is_published) {
+    const Json fields = long_port(item);
+    FieldReader<port_fields> in(fields, place, project_.findings);
+    const auto targets = port_span_of(in.text("target"));
+    const auto published = port_span_of(in.text("published"));
+    const std::string protocol = lower_case(in.text("protocol", "tcp"));
+    const std::string name = variable_name(in.text("name"));
+    std::string address = without_brackets(in.text("host_ip"));
+    if (!targets || !published || targets->first == 0 || (protocol != "tcp" && protocol != "udp") ||
+        (published->first != 0 && targets->count > 1 && published->count != targets->count)) {
+      return project_.findings.push_back(
+          fatal_finding(place, "is no port; write 80, 8080:80 or 127.0.0.1:53:53/udp"));
+    }
+    if (is_published && network_.publish.size() + targets->count > port_range_max) {
+      return project_.findings.push_back(
+          fatal_finding(place, "publishes more than 1000 ports; use network_mode: host"));
+    }
+    if (address.find(':') != address.npos) {
+      return project_.findings.push_back(
+          {place, "is not published, because " + address + " is an IPv6 address"});
+    }
+    if (address == "0.0.0.0") address.clear();
+    for (std::size_t i = 0; i < std::min(targets->count, port_range_max); ++i) {
+      declare({.name = i == 0 ? name : "", .port = targets->at(i), .protocol = protocol});
+      const PublishedPort port{.address = address,
+                               .port = published->at(i),
+                               .target = targets->at(i),
+                               .protocol = protocol};
+      if (is_published && std::ranges::count(network_.publish, port) == 0)
+        network_.publish.push_back(port);
+    }
+  }
+
+  // Agents without root forward only the ports that they know.
+  void declare(const PortMapping& port) {
+    const bool is_known = std::ranges::any_of(network_.ports, [&](const PortMapping& one) {
+      return one.port == port.port && one.protocol == port.protocol;
+    });
+    if (!is_known && network_.ports.size() < declared_ports_max) network_.ports.push_back(port);
+  }
+
+  const ServiceReferences& references_;
+  Project& project_;
+  JobSpec& job_;
+  StageSpec& stage_;
+  NetworkSettings& network_;
+};
+
+}  // namespace
+
+void read_network(ServiceFields& in, const std::string& name, Project& project, ImportedJob& job) {
+  ComposeNetworkReader(name, project, job).read(in);
+}
+
+}  // namespace cluster::importing::compose

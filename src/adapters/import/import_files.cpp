@@ -1,0 +1,121 @@
+// Finds and reads the files of an import on this machine.
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <set>
+#include <system_error>
+#include <utility>
+
+#include "adapters/import/formats.hpp"
+#include "cluster/import.hpp"
+
+namespace cluster {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t imported_file_size_max = 256u << 20;
+
+// Resolves symbolic links, so that an application has one origin.
+std::string directory_of_file(const fs::path& file) {
+  std::error_code error;
+  const fs::path directory = fs::absolute(file, error).parent_path();
+  const fs::path resolved = fs::canonical(directory, error);
+  return (error ? directory : resolved).string();
+}
+
+Result<std::string> read_imported_file(const std::string& path) {
+  std::FILE* file = std::fopen(path.c_str(), "rbe");
+  int why = file == nullptr ? errno : 0;
+  std::string bytes;
+  std::array<char, 4096> part{};
+  while (file != nullptr && why == 0 && std::feof(file) == 0) {
+    std::clearerr(file);
+    const std::size_t size = std::fread(part.data(), 1, part.size(), file);
+    if (std::ferror(file) != 0 && errno != EINTR) why = errno;
+    bytes.append(part.data(), size);
+    if (bytes.size() > imported_file_size_max) why = EFBIG;
+  }
+  if (file != nullptr) static_cast<void>(std::fclose(file));
+  if (why == 0) return bytes;
+  return Error{why == EACCES ? Errc::permission : Errc::invalid_argument,
+               path + ": cannot be read: " + std::generic_category().message(why)};
+}
+
+bool may_describe_jobs(const fs::path& file) {
+  constexpr std::array endings = {".yaml", ".yml",    ".json",  ".nomad",
+                                  ".hcl",  ".sbatch", ".slurm", ".toml"};
+  if (std::ranges::count(endings, file.extension().string()) > 0) return true;
+  // Cron ignores backups of editors and package managers.
+  return file.filename().string().find_first_of(".~") == std::string::npos &&
+         directory_of_file(file).ends_with("/cron.d");
+}
+
+Result<void> find_imported_files(const fs::path& folder, std::set<std::string>& found) {
+  std::error_code ignored;
+  for (const std::string_view name : importing::default_compose_names) {
+    if (!fs::is_regular_file(folder / name, ignored)) continue;
+    found.insert((folder / name).lexically_normal().string());
+    return {};
+  }
+  std::error_code error;
+  for (fs::directory_iterator entry(folder, error); !error && entry != fs::directory_iterator();
+       entry.increment(error)) {
+    const fs::path& path = entry->path();
+    if (path.filename().string().starts_with('.')) continue;
+    if (entry->is_directory(ignored) && !entry->is_symlink(ignored)) {
+      if (auto done = find_imported_files(path, found); !done) return done;
+    } else if (entry->is_regular_file(ignored) && may_describe_jobs(path)) {
+      found.insert(path.lexically_normal().string());
+    }
+  }
+  if (!error) return {};
+  return Error{Errc::invalid_argument, folder.string() + ": cannot be read: " + error.message()};
+}
+
+}  // namespace
+
+Result<ImportRequest> read_import_files(const std::vector<std::string>& paths) {
+  ImportRequest request;
+  for (const std::string& path : paths) {
+    std::error_code ignored;
+    const bool is_folder = fs::is_directory(path, ignored);
+    std::set<std::string> files;
+    if (!is_folder) {
+      files.insert(path);
+    } else if (auto found = find_imported_files(path, files); !found) {
+      return std::move(found).error();
+    }
+    if (files.empty()) {
+      return Error{Errc::invalid_argument, path +
+                                               " has no file that ends in .yaml, .yml, .json, "
+                                               ".nomad, .hcl, .sbatch, .slurm or .toml"};
+    }
+    for (const std::string& file : files) {
+      auto bytes = read_imported_file(file);
+      if (!bytes) return Error{Errc::invalid_argument, bytes.error().context};
+      request.files.push_back({.name = file,
+                               .bytes = *std::move(bytes),
+                               .directory = directory_of_file(file),
+                               .is_found = is_folder});
+    }
+    if (request.directory.empty())
+      request.directory = directory_of_file(is_folder ? path + "/file" : path);
+  }
+  for (char** variable = environ; variable != nullptr && *variable != nullptr; ++variable) {
+    const std::string_view text = *variable;
+    const std::size_t equals = std::min(text.find('='), text.size());
+    request.environment.emplace(text.substr(0, equals),
+                                text.substr(std::min(equals + 1, text.size())));
+  }
+  request.read_file = [](const std::string& file, const std::string& path) {
+    return read_imported_file((fs::path(file).parent_path() / path).string());
+  };
+  return request;
+}
+
+}  // namespace cluster
