@@ -1,6 +1,6 @@
 # The program `cluster`.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
-list(FILTER sources EXCLUDE REGEX "/apps/cluster/(main|omitted_commands|jobs/import|sim/[^/]*)\\.cpp$")
+list(FILTER sources EXCLUDE REGEX "/apps/cluster/(main|omitted_commands|jobs/import|import/[^/]*|sim/[^/]*)\\.cpp$")
 
 # `cluster completion` prints the same scripts that the packages install.
 foreach(shell bash zsh fish)
@@ -34,7 +34,8 @@ target_link_libraries(cluster_commands PUBLIC cluster_node cluster_gateway_base 
 add_library(cluster_app STATIC omitted_commands.cpp)
 target_link_libraries(cluster_app PUBLIC cluster_commands cluster_gateway)
 if(CLUSTER_ADAPTERS)
-  target_sources(cluster_app PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/jobs/import.cpp)
+  file(GLOB importing CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/import/*.cpp)
+  target_sources(cluster_app PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/jobs/import.cpp ${importing})
   target_link_libraries(cluster_app PUBLIC cluster_import)
   target_compile_definitions(cluster_app PRIVATE CLUSTER_HAS_ADAPTERS)
 endif()

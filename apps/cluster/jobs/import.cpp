@@ -1,9 +1,7 @@
 // `cluster import`: converts files of other systems to job files.
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -15,68 +13,20 @@
 
 #include "cli.hpp"
 #include "cluster/import.hpp"
-#include "input_file.hpp"
+#include "import/import_input.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
 namespace {
 
 struct ImportOptions {
-  std::vector<std::string> files;           // Folders, too; "-": standard input.
-  std::vector<std::string> variables;       // NAME=VALUE
-  std::vector<std::string> variable_files;  // As Nomad has them.
-  std::string format;                       // Empty: the files' contents say it.
-  std::string directory;                    // For a file of each job; empty: standard output.
+  ImportInput input;
+  std::string project;
+  std::string format;     // Empty: the files' contents say it.
+  std::string directory;  // For a file of each job; empty: standard output.
 };
 
 namespace fs = std::filesystem;
-
-// The folder of a file, as an absolute path.
-std::string folder_of(const std::string& file) {
-  std::error_code error;
-  const fs::path path = fs::absolute(file == "-" ? "x" : file, error).lexically_normal();
-  return path.parent_path().string();
-}
-
-// Adds a file, or all files below a folder that may describe jobs.
-Result<void> add_input(const std::string& path, ImportRequest& request) {
-  std::error_code error;
-  if (path == "-" || !fs::is_directory(path, error)) {
-    auto bytes = read_bytes(path);
-    if (!bytes) return std::move(bytes).error();
-    request.files.push_back(
-        {.name = file_name_of(path), .bytes = *std::move(bytes), .directory = folder_of(path)});
-    return {};
-  }
-  constexpr std::array endings = {".yaml", ".yml", ".json", ".nomad", ".hcl", ".sbatch", ".slurm"};
-  std::set<std::string> found;
-  fs::recursive_directory_iterator entries(path, error);
-  for (; !error && entries != fs::recursive_directory_iterator(); entries.increment(error)) {
-    const fs::path& one = entries->path();
-    const bool is_hidden = one.filename().string().starts_with('.');
-    if (is_hidden && entries->is_directory()) entries.disable_recursion_pending();
-    // Cron ignores backups of editors and package managers.
-    const bool is_crontab = folder_of(one.string()).ends_with("/cron.d") &&
-                            one.filename().string().find_first_of(".~") == std::string::npos;
-    const bool is_wanted =
-        is_crontab ||
-        (!is_hidden && std::ranges::find(endings, one.extension().string()) != endings.end());
-    if (is_wanted && entries->is_regular_file()) found.insert(one.lexically_normal().string());
-  }
-  if (error) return Error{Errc::invalid_argument, path + ": cannot be read: " + error.message()};
-  if (found.empty()) {
-    return Error{
-        Errc::invalid_argument,
-        path + " has no file that ends in .yaml, .yml, .json, .nomad, .hcl, .sbatch or .slurm"};
-  }
-  for (const std::string& file : found) {
-    auto bytes = read_bytes(file);
-    if (!bytes) return std::move(bytes).error();
-    request.files.push_back(
-        {.name = file, .bytes = *std::move(bytes), .directory = folder_of(file), .is_found = true});
-  }
-  return {};
-}
 
 Result<ImportRequest> request_of(const ImportOptions& options) {
   static const std::map<std::string, ImportFormat> formats{
@@ -89,71 +39,13 @@ Result<ImportRequest> request_of(const ImportOptions& options) {
       {"slurm", ImportFormat::slurm},
       {"chronos", ImportFormat::chronos},
       {"system-crontab", ImportFormat::system_crontab}};
-  ImportRequest request{.format = formats.at(options.format)};
-  for (const std::string& path : options.files) {
-    if (auto added = add_input(path, request); !added) return std::move(added).error();
-  }
-  for (const std::string& variable : options.variables) {
-    const std::size_t equals = variable.find('=');
-    if (equals == 0 || equals == variable.npos) {
-      return Error{Errc::invalid_argument, "--var takes NAME=VALUE, not '" + variable + "'"};
-    }
-    request.variables[variable.substr(0, equals)] = variable.substr(equals + 1);
-  }
-  for (const std::string& path : options.variable_files) {
-    auto bytes = read_bytes(path);
-    if (!bytes) return std::move(bytes).error();
-    request.variable_files.push_back({.name = file_name_of(path), .bytes = *std::move(bytes)});
-  }
-  for (char** variable = environ; variable != nullptr && *variable != nullptr; ++variable) {
-    const std::string_view text = *variable;
-    const std::size_t equals = std::min(text.find('='), text.size());
-    request.environment.emplace(text.substr(0, equals),
-                                text.substr(std::min(equals + 1, text.size())));
-  }
-  request.read_file = [](const std::string& file, const std::string& path) {
-    const fs::path folder = folder_of(file == "standard input" ? "-" : file);
-    return read_text((folder / path).string());
-  };
-  return request;
-}
-
-// "spec.containers[0].image" -> "spec.containers[].image"
-std::string without_numbers(std::string place) {
-  bool is_index = false;
-  std::erase_if(place, [&](char c) {
-    if (c == '[' || c == ']') is_index = c == '[';
-    return is_index && c != '[';
-  });
-  return place;
-}
-
-// Every loss has a line of its own. What has no effect is told once, with all places.
-void print_remarks(const std::vector<ImportRemark>& remarks) {
-  constexpr std::size_t shown_max = 20;
-  std::map<std::string, std::vector<int>> repeated;
-  const auto key_of = [](const ImportRemark& remark) {
-    return remark.file + '\n' + without_numbers(remark.place) + '\n' + remark.what;
-  };
-  for (const ImportRemark& remark : remarks) {
-    if (!remark.is_loss) repeated[key_of(remark)].push_back(remark.line);
-  }
-  for (const ImportRemark& remark : remarks) {
-    std::string more;
-    if (!remark.is_loss) {
-      std::vector<int>& lines = repeated[key_of(remark)];
-      if (lines.empty()) continue;
-      for (std::size_t i = 1; i < std::min(lines.size(), shown_max); ++i) {
-        more += (i == 1 ? " (also in lines " : ", ") + std::to_string(lines[i]);
-      }
-      if (lines.size() > shown_max) more += fmt::format(" and {} more", lines.size() - shown_max);
-      if (!more.empty()) more += ")";
-      lines.clear();
-    }
-    const std::string place = remark.place.empty() ? "" : for_terminal(remark.place) + " ";
-    std::fprintf(stderr, "%s:%d: %s%s%s\n", remark.file.c_str(), remark.line, place.c_str(),
-                 for_terminal(remark.what).c_str(), more.c_str());
-  }
+  auto request = import_request_of(options.input);
+  if (!request) return request;
+  request->format = formats.at(options.format);
+  request->project = options.project;
+  if (request->project.empty() || is_project_name(request->project)) return request;
+  return Error{Errc::invalid_argument,
+               "--project takes 1 to 63 of a-z, 0-9 and '-', not '" + options.project + "'"};
 }
 
 Result<void> write_new_file(const std::string& path, const std::string& text) {
@@ -167,30 +59,39 @@ Result<void> write_new_file(const std::string& path, const std::string& text) {
   return Error{Errc::failed, path + ": cannot be written: " + std::strerror(errno)};
 }
 
-// Writes the values of secrets that the imported files contain, and says how to store them.
+// Writes the values of secrets that the imported files contain, and says how to create the projects
+// and to store all secrets.
 Result<void> write_values(const std::vector<ConvertedJob>& jobs, const std::string& directory) {
-  std::map<std::string, std::string> values;
+  std::set<std::string> lines;
   for (const ConvertedJob& job : jobs) {
+    const std::string project = job.spec.project == default_project ? "" : job.spec.project;
+    if (!project.empty()) {
+      lines.insert("  cluster projects create " + project);
+      lines.insert(
+          "A new project has empty volumes; --project default uses those outside of projects.");
+    }
     for (const StageSpec& stage : job.spec.stages) {
       for (const SecretUse& use : stage.settings.secrets) {
-        const auto value = job.values.find(use.name);
-        if (value != job.values.end()) values.insert(*value);
+        std::string name = qualified_name(project, use.name);
+        const std::string command = "cluster secrets set " + name;
+        if (job.secret_files.contains(use.name)) {
+          lines.insert("  " + command + " --file " + shell_word(job.secret_files.at(use.name)));
+        } else if (!job.values.contains(use.name)) {
+          lines.insert("Enter this value yourself: " + command);
+        } else {
+          std::ranges::replace(name, '/', '_');
+          const std::string path = directory + "/values/" + name;
+          if (!lines.insert("  " + command + " --file " + shell_word(path)).second) continue;
+          std::error_code ignored;
+          fs::create_directories(directory + "/values", ignored);
+          if (auto written = write_new_file(path, job.values.at(use.name)); !written)
+            return written;
+        }
       }
     }
   }
-  if (values.empty()) return {};
-  const std::string folder = directory + "/values";
-  std::error_code error;
-  fs::create_directories(folder, error);
-  std::string commands;
-  for (const auto& [name, value] : values) {
-    std::string path = folder + "/" + name;
-    std::replace(path.begin() + static_cast<std::ptrdiff_t>(folder.size()) + 1, path.end(), '/',
-                 '_');
-    if (auto written = write_new_file(path, value); !written) return written;
-    commands += "  cluster secrets set " + name + " --file " + path + "\n";
-  }
-  std::fprintf(stderr, "Store these files before you submit the jobs:\n%s", commands.c_str());
+  if (!lines.empty()) std::fprintf(stderr, "Prepare the cluster with these commands:\n");
+  for (const std::string& line : lines) std::fprintf(stderr, "%s\n", line.c_str());
   return {};
 }
 
@@ -200,6 +101,7 @@ std::string start_commands(const std::vector<ConvertedJob>& jobs, const std::str
   std::set<std::string> open;  // The names of these.
   std::set<std::string> awaited;
   for (const ConvertedJob& job : jobs) {
+    if (!job.is_active) continue;
     rest.push_back(&job);
     open.insert(job.spec.name);
     awaited.insert(job.starts_after.begin(), job.starts_after.end());
@@ -229,11 +131,8 @@ int cmd_import(const ImportOptions& options) {
   const auto request = request_of(options);
   if (!request) return fail(request.error());
   const ImportResult imported = import_jobs(*request);
-  print_remarks(imported.remarks);
-  int code = 0;
-  for (const ImportError& error : imported.errors) {
-    code = fail(Error{Errc::invalid_argument, error.file + ":" + error.what});
-  }
+  int code = print_import_errors(imported.errors);
+  if (!print_remarks(imported.remarks) && code == 0) code = 2;
   if (imported.jobs.empty() && code != 0) return code;
   if (imported.jobs.empty()) {
     return fail(Error{Errc::invalid_argument,
@@ -282,18 +181,17 @@ void add_import(CliCommand program) {
                   "and crontabs, to job files",
                   [options] { return cmd_import(*options); });
   command
-      .option("files", options->files,
+      .option("files", options->input.files,
               "Files or folders of JSON, YAML, HCL or scripts; -: standard input")
       .required();
   command.option("--format", options->format, "Only needed if the files do not show it")
       .one_of({"marathon", "nomad", "kubernetes", "compose", "crontab", "system-crontab", "slurm",
                "chronos"});
+  add_import_input(command, options->input);
   command
-      .option("--var", options->variables,
-              "Value of a variable in files of Nomad or Docker Compose: NAME=VALUE")
-      .one_at_a_time();
-  command.option("--var-file", options->variable_files, "File with values of Nomad's variables")
-      .one_at_a_time();
+      .option("--project", options->project,
+              "The project of the jobs; default: that of Docker Compose, or none")
+      .not_empty();
   command.option("--dir", options->directory, "Write a file for each job into this directory");
   command.footer(
       "Examples:\n"

@@ -1,0 +1,94 @@
+// `cluster deploy compose.yaml`
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <sstream>
+
+#include "cluster/client/json.hpp"
+#include "import/import_input.hpp"
+#include "jobs/progress.hpp"
+#include "text.hpp"
+
+namespace cluster::app {
+namespace {
+
+void print_application_event(const ApplicationEvent& event) {
+  using Kind = ApplicationEventKind;
+  const char* label = event.kind == Kind::warning  ? "warning: "
+                      : event.kind == Kind::failed ? "failed: "
+                                                   : "";
+  const std::string line = (event.name.empty() ? "" : event.name + ": ") + label + event.text;
+  std::fprintf(event.kind == Kind::url ? stdout : stderr, "%s\n", for_terminal(line).c_str());
+  std::istringstream log{std::string(event.log.view())};
+  for (std::string logged; std::getline(log, logged);)
+    std::fprintf(stderr, "  | %s\n", for_terminal(logged).c_str());
+}
+
+void print_checked_application(ApplicationSpec spec, bool as_json) {
+  for (auto& [name, value] : spec.secrets) value = Bytes();
+  std::string names;
+  for (const ApplicationJob& job : spec.jobs) names += (names.empty() ? "" : ", ") + job.spec.name;
+  std::printf("%s\n", (as_json ? record_to_json(spec, 2)
+                               : fmt::format("project {} is valid: {}", spec.project, names))
+                          .c_str());
+}
+
+int follow_application(const ApplicationSpec& spec, const DeployOptions& options) {
+  auto client = CliClient::open(options.client);
+  if (!client) return fail(client.error());
+  const WaitLimit limited(**client, options.wait.limit);
+  ApplicationOptions how = options.application;
+  how.force = options.change.force;
+  auto events = limited.client().deploy_application(spec, how);
+  for (;;) {
+    const auto event = events.next().get();
+    if (!event) return limited.fail(event.error());
+    if (!*event) break;
+    if (options.json) {
+      std::printf("%s\n", record_to_json(**event).c_str());
+    } else {
+      print_application_event(**event);
+    }
+    std::fflush(stdout);
+  }
+  if (!options.json)
+    complain(fmt::format(
+        "project {0} is deployed; `cluster projects remove {0}` stops it and keeps its volumes",
+        spec.project));
+  return 0;
+}
+
+}  // namespace
+
+int deploy_application(const DeployOptions& options) {
+  if (options.change.expected_revision || !options.change.idempotency_key.empty() ||
+      !options.parameters.parameters.empty()) {
+    return fail(
+        Error{Errc::invalid_argument,
+              "--param, --expect-revision and --idempotency-key are only for a single job file"});
+  }
+  auto request = import_request_of(options.input);
+  if (!request) return fail(request.error());
+  // CLUSTER_PROJECT may have been set for another application, so the origin is still checked.
+  const bool is_named = !options.client.project.empty();
+  const auto inherited = request->environment.find("CLUSTER_PROJECT");
+  request->project = is_named || inherited == request->environment.end() ? options.client.project
+                                                                         : inherited->second;
+  ImportedApplication imported = import_application(*request);
+  if (!is_named) imported.spec.origin = imported.spec.directory;
+  imported.spec.role = options.role;
+  const int code = print_import_errors(imported.errors);
+  const bool is_complete = print_remarks(imported.remarks);
+  if (code != 0) return code;
+  if (!is_complete && !options.accept_losses) {
+    return fail(Error{Errc::invalid_argument,
+                      "these errors would break or expose the application; correct them, or add "
+                      "--accept-losses"});
+  }
+  if (const auto checked = imported.spec.check(); !checked) return fail(checked.error());
+  if (!options.check) return follow_application(imported.spec, options);
+  print_checked_application(imported.spec, options.json);
+  return 0;
+}
+
+}  // namespace cluster::app

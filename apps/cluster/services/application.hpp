@@ -1,0 +1,38 @@
+// The part of `cluster deploy` for whole applications. It needs the importers.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli.hpp"
+#include "client.hpp"
+
+namespace cluster::app {
+
+struct ImportInput {
+  std::vector<std::string> files;           // Folders, too; "-": standard input.
+  std::vector<std::string> variables;       // NAME=VALUE
+  std::vector<std::string> variable_files;  // As Nomad has them.
+  std::vector<std::string> env_files;
+  std::vector<std::string> profiles;
+  bool no_override = false;
+};
+
+struct DeployOptions {
+  ConnectOptions client;
+  ImportInput input;
+  JobFileOptions parameters;
+  ChangeOptions change;
+  ApplicationOptions application;
+  std::string role;
+  WaitOption wait;
+  bool check = false;
+  bool accept_losses = false;
+  bool json = false;
+};
+
+void add_import_input(CliCommand, ImportInput&);  // Adds all options but `files`.
+
+int deploy_application(const DeployOptions&);
+
+}  // namespace cluster::app

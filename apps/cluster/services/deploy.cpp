@@ -1,0 +1,115 @@
+// `cluster deploy`, for one job file or for a whole application.
+#include <cstdio>
+#include <filesystem>
+#include <memory>
+
+#include "application.hpp"
+#include "cluster/client/json.hpp"
+#include "jobs/job_file.hpp"
+#include "jobs/schedules.hpp"
+#include "service_wait.hpp"
+#include "text.hpp"
+
+namespace cluster::app {
+namespace {
+
+int deploy_job_file(const DeployOptions& options) {
+  const auto spec = read_job_file(options.input.files.front(), options.parameters);
+  if (!spec) return fail(spec.error());
+  if (options.check) {
+    if (const auto checked = spec->check(); !checked) return fail(checked.error());
+    std::printf("%s\n",
+                (options.json ? record_to_json(*spec, 2) : spec->name + " is valid").c_str());
+    return 0;
+  }
+  auto client = CliClient::open(options.client);
+  if (!client) return fail(client.error());
+  if (!spec->schedule.times.empty())
+    return submit_schedule(**client, *spec, options.wait, options.json, options.change);
+  const auto deployed = (*client)->deploy(*spec, options.change).get();
+  if (!deployed) return fail(deployed.error());
+  std::printf("%s\n", (options.json ? record_to_json(*deployed, 2) : deployed->service).c_str());
+  std::fflush(stdout);
+  for (const std::string& warning : deployed->warnings) complain("warning: " + warning);
+  if (deployed->is_unchanged)
+    complain("nothing has changed since version " + std::to_string(deployed->version));
+  return options.wait ? wait_for(**client, *deployed, options.wait.limit) : 0;
+}
+
+bool names_application(const DeployOptions& options) {
+  const std::filesystem::path first = options.input.files.front();
+  std::error_code ignored;
+  if (options.input.files.size() > 1 || std::filesystem::is_directory(first, ignored)) return true;
+  const std::string ending = first.extension().string();
+  const bool is_foreign =
+      ending == ".yaml" || ending == ".yml" || ending == ".nomad" || ending == ".hcl";
+  return is_foreign &&
+         !JobSpec::read(first.string(), options.parameters);  // A job file may have any name.
+}
+
+int cmd_deploy(const DeployOptions& options) {
+  if (names_application(options)) return deploy_application(options);
+  const ImportInput& input = options.input;
+  const bool has_unused =
+      !input.variables.empty() || !input.variable_files.empty() || !input.env_files.empty() ||
+      !input.profiles.empty() || input.no_override || !options.role.empty() ||
+      options.application.remove_orphans || options.application.adopt || options.accept_losses;
+  if (!has_unused) return deploy_job_file(options);
+  return fail(Error{Errc::invalid_argument,
+                    "the options for applications need a folder, or files that end in .yaml, .yml, "
+                    ".nomad or .hcl"});
+}
+
+}  // namespace
+
+void add_import_input(CliCommand command, ImportInput& input) {
+  command
+      .option("--var", input.variables,
+              "Value of a variable in files of Nomad or Docker Compose: NAME=VALUE")
+      .one_at_a_time();
+  command.option("--var-file", input.variable_files, "File with values of Nomad's variables")
+      .one_at_a_time();
+  command.option("--env-file", input.env_files, "File that replaces Docker Compose's .env")
+      .one_at_a_time();
+  command.option("--profile", input.profiles, "Activate this profile of Docker Compose")
+      .one_at_a_time();
+  command.flag("--no-override", input.no_override, "Do not add compose.override.yaml");
+}
+
+void add_deploy(CliCommand program) {
+  const auto options = std::make_shared<DeployOptions>();
+  const CliCommand command =
+      program.add("deploy", "Deploy or update a service, or a whole application",
+                  [options] { return cmd_deploy(*options); });
+  command
+      .option("file", options->input.files,
+              "A job file (-: standard input), or an application's files or folder")
+      .required();
+  add_parameters(command, options->parameters);
+  command.flag("--force", options->change.force,
+               "Stop running instances even for a version that does not fit");
+  command.flag("--check", options->check, "Only check the files; needs no cluster");
+  command.wait(options->wait,
+               "Show progress until all instances are ready; the default for applications");
+  command.json(options->json);
+  add_change_options(command, options->change);
+  add_client(command, options->client);
+  command.group("Applications");
+  add_import_input(command, options->input);
+  command.option("--role", options->role, "The role that owns a new project").not_empty();
+  command.flag("--remove-orphans", options->application.remove_orphans,
+               "Remove the jobs that have left the files");
+  command.flag("--adopt", options->application.adopt,
+               "Take over a project that was deployed from another directory");
+  command.flag("--accept-losses", options->accept_losses,
+               "Deploy despite fields that cannot be converted");
+  command.footer(
+      "Examples:\n"
+      "  cluster deploy --wait web.toml\n"
+      "  cluster deploy compose.yaml\n"
+      "  cluster deploy --project shop k8s/\n\n"
+      "A service whose deployment fails is rolled back, and the exit code is 1. docs/services.md\n"
+      "describes job files, and docs/applications.md those of Compose, Kubernetes and Nomad.");
+}
+
+}  // namespace cluster::app
