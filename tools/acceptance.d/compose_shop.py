@@ -1,14 +1,11 @@
-"""A web shop that was written for Docker Compose: imported, deployed and used while an agent and the leader die."""
+"""Two web shops from one Compose file, used during a firewall reload and while an agent and the leader die."""
 from __future__ import annotations
 
 import collections.abc
 import http.client
-import ipaddress
+import json
 import os
 import pathlib
-import re
-import shlex
-import shutil
 import signal
 import subprocess
 import sys
@@ -21,26 +18,23 @@ import local_mesos
 import machines
 import shop_images
 
+PORTS = {"books": 8080, "games": 8081}
+
 
 class Customer(threading.Thread):
     """Places one order after the other, and repeats each until the shop acknowledges it."""
 
-    def __init__(self, shop: local_mesos.Operator) -> None:
+    def __init__(self, project: str, url: str) -> None:
         super().__init__(daemon=True)
-        self.shop = shop
-        self.addresses: list[tuple[str, int]] = []
+        self.project = project
+        self.url = url
         self.acknowledged: list[str] = []
         self.longest_wait = 0.0
         self.last_error = ""
         self.is_done = False
 
     def request(self, method: str, path: str, body: str | None = None) -> str:
-        """Asks one of the instances, and another one next time if this fails."""
-        if not self.addresses:
-            self.addresses = [(one["address"], one["ports"][0]["port"]) for one in self.shop.ready("web")]
-        if not self.addresses:
-            raise OSError("no instance of web is ready")
-        connection = http.client.HTTPConnection(*self.addresses[0], timeout=5)
+        connection = http.client.HTTPConnection(self.url.removeprefix("http://"), timeout=5)
         try:
             connection.request(method, path, body)
             response = connection.getresponse()
@@ -49,14 +43,13 @@ class Customer(threading.Thread):
                 raise OSError(f"{response.status}: {text}")
             return text
         except (OSError, http.client.HTTPException) as error:
-            self.addresses.pop(0)
             raise OSError(f"{method} {path}: {error}") from error
         finally:
             connection.close()
 
     def run(self) -> None:
         while not self.is_done:
-            order = f"order-{len(self.acknowledged):05}"
+            order = f"{self.project}-{len(self.acknowledged):05}"
             began = time.monotonic()
             while not self.is_done:
                 try:
@@ -75,109 +68,118 @@ class Customer(threading.Thread):
             local_mesos.until(lambda: len(self.acknowledged) >= count + 5, 60, f"orders pass {when}")
         except local_mesos.Failure as failure:
             raise local_mesos.Failure(f"{failure}; the last error was: {self.last_error}") from None
-        print(f"{len(self.acknowledged)} orders {when}", flush=True)
+        print(f"{self.project}: {len(self.acknowledged)} orders {when}", flush=True)
+
+    def expect_own_orders(self) -> None:
+        def is_packed() -> bool:
+            rows = dict(line.split("|") for line in self.request("GET", "/orders").split())
+            if missing := [order for order in self.acknowledged if order not in rows]:
+                raise local_mesos.Failure(f"the shop has lost {len(missing)} acknowledged orders: {missing[:5]}")
+            if foreign := [order for order in rows if not order.startswith(self.project)]:
+                raise local_mesos.Failure(f"{self.project} has orders of another project: {foreign[:5]}")
+            return all(rows[order] == "t" for order in self.acknowledged)
+
+        local_mesos.until(is_packed, 30, "the worker has packed all orders")
+        print(f"{self.project}: all {len(self.acknowledged)} acknowledged orders are there and packed; the longest "
+              f"took {self.longest_wait:.1f} s", flush=True)
 
 
-class Traces:
-    """What the cluster's agents have added to the machine's network."""
-
-    def __init__(self, cluster: local_mesos.Cluster, shop: local_mesos.Operator) -> None:
-        self.home = cluster.home
-        # The addresses that agents give to services: "# 198.19.32.0/20" stands above their names.
-        self.blocks = [ipaddress.ip_network(file.read_text().split()[1])
-                       for file in pathlib.Path(cluster.home).glob("agent-*/services/hosts")]
-        self.ports = {port["port"] for service in ("cache", "db", "web") for one in shop.ready(service)
-                      for port in one["ports"]}
-        if not self.blocks or not self.ports or not self.left():
-            raise local_mesos.Failure("a running shop has no addresses, ports or rules of the packet filter")
-
-    def is_own(self, line: str) -> bool:
-        addresses = [ipaddress.ip_address(one) for one in re.findall(r"\b(?:\d{1,3}\.){3}\d{1,3}\b", line)]
-        ports = re.findall(r"--dports? (\d+)", line)
-        return any(one in block for one in addresses for block in self.blocks) or any(
-            int(port) in self.ports for port in ports)
-
-    def left(self) -> list[str]:
-        found = [pathlib.Path(f"/proc/{one}/cmdline").read_text().replace("\0", " ")
-                 for one in local_mesos.processes_below(self.home)]
-        for command in ("iptables-save", "nft list ruleset", "ip route show table all"):
-            if shutil.which(command.split()[0]) is not None:
-                output = subprocess.run(command.split(), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
-                                        text=True, check=True).stdout
-                found += [line for line in output.splitlines() if self.is_own(line)]
-        return found
+def output_of(command: str) -> str:
+    return subprocess.run(command.split(), stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
-def import_and_deploy(shop: local_mesos.Operator, images: str) -> None:
-    file = str(shop_images.SHOP / "compose.yaml")
-    output = shop.run("import", "--dir", "jobs", "--var", f"IMAGES={images}", file, errors=subprocess.STDOUT)
-    print(output, end="", flush=True)
-    commands = re.findall(r"^  cluster (.*)", output, re.MULTILINE)
-    if not commands:
-        raise local_mesos.Failure("`cluster import` does not say how to start the jobs")
-    for command in commands:
-        shop.run(*shlex.split(command))
-    for service, count in (("db", 1), ("cache", 1), ("worker", 1), ("web", 2)):
-        local_mesos.until(lambda: len(shop.ready(service)) == count, 60, f"{service} is ready")
+def deploy(shop: local_mesos.Operator, project: str, images: str, expected: str) -> str:
+    """Returns the shop's URL. `expected` is the outcome for each of its services."""
+    began = time.monotonic()
+    output = shop.run("deploy", "--json", "--wait=5m", "--project", project, "--var", f"IMAGES={images}",
+                      "--var", f"PORT={PORTS[project]}", str(shop_images.SHOP / "compose.yaml"))
+    events = [json.loads(line) for line in output.splitlines()]
+    if {one["name"] for one in events if one["kind"] == expected} != {"web", "worker", "db", "cache"}:
+        raise local_mesos.Failure(f"not all services of {project} are {expected}:\n{output}")
+    print(f"{project}: {expected} after {time.monotonic() - began:.1f} s", flush=True)
+    return next(str(one["text"]) for one in events if one["kind"] == "url")
 
 
-def use(shop: local_mesos.Operator, restart: collections.abc.Callable[[], object]) -> None:
-    """Places orders while an agent and the leading master are killed, and looks for them afterwards."""
+def expect_isolation(shop: local_mesos.Operator) -> None:
+    for project in PORTS:
+        address = shop.ready(f"{project}~db")[0]["address"]
+        probe = f"import socket; s = socket.socket(); s.settimeout(3); print(s.connect_ex(('{address}', 5432)))"
+        is_reached = shop.run("exec", "books~worker", "--", "python3", "-c", probe).strip() == "0"
+        if is_reached != (project == "books"):
+            raise local_mesos.Failure(f"books {'reaches' if is_reached else 'misses'} the database of {project}")
+
+
+def use(shop: local_mesos.Operator, images: str, restart: collections.abc.Callable[[], object],
+        hosts: list[str]) -> None:
+    """`hosts` has, for each machine, the prefix that runs a command there."""
     cluster = shop.cluster
-    customer = Customer(shop)
-    customer.start()
-    customer.expect_more("after the first deployment")
+    customers = [Customer(project, deploy(shop, project, images, "deployed")) for project in PORTS]
 
-    agent = shop.ready("db")[0]["hostname"]
+    def expect_more(when: str) -> None:
+        for one in customers:
+            one.expect_more(when)
+
+    for customer in customers:
+        deploy(shop, customer.project, images, "unchanged")
+        customer.start()
+    expect_more("after the first deployment")
+    expect_isolation(shop)
+
+    for host in hosts:
+        output_of(f"{host} nft flush ruleset")  # Debian's /etc/nftables.conf begins with this.
+    expect_more("after a firewall reload")
+    expect_isolation(shop)
+
+    agent = shop.ready("books~db")[0]["hostname"]
     cluster.kill(agent)
-    customer.expect_more(f"without {agent}, where the database runs")
+    expect_more(f"without {agent}, where a database runs")
     local_mesos.until(lambda: shop.state_of(agent) == "unreachable", 60, f"{agent} is unreachable")
-    local_mesos.until(lambda: len(shop.ready("web")) == 2, 60, "the other agents run the web servers")
-    customer.expect_more(f"after {agent} became unreachable")
+    local_mesos.until(lambda: len(shop.ready("books~web")) == 2, 60, "the other agents run the web servers")
+    expect_more(f"after {agent} became unreachable")
     leader = cluster.leader()
     cluster.kill(leader)
-    customer.expect_more(f"without {leader}, which led")
+    expect_more(f"without {leader}, which led")
     restart()
     local_mesos.until(lambda: shop.state_of(agent) == "registered", 60, f"{agent} is back")
-    customer.expect_more(f"after {agent} and {leader} have started again")
-    customer.is_done = True
-    customer.join()
+    expect_more(f"after {agent} and {leader} have started again")
+    for customer in customers:
+        customer.is_done = True
+        customer.join()
 
-    def is_packed() -> bool:
-        rows = dict(line.split("|") for line in customer.request("GET", "/orders").split())
-        missing = [order for order in customer.acknowledged if order not in rows]
-        if missing:
-            raise local_mesos.Failure(f"the shop has lost {len(missing)} acknowledged orders: {missing[:5]}")
-        return all(rows[order] == "t" for order in customer.acknowledged)
-
-    local_mesos.until(is_packed, 30, "the worker has packed all orders")
-    print(f"all {len(customer.acknowledged)} acknowledged orders are there and packed; the longest took "
-          f"{customer.longest_wait:.1f} s", flush=True)
+    shop.run("projects", "remove", "books")
+    deploy(shop, "books", images, "deployed")
+    for customer in customers:
+        customer.expect_own_orders()
 
 
 def run_here(build: pathlib.Path, images: str) -> None:
+    def network() -> set[str]:
+        return set((output_of("nft list tables") + output_of("ip -4 route show table all")).splitlines())
+
+    before = network()
     with local_mesos.Cluster(build) as cluster:
         shop = local_mesos.Operator(cluster)
-        import_and_deploy(shop, images)
-        traces = Traces(cluster, shop)
-        use(shop, lambda: shop.run("up"))
+        use(shop, images, lambda: shop.run("up"), [""])
         shop.run("down")
-        if left := traces.left():
-            raise local_mesos.Failure("`cluster down` has left:\n" + "\n".join(left))
+        if left := [*(network() - before), *local_mesos.processes_below(cluster.home)]:
+            raise local_mesos.Failure(f"`cluster down` has left: {left}")
         print("nothing is left on the machine", flush=True)
 
 
 def run_on_machines(build: pathlib.Path, images: str) -> None:
-    """Call it only in namespaces of its own."""
+    hosts = [f"nsenter --net=/run/netns/machine-{machine}" for machine in machines.MACHINES]
+
+    def has_port_rules() -> bool:
+        return any(f" {PORTS['books']} " in output_of(f"{host} nft list ruleset") for host in hosts)
+
     with machines.Machines(build) as cluster:
         shop = local_mesos.Operator(cluster)
-        import_and_deploy(shop, images)
-        use(shop, cluster.restart)
-        if not cluster.mapped_ports():
+        use(shop, images, cluster.restart, hosts)
+        if not has_port_rules():
             raise local_mesos.Failure("no rule leads to the tasks of a running shop")
-        for service in ("web", "worker", "cache", "db"):
-            shop.run("kill", service)
-        local_mesos.until(lambda: not cluster.mapped_ports(), 60, "the rules for ports end with their tasks")
+        for project in PORTS:
+            shop.run("projects", "remove", project)
+        local_mesos.until(lambda: not has_port_rules(), 60, "the rules for ports end with their services")
     machines.expect_nothing(cluster.directory)
     print("nothing is left of the machines", flush=True)
 
@@ -189,10 +191,9 @@ def run(build: pathlib.Path, _: installation.Cache) -> None:
     with tempfile.TemporaryDirectory(prefix="cluster-acceptance-images-") as directory:
         os.chmod(directory, 0o711)
         images = shop_images.make(pathlib.Path(directory))
-        print("\non one machine, with `cluster up`", flush=True)
-        run_here(build, images)
-        print("\non three machines", flush=True)
-        machines.run_apart(__file__, str(build), images)
+        for where in ("one machine", "three machines"):
+            print(f"\non {where}", flush=True)
+            machines.run_apart(__file__, str(build), images, where)
 
 
 def end(*_: object) -> None:
@@ -202,10 +203,12 @@ def end(*_: object) -> None:
 
 def main() -> int:
     signal.signal(signal.SIGTERM, end)
+    build, images, where = sys.argv[1:]
+    machines.go_apart()  # The scenario flushes the firewall, so it must never run in the machine's own network.
     try:
-        run_on_machines(pathlib.Path(sys.argv[1]), sys.argv[2])
+        (run_here if where == "one machine" else run_on_machines)(pathlib.Path(build), images)
     except local_mesos.Failure as failure:
-        print(f"on three machines: {failure}", flush=True)
+        print(f"on {where}: {failure}", flush=True)
         return 1
     return 0
 

@@ -43,7 +43,7 @@ def run_apart(program: str, *arguments: str) -> None:
             process.wait()
             raise
     if code != 0:
-        raise local_mesos.Failure(f"the run on {len(MACHINES)} machines has failed, as it says above")
+        raise local_mesos.Failure("the run in its own namespaces has failed, as it says above")
 
 
 def prepare_namespaces() -> None:
@@ -155,15 +155,6 @@ class Machines(local_mesos.Servers):
         print(f"killing {name}", flush=True)
         self.processes[name].kill()
         self.processes[name].wait()
-
-    def mapped_ports(self) -> list[str]:
-        """Returns the rules that lead from the machines' ports to tasks."""
-        found = []
-        for machine in MACHINES:
-            rules = subprocess.run(["nsenter", f"--net=/run/netns/machine-{machine}", "iptables-save", "-t", "nat"],
-                                   stdout=subprocess.PIPE, text=True, check=True).stdout
-            found += [rule for rule in rules.splitlines() if "--to-destination 10.87." in rule]
-        return found
 
     def remove(self, has_failed: bool) -> None:
         if has_failed:

@@ -4,7 +4,7 @@ services:
     image: ${IMAGES}:web
     command: python3 /app/web.py
     ports:
-      - "8080:8000"
+      - "${PORT:-8080}:8000"
     environment:
       - DATABASE_URL=postgres://shop:${DB_PASSWORD:-secret}@db:5432/shop
       - REDIS_URL=redis://cache:6379/0
