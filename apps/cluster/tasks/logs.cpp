@@ -1,6 +1,7 @@
 // `cluster logs`: prints the output of a task, or of all tasks of a job or service.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
@@ -9,6 +10,7 @@
 #include "awaited.hpp"
 #include "cli.hpp"
 #include "client.hpp"
+#include "cluster/client/json.hpp"
 #include "log_printer.hpp"
 #include "task_options.hpp"
 #include "text.hpp"
@@ -28,6 +30,11 @@ struct ReadLogsOptions {
   bool timestamps = false;
   std::optional<std::uint32_t> lines{};  // The last lines only.
   Duration since{};                      // 0: all.
+  Duration until{};
+  std::string pattern;
+  bool ignore_case = false;
+  bool standard_output = false;
+  bool json = false;
 };
 
 LogsOptions logs_options_of(const ReadLogsOptions& options) {
@@ -37,10 +44,7 @@ LogsOptions logs_options_of(const ReadLogsOptions& options) {
                      .tail = options.lines,
                      .timestamps = options.timestamps,
                      .container = options.container};
-  if (options.since > Duration{}) {
-    wanted.since =
-        std::chrono::time_point_cast<std::chrono::milliseconds>(wall_now() - options.since);
-  }
+  wanted.since = time_ago(options.since);
   return wanted;
 }
 
@@ -71,10 +75,87 @@ int fail_logs(const ReadLogsOptions& options, const LogPrinter& printer,
   return 1;
 }
 
-int cmd_logs(const ReadLogsOptions& options) {
+// True if one of the tasks is on an agent that can print its output, but not search it.
+bool has_old_agent(const Client& client, const std::vector<TaskInfo>& tasks) {
+  const auto agents = client.agents().get();
+  return agents && std::ranges::any_of(*agents, [&](const AgentInfo& agent) {
+           return agent.is_connected &&
+                  std::ranges::count(agent.features, "history", &AgentFeature::name) == 0 &&
+                  std::ranges::count(tasks, agent.id.value(), &TaskInfo::agent) > 0;
+         });
+}
+
+// True if the lines are filtered, or come from several instances of a service.
+bool needs_search(const Client& client, const ReadLogsOptions& options) {
+  if (options.task.empty() || !options.pattern.empty() || options.until > Duration() ||
+      options.json)
+    return true;
+  if (options.all_tasks || options.needs_running) return false;
+  // Asking for a service that the caller may not see would be audited as a refusal.
+  const auto services = client.services().get();
+  const auto is_named = [&](const ServiceInfo& one) { return one.name == options.task; };
+  if (!services || std::ranges::none_of(*services, is_named)) return false;
+  const auto tasks = client.tasks({.job = options.task}).get();
+  if (!tasks) return false;
+  const bool has_since = options.since > Duration();
+  const WallTime since = time_ago(options.since);
+  std::size_t count = 0;
+  for (const TaskInfo& task : *tasks) {
+    if (task.agent.empty()) continue;
+    if (!is_terminal(task.state) || (has_since && task.updated_at >= since)) ++count;
+    // The masters may have forgotten the task that this one has replaced.
+    if (has_since && task.launched_at >= since && (task.attempt > 1 || !task.job.ends_with(".1")))
+      ++count;
+  }
+  return count > 1 && !has_old_agent(client, *tasks);
+}
+
+std::string line_text(const TaskLogLine& line, const ReadLogsOptions& options) {
+  if (options.json) return record_to_json(line) + '\n';
+  std::string text = '[' + line.task + "] ";
+  if (options.timestamps) text += line.at == WallTime() ? "- " : utc_text(line.at) + ' ';
+  return text + line.text + '\n';
+}
+
+int print_search(const Client& client, const ReadLogsOptions& options, SignalWait& signals) {
+  Stream<LogBatch> batches = client.search_logs({.name = options.task,
+                                                 .pattern = options.pattern,
+                                                 .ignore_case = options.ignore_case,
+                                                 .since = time_ago(options.since),
+                                                 .until = time_ago(options.until),
+                                                 .tail = options.lines,
+                                                 .follow = options.follow,
+                                                 .standard_output = !options.standard_error,
+                                                 .standard_error = !options.standard_output,
+                                                 .container = options.container});
+  for (;;) {
+    auto pending = with_wakeup(batches.next(), signals);
+    if (const int signal = signals.wait()) return 128 + signal;
+    const auto next = pending.get();
+    if (!next) return fail(next.error());
+    if (!*next) return 0;
+    for (const TaskLogLine& line : (*next)->lines) {
+      const std::string text = line_text(line, options);
+      std::fwrite(text.data(), 1, text.size(),
+                  options.both && line.standard_error && !options.json ? stderr : stdout);
+    }
+    if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) {
+      if (errno == EPIPE) return 128 + SIGPIPE;
+      return fail({Errc::failed, std::string("cannot write the lines: ") + std::strerror(errno)});
+    }
+    complain_of_agents((*next)->skipped);
+    for (const std::string& warning : (*next)->warnings) complain(warning);
+  }
+}
+
+int cmd_logs(ReadLogsOptions options) {
   SignalWait signals;
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
+  const auto name = (*client)->name_to_read(options.task);
+  if (!name) return fail(name.error());
+  options.task = *name;
+  if (needs_search(**client, options)) return print_search(**client, options, signals);
   const auto task = single_task_of(**client, options);
   if (!task) return fail(task.error());
   const LogsOptions wanted = logs_options_of(options);
@@ -107,18 +188,29 @@ int cmd_logs(const ReadLogsOptions& options) {
 
 void add_logs(CliCommand program) {
   const auto options = std::make_shared<ReadLogsOptions>();
-  const CliCommand command = program.add("logs", "Print what a task has written",
+  const CliCommand command = program.add("logs", "Print or search what tasks have written",
                                          [options] { return cmd_logs(*options); });
-  add_task_name(command, options->task, "; if none of its tasks runs, the latest one");
-  command.flag(
-      "--all-tasks", options->all_tasks,
-      "Print all tasks of the job or service, with -f also later ones; the default if several run");
+  command
+      .option("task", options->task,
+              "A task's id, an instance (db.0), a job or a service; default: the whole project")
+      .not_empty()
+      .completes({Names::services, Names::jobs, Names::tasks});
+  command.option("-g,--grep", options->pattern,
+                 "Print only lines that match this regular expression (RE2), also of ended tasks");
+  command.flag("-i,--ignore-case", options->ignore_case, "Ignore case in --grep");
+  command.flag("--all-tasks", options->all_tasks,
+               "Print the tasks of the job or service one after another, with -f also later ones");
   command.flag("-f,--follow", options->follow, "Keep printing until the task ends");
   const CliOption error = command.flag("--stderr", options->standard_error,
                                        "Print its standard error instead of its standard output");
+  const CliOption output = command
+                               .flag("--stdout", options->standard_output,
+                                     "Print only standard output, also in a search")
+                               .excludes(error);
   command
       .flag("-a,--all", options->both, "Print both; its standard error goes to standard error here")
-      .excludes(error);
+      .excludes(error)
+      .excludes(output);
   command.flag("-t,--timestamps", options->timestamps,
                "Begin each line with the time when it was written, exact to 0.1s");
   command.number("-n,--tail", options->lines, "Print only the last lines", 0,
@@ -127,15 +219,23 @@ void add_logs(CliCommand program) {
       "--since", options->since,
       "Print only what was written since this long ago, or since a time; 0s: everything",
       {.takes_zero = true, .takes_time = true});
+  command.duration("--until", options->until,
+                   "Print only what was written until this long ago, or until a time; 0s: now",
+                   {.takes_zero = true, .takes_time = true});
+  command.flag("--json", options->json, "Print each line as a JSON object");
   add_container(command, options->container);
   add_client(command, options->client);
   command.footer(
       "Examples:\n"
       "  cluster logs web\n"
+      "  cluster logs web --since 1h --grep timeout -f\n"
+      "  cluster logs --project shop -n 100\n"
       "  cluster logs -f --all-tasks web\n"
       "  cluster logs web-1f0c9a3b.main.0.1\n"
       "  cluster logs -f --stderr web-1f0c9a3b.main.0.1\n"
-      "  cluster logs --all --timestamps --since 10m web-1f0c9a3b.main.0.1");
+      "  cluster logs --all --timestamps --since 10m web-1f0c9a3b.main.0.1\n\n"
+      "A project, a service with several instances, --grep, --until and --json make a search: it\n"
+      "includes ended tasks and both streams, and merges the lines by time.");
 }
 
 void add_attach(CliCommand program) {

@@ -1,5 +1,7 @@
 #include "task_options.hpp"
 
+#include <algorithm>
+
 #include "text.hpp"
 
 namespace cluster::app {
@@ -16,6 +18,12 @@ void add_task_name(CliCommand command, std::string& task, const std::string& mor
 void add_container(CliCommand command, std::string& container) {
   command.option("-c,--container", container,
                  "One of the task's containers; default: the task's own command");
+}
+
+WallTime time_ago(Duration age) {
+  if (age == Duration()) return {};
+  using std::chrono::milliseconds;
+  return std::max(wall_now() - std::chrono::ceil<milliseconds>(age), WallTime(milliseconds(1)));
 }
 
 void complain_of_agents(const std::vector<SkippedAgent>& skipped) {

@@ -4,6 +4,7 @@
 
 #include "client/backups/backup_schedule.hpp"
 #include "client/doctor/directories.hpp"
+#include "client/history/size_advice.hpp"
 #include "client/jobs/outputs.hpp"
 #include "client/masters/reports.hpp"
 #include "client/start.hpp"
@@ -172,7 +173,11 @@ Op<std::vector<Finding>> diagnose_cluster(Call call, DiagnoseOptions query) {
   if (auto ended = call.ended()) co_return *ended;
   if (!examined && seen.refusal.empty()) seen.interruption = examined.error().context;
   take_members_from_directories(seen);
-  co_return diagnose(seen);
+  std::vector<Finding> findings = diagnose(seen);
+  if (!examined || !seen.leader) co_return findings;
+  const auto advice = co_await advise_sizes(call);
+  if (advice) findings.insert(findings.end(), advice->begin(), advice->end());
+  co_return findings;
 }
 
 }  // namespace

@@ -17,6 +17,10 @@ class LogTarget {
       : name_(std::move(name)), stage_(std::move(stage)) {}
 
   Op<void> resolve(Call);
+  // Returns the resolved job, service or schedule; empty for a task.
+  std::string job_name() const {
+    return kind_ == Kind::task ? "" : kind_ == Kind::job ? job_.value() : name_;
+  }
   // Yields the present tasks. From the second call on, it first waits a while for changes.
   Op<LogTasks> next_tasks(Call);
 

@@ -88,6 +88,7 @@ ExitRecord ContainedTask::await_end() {
   REQUIRE(eventually([&] { return has_ended(); }));
   auto record = decode_exit(contents_of(run_ + "/" + exit_file));
   REQUIRE(record);
+  record->memory_peak_bytes = record->cpu_microseconds = 0;  // They differ from run to run.
   return *record;
 }
 

@@ -1,0 +1,27 @@
+// Compares what services reserve with what they have used, for `cluster doctor`.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/call.hpp"
+#include "cluster/client/monitoring.hpp"
+#include "cluster/resources.hpp"
+#include "wire/agent_history_messages.hpp"
+
+namespace cluster::calls {
+
+struct ServiceSize {
+  std::string service{};
+  std::string job{};                           // The job of its latest active version.
+  Resources reserved{};                        // Each instance has these.
+  std::vector<wire::UsageHistoryRow> usage{};  // One row for each version and agent.
+  bool is_complete = true;                     // All agents have responded.
+};
+
+std::vector<Finding> size_advice(const ServiceSize&);
+
+// Yields the advice for all services that the caller sees.
+Op<std::vector<Finding>> advise_sizes(Call);
+
+}  // namespace cluster::calls

@@ -1,0 +1,1 @@
+cluster_test(unit_history SOURCES *.cpp LINK cluster::client cluster::agentlib)
