@@ -122,6 +122,8 @@ interface TaskRow {
   priority?: number;
 }
 interface Task extends TaskRow {
+  memory_peak_bytes?: number;
+  cpu_seconds?: number;
   steps?: { state: string; at: string }[];
   spans?: { name: string; begins: string; ends: string }[];
   spec?: Spec | null;
@@ -210,6 +212,7 @@ interface VersionCount {
   ready: number;
 }
 interface ServiceRow {
+  restarts?: number;
   name: string;
   version: number;
   instances: number;
@@ -257,6 +260,7 @@ interface ServiceVersion {
   settings: ServiceSettings;
 }
 interface Service {
+  restarts?: number;
   name: string;
   role?: string;
   class?: string | null;

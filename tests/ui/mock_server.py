@@ -128,7 +128,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.close_connection = True  # The page has lost interest.
 
     def send_json(self, value: Any, status: int = 200, **headers: str) -> None:
-        self.send(status, json.dumps(value).encode(), "application/json", **headers)
+        self.send(status, json.dumps(value).encode() + b"\n", "application/json", **headers)
 
     def do_GET(self) -> None:
         url = urllib.parse.urlsplit(self.path)
@@ -238,6 +238,18 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 return self.service(key)
             case ["services", key, "instances"]:
                 return {"cursor": "1", "instances": data.instances_of(self.service(key))}
+            case ["events", "history"]:
+                texts = "id reason message actor service job framework task last_task agent hostname"
+                event: Row = dict.fromkeys(texts.split(), HOSTILE)
+                event.update(at=10**12, last_at=10**12 + 9000, kind="task_failed", severity="error", count=3)
+                decisions = self.service(query["service"])["decisions"] if "service" in query else []
+                scaled = [
+                    {**event, "id": "1", "kind": "service_scaled", "message": f"scaled from {one['from']} to {one['to']}"}
+                    for one in decisions[-1:]
+                ]
+                return {"events": [event, *scaled], "omitted": 2}
+            case ["services", _, "diff"]:
+                return {"from": 1, "to": 2, "changes": [dict.fromkeys(("field", "before", "after"), HOSTILE)]}
             case ["traffic"]:
                 return data.traffic()
             case ["why", key]:
@@ -274,6 +286,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 return {**self.find(data.frameworks, key), "failover_timeout": "1w"}
             case ["changes"]:
                 return self.changes(query)
+            case ["usage-history"]:
+                return {"step": 10, "points": [], "skipped": []}
+            case ["log-search"]:
+                line = {"at": 0, "task": "web.1.main.0.1", "framework": "jobs", "text": "<b>timeout</b>"}
+                return {"lines": [line], "skipped": [], "warnings": []}
             case ["metrics", "history"]:
                 return history(query["names"].split(","))
             case ["tasks", _, key, *what]:

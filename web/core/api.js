@@ -126,6 +126,34 @@ export async function post(where, body, type) {
   return (await request(where, { method: "POST", body, type })).data;
 }
 
+/**
+ * Yields the values of a route that streams lines of JSON.
+ * @param {string} where @param {AbortSignal} signal @returns {AsyncGenerator<any>}
+ */
+export async function* stream(where, signal) {
+  const lost = () => {
+    throw new ApiError(0, "The master does not answer.");
+  };
+  const response = await fetch(urlOf(where), { signal, redirect: "manual" }).catch(lost);
+  if (response.type === "opaqueredirect") {
+    moveToLeader();
+    throw new ApiError(0, "Another master leads now.");
+  }
+  if (!response.ok || !response.body) throw errorOf(response.status, await response.text());
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  for (let rest = ""; ; ) {
+    const { done, value } = await reader.read().catch(lost);
+    if (done) return;
+    const lines = (rest + value).split("\n");
+    rest = lines.pop() ?? "";
+    for (const line of lines) {
+      const data = JSON.parse(line);
+      if (data.error) throw errorOf(0, line);
+      yield data;
+    }
+  }
+}
+
 /** @param {string} where */
 export async function remove(where) {
   await request(where, { method: "DELETE" });

@@ -1,9 +1,10 @@
 // A line chart of values over time. The heading shows the latest value, or the one that is pointed at.
 import { h } from "../core/dom.js";
-import { clockText, timeText } from "../core/format.js";
+import { clockText, dateText, minuteText, timeText } from "../core/format.js";
 
 const WIDTH = 600;
 const HEIGHT = 120;
+const HALF_DAY = 12 * 3600_000;
 
 /**
  * The next round number, so that the scale of a chart seldom changes.
@@ -26,9 +27,20 @@ function lineOf(values, top) {
       continue;
     }
     path += `${isOpen ? "L" : "M"}${(i * step).toFixed(1)} ${(HEIGHT * (1 - value / top)).toFixed(1)}`;
+    if (!isOpen) path += "h0"; // A single value is a dot.
     isOpen = true;
   }
   return path;
+}
+
+/** @typedef {{at: number, kind: string, text: string}} Mark An event, drawn as a vertical line. */
+
+/** @param {Mark} mark @param {number} part Its place, from 0 to 1. */
+function markOf({ at, kind, text }, part) {
+  if (part < 0 || part > 1) return null;
+  const x = (part * WIDTH).toFixed(1);
+  const title = h("title", null, `${dateText(at)}: ${text}`);
+  return h("line", { x1: x, x2: x, y1: 0, y2: HEIGHT, class: `mark ${kind}` }, title);
 }
 
 /**
@@ -36,6 +48,8 @@ function lineOf(values, top) {
  * @property {string} title
  * @property {string} help
  * @property {(number | null)[]} values
+ * @property {(number | null)[]} [limits] A dashed line to compare the values with.
+ * @property {Mark[]} [marks]
  * @property {number} begins The time of the first value.
  * @property {number} interval In milliseconds.
  * @property {(value: number) => string} text
@@ -51,13 +65,18 @@ export class Chart {
   }
 
   /** @param {ChartData} data */
-  render({ title, help, values, begins, interval, text }) {
+  render({ title, help, values, limits = [], marks = [], begins, interval, text }) {
     const known = values.flatMap((value) => value ?? []);
-    const top = roundUp(Math.max(0, ...known));
+    const top = roundUp(Math.max(0, ...known, ...limits.map(Number)));
+    const span = interval * (values.length - 1);
+    const when = span > HALF_DAY ? minuteText : clockText;
     const line = lineOf(values, top);
     const latest = known.at(-1);
     const pointed = values[this.#pointed] ?? null;
     const shown = pointed ?? latest ?? null;
+    const index = pointed === null ? values.lastIndexOf(shown) : this.#pointed;
+    const isNow = pointed === null && index >= values.length - 3;
+    const limit = limits[index];
     const x = (this.#pointed * WIDTH) / Math.max(1, values.length - 1);
     const summary =
       latest === undefined
@@ -74,7 +93,8 @@ export class Chart {
         h(
           "small",
           null,
-          pointed === null ? "now" : `at ${clockText(begins + this.#pointed * interval)}`,
+          limit ? `of ${text(limit)} ` : "",
+          isNow ? "now" : `at ${when(begins + index * interval)}`,
         ),
       ),
       h(
@@ -92,6 +112,8 @@ export class Chart {
             onpointerleave: () => this.#leave(),
           },
           h("line", { x1: 0, x2: WIDTH, y1: HEIGHT / 2, y2: HEIGHT / 2, class: "grid" }),
+          marks.map((mark) => markOf(mark, (mark.at - begins) / span)),
+          limits.length > 0 ? h("path", { d: lineOf(limits, top), class: "limit" }) : null,
           h("path", { d: line, class: "line" }),
           pointed === null
             ? null
@@ -101,8 +123,8 @@ export class Chart {
       h(
         "div",
         { class: "times", "aria-hidden": "true" },
-        h("span", null, clockText(begins)),
-        h("span", null, timeText(begins + interval * (values.length - 1))),
+        h("span", null, when(begins)),
+        h("span", null, (span > HALF_DAY ? minuteText : timeText)(begins + span)),
       ),
     );
   }

@@ -24,8 +24,10 @@ import {
   since,
   whenLoaded,
 } from "../parts/basics.js";
+import { eventCard } from "../parts/event_list.js";
 import { planOfDrain } from "../parts/plan.js";
 import { RowList } from "../parts/row_list.js";
+import { UsagePlots } from "../parts/usage_plots.js";
 import { taskList } from "./tasks.js";
 
 const MEGABYTE = 1024 * 1024;
@@ -229,7 +231,10 @@ function problemsOf(agent) {
 
 /** @param {Agent} agent */
 function featuresOf(agent) {
-  const missing = (agent.features ?? []).filter((feature) => !feature.supported);
+  // Settings such as `placement` work on every agent, because the scheduler applies them.
+  const missing = (agent.features ?? []).filter(
+    ({ supported, why }) => !supported && !why.startsWith("the scheduler "),
+  );
   if (missing.length === 0) return null;
   return h(
     "details",
@@ -237,7 +242,7 @@ function featuresOf(agent) {
     h(
       "summary",
       null,
-      `${countOf(missing.length, "setting")} of tasks that this agent does not support`,
+      `${countOf(missing.length, "optional feature")} not available on this agent`,
     ),
     h(
       "dl",
@@ -259,7 +264,9 @@ export function agentView(page) {
   const { id } = page.params;
   /** @type {import("../core/watch.js").Watch<Agent>} */
   const watch = page.watch(path`agents/${id}`);
+  const events = eventCard(page, { agent: id });
   const tasks = taskList(page, { agent: id }, "This agent has run no task yet.");
+  const usage = new UsagePlots(page, { agent: id });
   return {
     title: () => watch.data?.hostname || id,
     render: () => [
@@ -301,6 +308,8 @@ export function agentView(page) {
               ]),
             ),
           ),
+          events(),
+          usage.render(),
           featuresOf(agent),
           h("h2", null, "Tasks"),
           tasks.render(),

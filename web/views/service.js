@@ -1,14 +1,18 @@
 // One service: its deployment, versions, instances, and what happened to it.
 import { path } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { count, countOf, dateText } from "../core/format.js";
+import { count, countOf } from "../core/format.js";
 import { to } from "../core/router.js";
 import { actionButton } from "../parts/action.js";
 import { badge, callout, facts, heading, section, since, whenLoaded } from "../parts/basics.js";
+import { changesButton, versionChanges } from "../parts/changes.js";
+import { eventCard } from "../parts/event_list.js";
 import { Explanation } from "../parts/explanation.js";
 import { instancesBar, readyOf } from "../parts/instances.js";
 import { LastLines } from "../parts/last_lines.js";
+import { LogSearch } from "../parts/log_search.js";
 import { reachOf } from "../parts/reach.js";
+import { UsagePlots } from "../parts/usage_plots.js";
 import { serviceBadge } from "./services.js";
 import { outputLink } from "./task_parts.js";
 import { taskList } from "./tasks.js";
@@ -94,6 +98,7 @@ function actionsOf(service, page) {
             question: `Cancel the deployment of ${name}?`,
             done: `${name} goes back to version ${deployment.from}.`,
             effect: `Version ${deployment.from} gets its instances back, and those of version ${deployment.to} end.`,
+            preview: () => versionChanges(name, deployment.to, deployment.from),
             isDangerous: true,
           }),
       renew,
@@ -191,6 +196,7 @@ function versionsOf(service, page) {
       h(
         "td",
         null,
+        changesButton(service.name, one),
         canReturn
           ? actionButton(
               {
@@ -203,6 +209,7 @@ function versionsOf(service, page) {
                 done: `${service.name} goes back to version ${one.version}.`,
                 isQuiet: true,
                 body: { version: one.version },
+                preview: () => versionChanges(service.name, service.version, one.version),
               },
               page,
             )
@@ -235,60 +242,7 @@ function versionsOf(service, page) {
   );
 }
 
-const SHOWN = 8;
 const RECENT = 3600_000; // Older failures need no attention.
-
-/**
- * Deployments and changes of the number of instances, the latest first.
- * @param {Service} service
- */
-function eventsOf({ versions, deployment, decisions }) {
-  /** @type {{at: string, what: string, why: string}[]} */
-  const events = decisions.map(({ at, from, to: target, why }) => ({
-    at,
-    what:
-      from === target
-        ? `kept at ${count(target)}`
-        : `scaled from ${count(from)} to ${count(target)}`,
-    why,
-  }));
-  for (const { version, deployed, by } of versions) {
-    if (deployed)
-      events.push({
-        at: deployed,
-        what: `version ${version} was deployed`,
-        why: by ? `by ${by}` : "",
-      });
-  }
-  if (deployment?.has_ended && deployment.ended) {
-    events.push({
-      at: deployment.ended,
-      what: `the deployment of version ${deployment.to} ${deployment.state === "rolled_back" ? "was rolled back" : deployment.state}`,
-      why: deployment.message,
-    });
-  }
-  events.sort((a, b) => (a.at < b.at ? 1 : -1));
-  const row = (/** @type {typeof events[number]} */ { at, what, why }) =>
-    h(
-      "li",
-      { key: at + what },
-      h("time", { datetime: at, title: dateText(at) }, since(at)),
-      h("span", { class: "name" }, what),
-      why ? h("small", null, why) : null,
-    );
-  return section(
-    "What happened",
-    h("ol", { class: "decisions" }, events.slice(0, SHOWN).map(row)),
-    events.length > SHOWN
-      ? h(
-          "details",
-          null,
-          h("summary", null, `${count(events.length - SHOWN)} earlier`),
-          h("ol", { class: "decisions" }, events.slice(SHOWN).map(row)),
-        )
-      : null,
-  );
-}
 
 /** @param {Service} service */
 function detailsOf(service) {
@@ -303,12 +257,13 @@ function detailsOf(service) {
     instancesBar({ ...service, next: activeDeployment(service)?.to ?? null }),
     facts([
       ["Role", service.role === "*" ? null : service.role],
+      ["Restarts", service.restarts ? count(service.restarts) : null],
       ["Class", service.class ?? null],
       ["Priority", service.priority ? count(service.priority) : null],
       [
         "Scaling",
         rules.length === 0
-          ? "only on request"
+          ? "manual"
           : `${scaling?.min ?? 1} to ${scaling?.max ?? 10}, by ${rules.map((rule) => rule.name || rule.metric || "cpu").join(", ")}`,
       ],
       [
@@ -339,7 +294,10 @@ export function serviceView(page) {
   /** @type {import("../core/watch.js").Watch<{instances: Instance[]}>} */
   const places = page.watch(path`services/${name}/instances`);
   const explanation = new Explanation(page, name);
+  const events = eventCard(page, { service: name });
   const lastLines = new LastLines(page);
+  const usage = new UsagePlots(page, { service: name });
+  const logs = new LogSearch(page, { name });
   /** @type {Record<string, string>} The jobs of its versions. */
   const filter = { job: "" };
   /** @type {import("../parts/row_list.js").RowList<TaskRow> | null} */
@@ -422,12 +380,14 @@ export function serviceView(page) {
                 )
               : null,
             latestFailure(service),
-            h("div", { class: "columns" }, detailsOf(service), eventsOf(service)),
+            h("div", { class: "columns" }, detailsOf(service), events()),
             places.data ? reachOf(service, places.data.instances) : null,
+            usage.render(),
             h("h2", null, "Versions"),
             versionsOf(service, page),
-            h("h2", null, "Instances"),
+            h("h2", null, "Tasks"),
             list?.render(),
+            section("Logs", logs.render()),
           ];
         },
         "There is no such service.",

@@ -1,7 +1,7 @@
 // One task: what it does, why it waits or failed, its history, output, files, usage and settings.
 import { path } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { dateText, resources, zoneText } from "../core/format.js";
+import { dateText, duration, resources, size, zoneText } from "../core/format.js";
 import { to } from "../core/router.js";
 import { actionButton } from "../parts/action.js";
 import {
@@ -79,6 +79,8 @@ function factsOf(task) {
         task.agent ? h("a", { href: to`agents/${task.agent}` }, task.hostname || task.agent) : null,
       ],
       ["Resources", resources(task.resources)],
+      ["Peak memory", task.memory_peak_bytes ? size(task.memory_peak_bytes) : null],
+      ["CPU time", task.memory_peak_bytes ? duration(task.cpu_seconds ?? 0) : null],
       [
         "Launched",
         task.launched ? [dateText(task.launched), " (", since(task.launched), " ago)"] : null,
