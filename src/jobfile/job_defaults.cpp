@@ -30,6 +30,10 @@ Result<void> complete_stage(StageSpec& stage) {
   }
   if (tasks > 0) stage.instances = tasks;
   if (stage.resources.empty()) stage.resources = usual_resources();
+  // All machines must stop routing a published port to an instance before it ends.
+  if (!stage.settings.network.publish.empty() && stage.settings.stop_delay == Duration()) {
+    stage.settings.stop_delay = std::chrono::seconds(2);
+  }
   resolve_volume_targets(stage.settings);
   add_disk_of_volumes(stage.settings, stage.resources);
   return {};
@@ -93,6 +97,14 @@ void choose_network(TaskSettings& settings) {
   const bool has_own = std::any_of(ports.begin(), ports.end(),
                                    [](const PortMapping& mapping) { return mapping.port != 0; });
   if (has_own) settings.network.mode = NetworkMode::bridge;
+  if (settings.network.internal || !settings.network.segments.empty() ||
+      (ports.empty() && !settings.allow_from.empty())) {
+    settings.network.mode = NetworkMode::cluster;
+  }
+  if (!settings.network.publish.empty() || !settings.network.aliases.empty() ||
+      !settings.network.search.empty() || settings.network.route_unready) {
+    settings.network.mode = NetworkMode::cluster;
+  }
 }
 
 WallTime system_time() {

@@ -27,7 +27,7 @@ constexpr ObjectType all_object_types[] = {
     {"ServiceRow", "A service. `next` is the version that is being deployed.",
      "name ...Standing version:integer instances:integer running:integer ready:integer "
      "deployment:string|null since:string|null message next:integer|null counts:[VersionCount] "
-     "exposed:[string] depends_on:[string]"},
+     "restarts:integer exposed:[string] depends_on:[string]"},
     {"ServiceDetails", "A service with its history.",
      "name deployment:DeploymentDetails|null ...ServiceRow revision:integer is_stopping:boolean "
      "is_newer:boolean versions:[VersionDetails] decisions:[ScalingEvent]"},
@@ -82,7 +82,7 @@ constexpr ObjectType all_object_types[] = {
     {"Directory", "A directory of a sandbox.", "path entries:[DirectoryEntry]"},
     {"DirectoryEntry", "A file of a sandbox.",
      "name type:=file,directory,link,other size:integer modified"},
-    {"Plan", "What a change would do.", "summary steps:[PlannedStep]"},
+    {"Plan", "What a change would do.", "summary steps:[PlannedStep] changes:[SpecChange]"},
     {"Reasons", "Why something waits. Each of the `changes` would help.",
      "summary reasons:[string] changes:[string] reach?:[string]"},
     {"DemandReport", "What a program needs to know to add or remove machines.",
@@ -94,7 +94,7 @@ constexpr ObjectType all_object_types[] = {
     {"AgentRow", "An agent. `service` says whether it is active or drained; `mem` is in MiB.",
      "id hostname endpoint version state service maintenance_begins maintenance_ends tasks:integer "
      "cpus_used:number cpus:number mem_used:number mem:number resources since isolation "
-     "attributes:{string} reserved:{string} problem"},
+     "attributes:{string} reserved:{string} problem subnet"},
     {"AgentDetails", "An agent with its problems and features.",
      "...AgentRow revision:integer total used problems:[AgentProblem] features:[FeatureSupport] "
      "reservations?:[ReservedPart] volumes?:[ReservedVolume] maintenance?:Period"},
