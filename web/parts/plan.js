@@ -3,12 +3,13 @@ import { ApiError, get, post } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count } from "../core/format.js";
 import { to } from "../core/router.js";
+import { changesTable } from "./changes.js";
 
 const SHOWN = 20;
 const NAMED = 100; // Steps whose agents are shown with their host names.
 
 /** @typedef {{action: string, job: string, task: string, from: string, to: string, why: string}} Step */
-/** @typedef {{summary: string, steps: Step[], names?: Record<string, string>}} Plan `names`: the hosts of agents. */
+/** @typedef {{summary: string, steps: Step[], changes?: import("./changes.js").SpecChange[], names?: Record<string, string>}} Plan `names`: the hosts of agents. */
 
 /**
  * Adds the host names of agents, which the master's answer lacks. Who may not see agents, or gets no
@@ -60,12 +61,13 @@ function stepRow(step, names) {
 }
 
 /** @param {Plan} plan */
-export function planOf({ summary, steps, names = {} }) {
+export function planOf({ summary, steps, changes = [], names = {} }) {
   const row = (/** @type {Step} */ step) => stepRow(step, names);
   return h(
     "div",
     { class: "plan" },
     h("p", null, summary || "Nothing would change."),
+    changes.length > 0 ? changesTable(changes, "Now", "Planned") : null,
     steps.length > 0 ? h("ol", null, steps.slice(0, SHOWN).map(row)) : null,
     steps.length > SHOWN
       ? h(
