@@ -111,11 +111,11 @@ class RoutesTest(ApiTest):
         self.post("jobs", {**SMALL, "name": "yearly", "shell": "true", "schedule": "@yearly"})
         self.post("plan", {**SERVICE, "name": "web", "instances": 2})
         plain = {path[1:] for path, methods in self.document["paths"].items() if "get" in methods and "{" not in path}
-        plain -= {"access", "events", "key-changes", "login", "login/callback", "login/link"}
+        plain -= {"access", "events", "events/watch", "key-changes", "login", "login/callback", "login/link"}
         plain -= {"ca", "identities", "join-tokens", "backup-schedule"}  # This cluster has none of these.
         for target in (*sorted(plain),
                        *(of_task + part for part in ("", "/output", "/usage", "/files", "/download?path=stdout")),
-                       *("services/web" + part for part in ("", "/instances", "/scaling", "/watch?goal=instances")),
+                       *("services/web" + part for part in ("", "/diff", "/instances", "/scaling", "/watch?goal=instances")),
                        "access?right=run", "why/huge", "jobs/web.1", "schedules/yearly", "logs/web",
                        f"frameworks/{task['framework']}", f"agents/{self.agent}", f"agents/{self.agent}/drain-status"):
             with self.subTest(target):

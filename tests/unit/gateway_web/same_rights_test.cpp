@@ -46,6 +46,8 @@ const std::map<std::string, WebRequest>& web_requests() {
       {"tasks", {.path = "tasks"}},
       {"task", {.path = "tasks/f/t"}},
       {"jobs", {.path = "jobs"}},
+      {"events", {.path = "events/history"}},
+      {"diff", {.path = "services/web/diff"}},
       {"roles", {.path = "roles"}},
       {"reservations", {.path = "reservations"}},
       {"changes", {.path = "changes"}},
