@@ -32,6 +32,10 @@ void read_name(std::string_view text) {
 }
 
 void read_manifest(std::string_view text) {
+  if (const auto blobs = decode_manifest_blobs(text)) {
+    for (const std::string& digest : *blobs)
+      CLUSTER_CHECK(is_digest(digest), "a blob's name is safe in a path");
+  }
   auto layers = decode_manifest(text);
   if (!layers) return;
   for (const LayerBlob& layer : *layers) {

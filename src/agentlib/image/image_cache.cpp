@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "agentlib/built_images/image_replicas.hpp"
 #include "agentlib/files/decompressed.hpp"
 #include "agentlib/files/host_file.hpp"
 #include "agentlib/files/unpack.hpp"
@@ -71,6 +72,7 @@ ImageCache::ImageCache(ImageCacheOptions options, Logger logger)
 
 Result<Image> ImageCache::get(const std::string& text, const PrepareCall& call,
                               std::string_view secret) {
+  if (text.starts_with(built_image_prefix)) return get_built(text, call);
   const std::size_t at = text.rfind('@');
   const std::string digest = at == text.npos ? "" : text.substr(at + 1);
   if (!is_local_image(text) || !is_digest(digest)) return get_named(text, call, secret);
@@ -81,6 +83,24 @@ Result<Image> ImageCache::get(const std::string& text, const PrepareCall& call,
   return Error{Errc::failed, "the image " + text.substr(0, at) + " has the digest " +
                                  image->digest + " on this machine, not the pinned " + digest +
                                  "; deploy the service again, or set pin_images = false"};
+}
+
+Result<Image> ImageCache::get_built(const std::string& text, const PrepareCall& call) {
+  const auto built = parse_built_image(text);
+  if (!built || !options_.built) {
+    return Error{Errc::invalid_argument,
+                 "the image " + text + " is unknown; use the name that `cluster build` prints"};
+  }
+  if (auto image = records_.load(built->digest)) return *std::move(image);
+  return pulls_.run(text, call, [this, built, text](const PrepareCall& pulling) -> Result<Image> {
+    pulling.on_progress("copying the image " + built->name);
+    const auto layout = options_.built->fetch(*built, pulling.cancel);
+    auto image = layout ? pull({.transport = "oci", .path = *layout}, built->name, {}, pulling)
+                        : layout.error();
+    if (image || pulling.cancel.stop_requested()) return image;
+    options_.built->store->verify(*built);  // The next attempt fetches damaged blobs again.
+    return Error{image.error().code, "cannot get the image " + text + ": " + image.error().context};
+  });
 }
 
 Result<ImageName> ImageCache::checked_name(const std::string& text) const {

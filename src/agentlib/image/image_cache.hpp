@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,6 +24,8 @@
 #include "cluster/logger.hpp"
 
 namespace cluster::agentlib {
+
+struct ImageReplicas;
 
 struct ImageCacheOptions {
   std::string directory;  // Absolute.
@@ -42,6 +45,7 @@ struct ImageCacheOptions {
   Duration silence_max = std::chrono::minutes(2);
   Duration cached_silence_max = std::chrono::seconds(8);
   Duration resolve_time_max = std::chrono::seconds(5);
+  std::shared_ptr<const ImageReplicas> built{};  // Null: there are no built images.
 };
 
 class ImageCache final : public ImageStore {
@@ -75,6 +79,7 @@ class ImageCache final : public ImageStore {
 
   // Fails if the name is wrong, or names a file that tasks may not read.
   Result<ImageName> checked_name(const std::string& text) const;
+  Result<Image> get_built(const std::string& text, const PrepareCall& call);
   Result<Image> get_named(const std::string& text, const PrepareCall& call,
                           std::string_view secret);
   Result<Image> pull_or_cached(const ImageName& name, const std::string& shown,

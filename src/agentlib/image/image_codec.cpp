@@ -68,6 +68,16 @@ Result<std::vector<LayerBlob>> decode_manifest(std::string_view json) {
   return all;
 }
 
+Result<std::vector<std::string>> decode_manifest_blobs(std::string_view json) {
+  const auto layers = decode_manifest(json);
+  if (!layers) return layers.error();
+  const Json manifest = parse(json);
+  std::vector<std::string> digests{text_of(member(member(manifest, "config"), "digest"))};
+  if (!is_digest(digests.front())) return bad_image("manifest names no configuration");
+  for (const LayerBlob& layer : *layers) digests.push_back(layer.digest);
+  return digests;
+}
+
 Result<ImageConfig> decode_image_config(std::string_view json) {
   const Json document = parse(json);
   if (!document.is_object()) return bad_image("configuration is no JSON object");
@@ -94,6 +104,9 @@ Result<ImageConfig> decode_image_config(std::string_view json) {
   }
   for (const std::string* text : {&image.user, &image.directory}) {
     if (text->find('\0') != std::string::npos) return bad_image("configuration has a NUL byte");
+  }
+  if (const Json& ports = member(config, "ExposedPorts"); ports.is_object()) {
+    for (const auto& [port, unused] : ports.items()) image.exposed_ports.push_back(port);
   }
   return image;
 }

@@ -22,6 +22,8 @@ struct LayerBlob {
 
 // Reads the layers of an OCI image manifest, the lowest first.
 Result<std::vector<LayerBlob>> decode_manifest(std::string_view json);
+// Returns the digests of its configuration and its layers.
+Result<std::vector<std::string>> decode_manifest_blobs(std::string_view json);
 
 Result<ImageConfig> decode_image_config(std::string_view json);
 

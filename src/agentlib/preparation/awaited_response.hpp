@@ -29,12 +29,15 @@ class AwaitedResponse {
   // Call it once. A `Failure` is returned as its error.
   template <class Answer>
   Result<Answer> wait(const std::stop_token& cancel) {
+    return admin::expect<Answer>(wait_for_any(cancel));
+  }
+  Result<wire::AdminBody> wait_for_any(const std::stop_token& cancel) {
     std::unique_lock lock(state_->mutex);
     state_->changed.wait(lock, cancel, [this] { return state_->body.has_value(); });
     if (!state_->body) return Error{Errc::cancelled, "it was cancelled"};
     Result<wire::AdminBody> body = *std::move(state_->body);
     if (const auto* failure = body ? body->get_if<wire::Failure>() : nullptr) return failure->error;
-    return admin::expect<Answer>(std::move(body));
+    return body;
   }
 
  private:

@@ -4,12 +4,20 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cluster/client/agent_parts.hpp"
 #include "cluster/task_settings.hpp"
 
 namespace cluster {
+
+// The agent gives tasks with the mode `cluster` addresses, and enforces who may connect to them.
+inline constexpr const char* need_of_task_address = "network.address";
+
+inline constexpr const char* need_of_bind_options = "volumes.bind";  // `map_ids` and `create`.
+inline constexpr const char* need_of_built_images = "image.built";
+inline constexpr std::string_view built_image_prefix = "cluster://";
 
 // Returns sorted names: "image", "isolate.pid", "network.bridge", "volumes" ... Default settings
 // need nothing.

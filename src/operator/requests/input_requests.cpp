@@ -13,6 +13,7 @@
 #include "registry/state/format.hpp"
 #include "registry/state/task_inputs.hpp"
 #include "wire/file_messages.hpp"
+#include "wire/image_messages.hpp"
 #include "wire/input_messages.hpp"
 
 namespace cluster::operators {
@@ -141,12 +142,20 @@ void read_task_input(const Call& call, const wire::ReadTaskInput& read) {
   }
 }
 
+RequestNeeds needs_for(const Context& context, const wire::LocateImages&) {
+  if (is_agent(context.request.caller)) return {};
+  return needs_some("store images", Right::run);
+}
+
+void locate_images(const Call& call, const wire::LocateImages&) { call.query(); }
+
 }  // namespace
 
 RequestKinds input_requests() {
   static constexpr std::array kinds = {
       request_kind<wire::PutUploadChunk, needs_for, put_upload_chunk>(),
       request_kind<wire::ReadTaskInput, needs_for, read_task_input>(),
+      request_kind<wire::LocateImages, needs_for, locate_images>(),
   };
   return kinds;
 }

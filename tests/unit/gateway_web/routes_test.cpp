@@ -29,8 +29,15 @@ std::string arguments_for(const char* method, const char* target, const char* bo
 TEST_CASE("every request of an operator has a route", "[gateway][routes]") {
   std::set<std::string> offered = {
       "readTaskInput",  // Only agents send it.
+      "getAcmeSecret",  // Only ingresses send it.
       "resolveImage",   // Only the leader sends it.
       "getNode",        // Only a node's own socket answers it.
+      "readImageBlob",  // Only agents send it.
+      // These serve calls that run buildah, or write files, on the caller's own machine.
+      "locateImages",
+      "putImageBlob",
+      "keepImage",
+      "getHostPaths",
   };
   for (const WebRoute& route : web_routes()) {
     for (const std::string& request : route_words(route.requests)) offered.insert(request);

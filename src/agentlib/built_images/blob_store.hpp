@@ -1,0 +1,71 @@
+// The built images that an agent stores (model/built_images.hpp), in one directory:
+//
+//   blobs/sha256/DIGITS     manifests, configurations and compressed layers, all verified
+//   partial/DIGITS          blobs that are arriving
+//   images/NAME@DIGITS/     an OCI layout over these blobs; its modification time is its last use
+//
+// Threads: all methods block, and may be called from any thread.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "base/bytes/sha256.hpp"
+#include "cluster/result.hpp"
+#include "model/built_images.hpp"
+#include "wire/file_messages.hpp"
+#include "wire/image_messages.hpp"
+
+namespace cluster::agentlib {
+
+// These two read an OCI layout, or the directory of a `BlobStore`.
+Result<wire::LogChunk> read_image_blob(const std::string& layout, const wire::ReadImageBlob&);
+// Returns the digests of the manifest, the configuration and the layers.
+Result<std::vector<std::string>> blobs_of_image(const std::string& layout,
+                                                const std::string& digest);
+std::string path_of_blob(const std::string& layout, const std::string& digest);
+
+class BlobStore {
+ public:
+  using Clock = std::chrono::system_clock;
+
+  explicit BlobStore(std::string directory);
+  const std::string& directory() const { return directory_; }
+
+  // Answers the requests of `wire::ImageRequests`.
+  Result<wire::AdminBody> serve(const wire::AdminBody&);
+
+  // Records the image, or a use of it. Returns its layout, or `not_found` if a blob is missing.
+  Result<std::string> keep(const BuiltImageName&);
+
+  struct Stored {
+    BuiltImageName image;
+    Clock::time_point used_at;
+  };
+  std::vector<Stored> list() const;
+  void remove(const BuiltImageName&, Clock::time_point unless_used_since);
+  // Removes the blobs that no image has.
+  void collect(Clock::time_point unless_used_since);
+  // Removes the image's blobs that have a wrong checksum, so that other replicas replace them.
+  void verify(const BuiltImageName&);
+
+ private:
+  struct Arriving {
+    std::uint64_t size = 0;
+    Sha256 checksum{};
+  };
+
+  Result<wire::LogChunk> put(const wire::PutImageBlob&);
+  Result<void> append(const wire::PutImageBlob&, Arriving&) const;
+  std::string layout_of(const BuiltImageName&) const;
+
+  const std::string directory_;
+  std::mutex mutex_;  // Guards `arriving_` and all changes of files.
+  std::map<std::string, Arriving> arriving_;
+};
+
+}  // namespace cluster::agentlib

@@ -1,0 +1,23 @@
+// Copies built images to and from agents. Only missing blobs are sent, and a copy that was
+// interrupted continues where it stopped. These functions block.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "agentlib/built_images/blob_store.hpp"
+
+namespace cluster::agentlib {
+
+// Sends a request to one agent, and waits. A `Failure` is returned as its error.
+using AskImagePeer = std::function<Result<wire::AdminBody>(const wire::AdminBody&)>;
+
+// Makes the agent a replica of an image in `layout`. Returns the number of bytes that it lacked.
+Result<std::uint64_t> push_image(const std::string& layout, const BuiltImageName&,
+                                 const AskImagePeer& to);
+
+// Returns the image's layout in the store.
+Result<std::string> pull_image(const AskImagePeer& from, const BuiltImageName&, BlobStore& to);
+
+}  // namespace cluster::agentlib

@@ -1,0 +1,94 @@
+#include "client/images/build.hpp"
+
+#include <string>
+#include <utility>
+
+#include "agentlib/built_images/image_transfer.hpp"
+#include "client/volumes/on_thread.hpp"
+#include "cluster/project_names.hpp"
+#include "model/built_images.hpp"
+#include "transfers/buildah.hpp"
+#include "wire/image_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+// Waits a while for agents, because they reconnect after a failover.
+Result<std::vector<wire::ImagePeer>> find_image_peers(const Call& call,
+                                                      const BuiltImageName& image) {
+  constexpr Duration pause = std::chrono::milliseconds(500);
+  const wire::LocateImages request{.images = {to_string(image)}};
+  for (Duration waited{}; waited < call.timeout(); waited += pause) {
+    auto located = call.ask<wire::ImageLocations>(request).get();
+    if (!located) return std::move(located).error();
+    if (!located->rows.empty() && !located->rows.front().agents.empty())
+      return std::move(located->rows.front().agents);
+    if (auto slept = call.sleep(pause).get(); !slept) return std::move(slept).error();
+  }
+  return Error{Errc::unsupported,
+               "no connected agent can store images; `cluster agents --features` says why they "
+               "lack image.built"};
+}
+
+// One replica is enough to succeed, because agents create the missing ones.
+Result<void> store_image(const Call& call, const std::string& layout, const BuiltImageName& image,
+                         BuiltImage& built) {
+  const auto peers = find_image_peers(call, image);
+  if (!peers) return peers.error();
+  Error error;
+  for (const wire::ImagePeer& peer : *peers) {
+    const auto sent = agentlib::push_image(layout, image, [&](const wire::AdminBody& request) {
+      return call.ask_agent<wire::AdminBody>({peer.id, peer.endpoint}, request).get();
+    });
+    if (!sent) {
+      error = {sent.error().code, "agent " + peer.id.value() + ": " + sent.error().context};
+      continue;
+    }
+    built.sent_bytes += *sent;
+    built.agents.push_back(peer.id.value());
+    if (built.agents.size() == image_replicas) break;
+  }
+  if (built.agents.empty()) return error;
+  return {};
+}
+
+}  // namespace
+
+Result<BuiltImage> build_image(const Call& call, const ImageBuild& build,
+                               const ImageBuildOptions& options) {
+  const auto failure = [&](const std::string& action, const Error& error) {
+    return call.ended().value_or(
+        Error{error.code, "cannot " + action + " the image " + build.name + ": " + error.context});
+  };
+  BuiltImageName image{.name = std::string(unqualified_name(build.name)),
+                       .digest = "sha256:" + std::string(64, '0')};
+  if (!parse_built_image(to_string(image))) {
+    return Error{Errc::invalid_argument,
+                 "the name of an image has 1 to 180 letters, digits, '.', '_' and '-', unlike \"" +
+                     build.name + "\""};
+  }
+  // A missing permission should not show only after a long build.
+  if (options.store) {
+    if (const auto peers = find_image_peers(call, image); !peers)
+      return failure("store", peers.error());
+  }
+  const auto layout =
+      transfers::run_buildah(build, options, [&] { return call.ended().has_value(); });
+  if (!layout) return failure("build", layout.error());
+  image.digest = (*layout)->digest;
+  BuiltImage built{.image = to_string(image), .bytes = (*layout)->bytes};
+  if (!options.store) return built;
+  if (const auto stored = store_image(call, (*layout)->directory, image, built); !stored)
+    return failure("store", stored.error());
+  return built;
+}
+
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<BuiltImage> Client::build_image(ImageBuild build, ImageBuildOptions options) const {
+  return calls::start_on_thread(*this, calls::build_image, std::move(build), std::move(options));
+}
+
+}  // namespace cluster

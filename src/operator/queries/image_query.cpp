@@ -1,0 +1,89 @@
+#include "operator/queries/image_query.hpp"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <tuple>
+
+#include "base/bytes/sha256.hpp"
+#include "base/task/task_needs.hpp"
+#include "base/text/base64.hpp"
+#include "model/built_images.hpp"
+#include "model/schedule.hpp"
+#include "operator/request.hpp"
+#include "wire/spec_codec.hpp"
+
+namespace cluster::operators {
+namespace {
+
+// The agents after the replicas may have been replicas before others joined.
+constexpr std::size_t image_peers_max = 32;
+
+// Returns none if a schedule cannot be read, and so may use any image.
+std::optional<std::set<std::string>> used_image_digests(const View& view) {
+  std::set<std::string> digests;
+  const auto add_image = [&](const std::string& image) {
+    if (const auto built = parse_built_image(image)) digests.insert(built->digest);
+  };
+  const auto add_job = [&](const JobSpec& job) {
+    for (const StageSpec& stage : job.stages) {
+      add_image(stage.settings.image);
+      for (const TaskContainer& container : stage.settings.containers) add_image(container.image);
+    }
+  };
+  for (const auto& [id, job] : view.state.jobs) add_job(job.spec);
+  for (const auto& [name, document] : view.state.documents) {
+    if (!schedule_of_document(name)) continue;
+    const auto schedule = parse_schedule_record(document.value.view());
+    const auto encoded = schedule ? from_base64(schedule->job) : std::nullopt;
+    if (!encoded) return std::nullopt;
+    const auto job = wire::decode_job_spec(ByteView(*encoded));
+    if (!job) return std::nullopt;
+    add_job(*job);
+  }
+  return digests;
+}
+
+// Agents that are out of service come last, so they pass their replicas on.
+std::vector<wire::ImagePeer> ranked_image_peers(const View& view, const std::string& name) {
+  const std::vector<std::string> needed{need_of_built_images};
+  std::map<std::tuple<bool, std::string>, const AgentRecord*> ranks;
+  for (const auto& [id, agent] : view.state.agents) {
+    const auto features = view.live.features.find(id);
+    if (features == view.live.features.end() || !unmet_need(needed, features->second.get()).empty())
+      continue;
+    ranks[{agent.service != AgentRecord::Service::active, sha256_hex(name + "@" + id.value())}] =
+        &agent;
+  }
+  std::vector<wire::ImagePeer> peers;
+  for (const auto& [rank, agent] : ranks) {
+    if (peers.size() == image_peers_max) break;
+    peers.push_back({.id = agent->id, .endpoint = agent->endpoint});
+  }
+  return peers;
+}
+
+}  // namespace
+
+wire::AdminBody image_locations(const View& view, const wire::LocateImages& request,
+                                const registry::CallerRights&) {
+  if (request.images.size() > wire::located_images_max) {
+    return failure(Errc::too_large, "a request locates at most " +
+                                        std::to_string(wire::located_images_max) + " images");
+  }
+  const auto used = used_image_digests(view);
+  std::map<std::string, std::vector<wire::ImagePeer>> peers;  // By name.
+  wire::ImageLocations response;
+  for (const std::string& image : request.images) {
+    const auto built = parse_built_image(image);
+    if (!built)
+      return failure(Errc::invalid_argument, "a built image is cluster://NAME@sha256:DIGITS");
+    if (!peers.contains(built->name)) peers[built->name] = ranked_image_peers(view, built->name);
+    response.rows.push_back(
+        {.is_used = !used || used->contains(built->digest), .agents = peers[built->name]});
+  }
+  return response;
+}
+
+}  // namespace cluster::operators

@@ -1,0 +1,31 @@
+// Builds images with buildah, which uses the user's own storage, cache and registry logins. This
+// blocks.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "cluster/client/images.hpp"
+#include "cluster/result.hpp"
+
+namespace cluster::transfers {
+
+// An image as an OCI layout in a temporary directory, which is removed with this object.
+struct ImageLayout {
+  ImageLayout() = default;
+  ImageLayout(const ImageLayout&) = delete;
+  ImageLayout& operator=(const ImageLayout&) = delete;
+  ~ImageLayout();
+
+  std::string directory;
+  std::string digest;
+  std::uint64_t bytes = 0;
+};
+
+// If the build fails, the error has its last lines, unless `on_output` has got them.
+Result<std::unique_ptr<ImageLayout>> run_buildah(const ImageBuild&, const ImageBuildOptions&,
+                                                 const std::function<bool()>& is_cancelled);
+
+}  // namespace cluster::transfers
