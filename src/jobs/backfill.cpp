@@ -125,7 +125,7 @@ bool JobCore::lacks_only_room(const StageKey& stage) const {
   const auto forbidden = forbidden_.find(stage);
   return !refused_.contains(stage) &&
          (forbidden == forbidden_.end() || forbidden->second.empty()) &&
-         settings.executor.empty() && volumes_of(job, 0).empty() &&
+         settings.executor.empty() && volumes_of(job, 0).empty() && settings.colocate.empty() &&
          registry::missing_secret(registry_, settings).empty() &&
          room_maker_.what_for(stage).empty();
 }

@@ -1,6 +1,7 @@
 #include "jobs/core.hpp"
 
 #include <algorithm>
+#include "model/colocation.hpp"
 
 namespace cluster::jobs {
 
@@ -48,7 +49,8 @@ void JobCore::on(Time now, WallTime wall, const std::vector<ClusterEvent>& event
         event.kind == Kind::agent_changed || event.kind == Kind::role_changed;
     // An instance may begin anew elsewhere now.
     const bool is_of_volumes =
-        event.kind == Kind::document_changed && service_of_volumes(event.document);
+        event.kind == Kind::document_changed &&
+        (service_of_volumes(event.document) || event.document.starts_with(colocation_documents));
     if (is_of_cluster || is_of_volumes || is_awaited(event)) is_round_due_ = true;
   }
   settle(now, effects);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "jobs/colocations.hpp"
 #include "jobs/placement_rules.hpp"
 #include "registry/state/format.hpp"
 
@@ -48,7 +49,15 @@ const Homes::Stored& Homes::of(const std::string& service) const {
   return known;
 }
 
-std::optional<AgentId> Homes::home_of(const JobSpec& job, std::uint32_t instance) const {
+std::optional<AgentId> Homes::home_of(const JobSpec& job, std::uint32_t instance,
+                                      std::size_t stage) const {
+  const auto group = find_group_home(state_, job.stages[stage].settings);
+  if (group && group->agent.empty()) return AgentId();
+  auto own = own_home_of(job, instance);
+  return own || !group ? own : group->agent;
+}
+
+std::optional<AgentId> Homes::own_home_of(const JobSpec& job, std::uint32_t instance) const {
   const std::vector<std::string> volumes = volumes_of(job, instance);
   if (volumes.empty()) return std::nullopt;
   const Stored& stored = of(job.service);

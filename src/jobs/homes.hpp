@@ -41,7 +41,8 @@ class Homes {
   // Returns the agent on which the instance has to run. An empty id: it must not run now, because
   // its volumes are moving or have a problem, or this version does not know where they are. None:
   // it may run anywhere.
-  std::optional<AgentId> home_of(const JobSpec&, std::uint32_t instance) const;
+  std::optional<AgentId> home_of(const JobSpec&, std::uint32_t instance,
+                                 std::size_t stage = 0) const;
   // Returns the volume that keeps the instance from starting, or null.
   const VolumeHome* find_blocking(const JobSpec&, std::uint32_t instance) const;
   // See `cluster::why_inaccessible`.
@@ -54,6 +55,7 @@ class Homes {
   SetDocument add(const std::string& service, std::vector<VolumeHome>) const;
 
  private:
+  std::optional<AgentId> own_home_of(const JobSpec&, std::uint32_t instance) const;
   bool has_identities() const;
 
   const ClusterState& state_;

@@ -4,6 +4,7 @@
 
 #include "base/task/task_ports.hpp"
 #include "cluster/text.hpp"
+#include "jobs/colocations.hpp"
 #include "jobs/core.hpp"
 #include "jobs/gangs.hpp"
 #include "jobs/task.hpp"
@@ -200,7 +201,7 @@ std::string JobCore::why(Time now, const StageKey& key, std::uint32_t index, std
     return "waits until one of the " + std::to_string(running_max) +
            " running tasks has ended (running_max)";
   }
-  if (const std::optional<AgentId> home = homes_.home_of(record.spec, index)) {
+  if (const std::optional<AgentId> home = homes_.home_of(record.spec, index, stage)) {
     return why_not_home(key, index, *home, listing.held_back, listing.features);
   }
   if (std::string why = why_unattachable(record.spec, index, listing.features); !why.empty())
@@ -232,6 +233,8 @@ std::string JobCore::why_not_home(const StageKey& key, std::uint32_t index, cons
   const JobSpec& job = instances_.record(key.first).spec;
   const StageSpec& spec = job.stages[key.second];
   if (home.empty()) {
+    if (const auto group = find_group_home(registry_, spec.settings); group && group->agent.empty())
+      return group->problem;
     if (const VolumeHome* volume = homes_.find_blocking(job, index)) {
       return "waits for its volume " + volume->volume +
              (volume->agent.empty() ? "" : " on agent " + volume->agent) + ": " +
@@ -246,8 +249,10 @@ std::string JobCore::why_not_home(const StageKey& key, std::uint32_t index, cons
   if (auto missing = registry::missing_secret(registry_, spec.settings); !missing.empty()) {
     return missing;
   }
-  const std::string waits = "waits for agent " + home.value() + ", which has its volume " +
-                            volumes_of(job, index).front();
+  const std::vector<std::string> own = volumes_of(job, index);
+  const std::string waits =
+      "waits for agent " + home.value() + ", which has its " +
+      (own.empty() ? "co-location group " + spec.settings.colocate : "volume " + own.front());
   const AgentRecord* agent = registry_.find(home);
   if (agent == nullptr) return waits + " and has been away for long";
   if (agent->state != AgentRecord::State::registered) {

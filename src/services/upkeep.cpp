@@ -69,6 +69,7 @@ bool ServiceCore::plan_moves(Round& round) {
   if (round.is_ordered || round.is_alone) return false;
   Live& live = round.live;
   const Instances* now = round.find(round.service.current);
+  if (now != nullptr && !now->job->spec.stages.front().settings.colocate.empty()) return false;
   if (live.balance_at == time_never || now == nullptr || !round.is_even || now->stopping > 0 ||
       now->ready < now->wanted) {
     return false;

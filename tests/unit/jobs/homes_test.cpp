@@ -24,6 +24,22 @@ struct HomeWorld : JobWorld {
     settings.volumes = {{.kind = VolumeKind::persistent, .source = "data", .target = "/data"}};
     submit(std::move(job));
   }
+  void submit_member(const std::string& name, const std::string& group,
+                     const std::vector<std::string>& volumes) {
+    JobSpec job = job_of(name, JobKind::batch, {stage_of("main", 1, "cpus:2")});
+    TaskSettings& settings = job.stages.front().settings;
+    settings.colocate = group;
+    for (const std::string& one : volumes)
+      settings.volumes.push_back(
+          {.kind = VolumeKind::persistent, .source = one, .target = "/" + one});
+    submit(std::move(job));
+  }
+  // The first round may only commit the group's agent.
+  Places place_members_on(const std::vector<std::string>& agents) {
+    Places places = place_on(agents);
+    places.merge(place_on(agents));
+    return places;
+  }
   void stop(const std::string& job, const std::string& task) {
     apply(SetInstances{JobId(job), {{.first = 0, .is_wanted = false}}, wall});
     end(task, TaskState::killed);
@@ -38,6 +54,10 @@ struct HomeWorld : JobWorld {
     pass(std::chrono::seconds(11));  // Nothing rests longer, or waits for a better agent.
     place();
     for (FirstLaunches& first : std::exchange(effects.first_launches, {})) {
+      if (first.launches.empty()) {
+        apply(first.homes);  // Each round proposes a group's agent, and the state accepts only one.
+        continue;
+      }
       REQUIRE(apply(first.homes).front().kind == ClusterEvent::Kind::document_changed);
       std::ranges::move(first.launches, std::back_inserter(effects.launches));
     }
@@ -123,6 +143,38 @@ TEST_CASE("the names of volumes say to whom they belong", "[jobs]") {
   for (const char* name : {"data", "db.data", "0.data", ".0.data", "db..data", "db.x.data"}) {
     CHECK_FALSE(owner_of_volume(name));
   }
+}
+
+TEST_CASE("a co-location group stays on one agent until that is gone", "[jobs][colocate]") {
+  HomeWorld world;
+  world.submit_member("a", "g", {"data"});
+  world.submit_member("b", "g", {"data"});
+  CHECK(world.place_on({"a2"}).empty());
+  world.lead();
+  REQUIRE(world.place_on({"a1", "a2"}) == Places{{"a.main.0.1", "a2"}, {"b.main.0.1", "a2"}});
+  world.finish("a.main.0.1");
+  world.finish("b.main.0.1");
+
+  world.submit_member("c", "g", {"other"});
+  CHECK(world.place_members_on({"a1"}).empty());
+  CHECK_THAT(world.why(), Contains("waits for agent a2, which has its co-location group g"));
+  world.apply(DeclareGone{.agent = AgentId("a2"), .reason = "burnt", .at = world.wall});
+  CHECK(world.place_members_on({"a1"}) == Places{{"c.main.0.1", "a1"}});
+}
+
+TEST_CASE("a task that changes its co-location group never starts without its data",
+          "[jobs][colocate]") {
+  HomeWorld world;
+  world.submit_member("a", "first", {"x"});
+  REQUIRE(world.place_members_on({"a1"}) == Places{{"a.main.0.1", "a1"}});
+  world.submit_member("b", "second", {"y"});
+  REQUIRE(world.place_members_on({"a2"}) == Places{{"b.main.0.1", "a2"}});
+
+  world.submit_member("c", "first", {"y"});
+  CHECK(world.place_members_on({"a1", "a2"}) == Places{{"c.main.0.1", "a2"}});
+  world.submit_member("d", "first", {"x", "y"});
+  CHECK(world.place_members_on({"a1", "a2"}).empty());
+  CHECK_THAT(world.why(), Contains("its volume x is on agent a1, but y is on agent a2"));
 }
 
 }  // namespace cluster::jobs

@@ -1,0 +1,35 @@
+// The document that stores on which agents the co-location groups of a project run
+// (`TaskSettings::colocate`). It outlives their services, as the volumes do.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "cluster/fields.hpp"
+#include "cluster/result.hpp"
+#include "cluster/task_settings.hpp"
+
+namespace cluster {
+
+inline constexpr const char* colocation_documents = "colocation/";  // The project's name follows.
+inline constexpr const char* application_group = "volumes";  // That of a Compose application.
+
+struct ColocationRecord {
+  std::map<std::string, std::string> groups{};  // The ids of agents, by group.
+  // The same by volume, so that a task finds its data after it has changed its group.
+  std::map<std::string, std::string> volumes{};
+  std::map<std::string, std::string> newer{};  // Fields that only newer versions know.
+  CLUSTER_FIELDS(groups, volumes)
+  friend bool operator==(const ColocationRecord&, const ColocationRecord&) = default;
+};
+
+// Unless the task has a group, it joins this one. It then waits for an unreachable agent.
+void join_colocation_group(TaskSettings&, const std::string& group);
+// Returns a readable name that differs for different paths. Deployed volumes depend on its form.
+std::string volume_named_after(std::string_view path);
+
+std::string to_json(const ColocationRecord&);
+Result<ColocationRecord> parse_colocation_record(std::string_view json);
+
+}  // namespace cluster
