@@ -42,7 +42,9 @@ bool is_leaving(const AgentRecord& agent) {
 }
 
 bool writes_alone(const TaskSettings& settings) {
-  return std::ranges::any_of(settings.volumes, is_lone);
+  return std::ranges::any_of(settings.volumes, [](const VolumeMount& one) {
+    return is_lone(one) || (one.map_ids && !one.read_only && !one.shared);
+  });
 }
 
 Instances instances_of(const ClusterState& state, const JobRecord& job, const JudgeTask& judge,

@@ -77,10 +77,23 @@ struct LogChunk {
   friend bool operator==(const LogChunk&, const LogChunk&) = default;
 };
 
+// Asks what tasks may mount (agentlib/preparation/host_mounts.hpp).
+struct GetHostPaths {
+  friend bool operator==(const GetHostPaths&, const GetHostPaths&) = default;
+};
+struct HostPaths {
+  std::string directory{};  // The agent's own.
+  std::vector<std::string> paths{};
+  CLUSTER_FIELDS(directory, paths)
+  friend bool operator==(const HostPaths&, const HostPaths&) = default;
+};
+
 // These messages, and the union members of `AdminMessage` that encode them.
-using FileRequests = NamedTypes<ReadOnly<"listFiles", ListFiles>, ReadOnly<"readFile", ReadFile>,
-                                ReadOnly<"readTaskLog", ReadTaskLog>>;
-using FileAnswers = NamedTypes<Named<"files", FileRows>, Named<"logChunk", LogChunk>>;
+using FileRequests =
+    NamedTypes<ReadOnly<"listFiles", ListFiles>, ReadOnly<"readFile", ReadFile>,
+               ReadOnly<"readTaskLog", ReadTaskLog>, ReadOnly<"getHostPaths", GetHostPaths>>;
+using FileAnswers = NamedTypes<Named<"files", FileRows>, Named<"logChunk", LogChunk>,
+                               Named<"hostPaths", HostPaths>>;
 template <In<FileRequests, FileAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 

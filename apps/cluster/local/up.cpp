@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <csignal>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -186,11 +187,6 @@ std::vector<std::string> differing_options(const LocalCluster& cluster, const Up
     check("--agent-cpus", has && wanted && has->cpus() != wanted->cpus());
     check("--agent-mem", has && wanted && has->mem() != wanted->mem());
   }
-  check("--host-path", !std::ranges::all_of(options.host_paths, [&](const std::string& path) {
-          const auto& settings =
-              cluster.agents.empty() ? std::vector<std::string>() : cluster.agents.front().settings;
-          return std::ranges::find(settings, fs::absolute(path).string()) != settings.end();
-        }));
   check("--agent-timeout",
         differs_at(cluster.masters, "--agent-timeout", to_text(options.agent_timeout)));
   check("--log-level", differs_at(cluster.masters, "--log-level", options.log_level));
@@ -223,6 +219,26 @@ void apply_http_port(LocalDaemon& master, std::uint16_t port) {
       "--http-port is ignored, because {} is running with port {}; first stop the cluster with "
       "`cluster down --keep`",
       master.name, now->port));
+}
+
+// Stops the agents that lack a path, so that they start with it. Their tasks continue.
+void add_host_paths(LocalCluster& cluster, const std::vector<std::string>& paths) {
+  std::vector<Process> stopping;
+  for (LocalDaemon& agent : cluster.agents) {
+    const std::size_t before = agent.settings.size();
+    for (const std::string& given : paths) {
+      const std::string path = fs::absolute(given).string();
+      if (std::ranges::count(agent.settings, path) == 0)
+        agent.settings.insert(agent.settings.end(), {"--host-path", path});
+    }
+    if (agent.settings.size() == before || !agent.runs()) continue;
+    send_signal(agent.process, SIGTERM);
+    stopping.push_back(agent.process);
+  }
+  if (stopping.empty()) return;
+  say("restarting the agents with the new --host-path; their tasks keep running");
+  end_all(stopping, stop_max);
+  find_processes(cluster);
 }
 
 std::size_t say_what_starts(const LocalCluster& cluster, bool is_new) {
@@ -286,6 +302,7 @@ int cmd_up(const UpOptions& options) {
     if (!settled) return fail(settled.error());
     news.is_copied = *settled;
     apply_http_port(cluster.masters.front(), options.http_port);
+    add_host_paths(cluster, options.host_paths);
   }
   const std::size_t alive = say_what_starts(cluster, is_new);
   if (alive == cluster.masters.size() + cluster.agents.size()) return 0;
@@ -345,13 +362,14 @@ void add_up(CliCommand program) {
                 "equal share",
                 Scalar::thousandths(1));
   command.option("--host-path", options->host_paths,
-                 "A directory or file of this machine that tasks may use; may be repeated");
+                 "A directory or file of this machine that tasks may use; may be repeated, and "
+                 "added to an existing cluster");
   command.number("--http-port", options->http_port,
                  "Where the first master serves frameworks and tools of "
                  "Apache Mesos; default: 5050, if it is free",
                  1, 65'535);
   command.duration("--agent-timeout", options->agent_timeout,
-                   "How long an agent may be silent before its tasks are given to others",
+                   "How long an agent may be silent before its tasks are rescheduled",
                    {.least = agent_timeout_min});
   command.duration("--timeout", options->timeout, "How long to wait until the cluster is ready");
   add_log_level(command, options->log_level);

@@ -37,10 +37,12 @@ pid_t Container::start(const StandardFiles& files, int report, std::string& prob
   const ContainerPlan& plan = *order_.container;
   problem = "could not make pipes";
   if (::pipe2(go_, O_CLOEXEC) != 0 || ::pipe2(status_, O_CLOEXEC) != 0) return -1;
+  MappedMounts mapped(plan);
+  if (!mapped.open(problem)) return -1;
   // The cgroup namespace begins at the task's groups, which the first process enters itself.
   const unsigned long flags = plan.namespaces & ~static_cast<unsigned long>(CLONE_NEWCGROUP);
   const pid_t first = shared_.is_empty() ? clone_process(flags) : shared_.start(plan);
-  if (first == 0) run_first_process(files, LaunchReport(report));
+  if (first == 0) run_first_process(mapped, files, LaunchReport(report));
   problem = why_no_namespaces(errno);
   if (first < 0) return -1;
   ::close(std::exchange(go_[0], -1));
@@ -55,8 +57,9 @@ pid_t Container::start(const StandardFiles& files, int report, std::string& prob
     problem = "could not connect the task's network: " + why;
   } else if (!name_address()) {
     problem = "could not write the task's address to its /etc/hosts";
-  } else if (::write(go_[1], "g", 1) == 1) {
-    return first;
+  } else {
+    mapped.map_to(first, files.error);
+    if (::write(go_[1], "g", 1) == 1) return first;
   }
   const int error = errno;
   ::kill(first, SIGKILL);
@@ -90,7 +93,8 @@ void Container::die_with_supervisor() const {
   if (::poll(&supervisor, 1, 0) != 0) ::_exit(127);
 }
 
-void Container::run_first_process(const StandardFiles& files, const LaunchReport& report) {
+void Container::run_first_process(const MappedMounts& mapped, const StandardFiles& files,
+                                  const LaunchReport& report) {
   const ContainerPlan& plan = *order_.container;
   ::close(std::exchange(go_[1], -1));
   ::close(std::exchange(status_[0], -1));
@@ -105,7 +109,7 @@ void Container::run_first_process(const StandardFiles& files, const LaunchReport
   open_standard_files(files, report);
   ContainerRoot root(order_, report);
   const bool has_root = (plan.namespaces & CLONE_NEWNS) != 0;
-  if (has_root) root.open();
+  if (has_root) root.open(mapped.trees());
   if (const char* action = become_namespace_root(plan)) {
     report.fail(LaunchStep::container, action);
   }

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "agentlib/process/run_files.hpp"
+#include "container/mapped_mounts.hpp"
 #include "container/shared_spaces.hpp"
 #include "network/network_link.hpp"
 #include "task_process.hpp"
@@ -38,7 +39,8 @@ class Container {
   void disconnect() { network_.disconnect(); }
 
  private:
-  [[noreturn]] void run_first_process(const StandardFiles& files, const LaunchReport& report);
+  [[noreturn]] void run_first_process(const MappedMounts& mapped, const StandardFiles& files,
+                                      const LaunchReport& report);
   [[noreturn]] void run_init(pid_t task) const;
   void die_with_supervisor() const;
   bool name_address() const;

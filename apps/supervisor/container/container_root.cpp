@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdlib>
 #include <string_view>
 
 #include "container/container_path.hpp"
@@ -59,12 +60,13 @@ int make_file_system(const MountPlan& mount, const LaunchReport& report) {
   return tree;
 }
 
-void ContainerRoot::open() {
+void ContainerRoot::open(const std::vector<int>& mapped) {
   if (::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
     report_.fail(LaunchStep::container, "separate its mounts");
   }
   for (const MountPlan& mount : plan_.mounts) {
-    trees_.push_back(mount.type == "bind" ? open_source(mount) : -1);
+    const bool is_plain = mount.type == "bind" && !mount.maps_ids;
+    trees_.push_back(is_plain ? open_source(mount) : mapped[trees_.size()]);
   }
   for (const std::string& layer : plan_.layers) layers_.push_back(open_directory(layer));
   if (plan_.upper.empty()) return;
@@ -159,7 +161,9 @@ void ContainerRoot::make_secrets() {
     }
     ::close(memory);
     const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0400);
-    const bool is_written = file >= 0 && write_all(file, secret.value) == 0 &&
+    const auto mode = static_cast<mode_t>(std::strtoul(secret.mode.c_str(), nullptr, 8));
+    const bool is_written = file >= 0 && (secret.mode.empty() || ::fchmod(file, mode) == 0) &&
+                            write_all(file, secret.value) == 0 &&
                             ::fchown(file, plan_.user, plan_.group) == 0;
     ::close(file);
     secrets_.back() = ::open_tree(AT_FDCWD, path.c_str(), clone_tree);

@@ -20,8 +20,8 @@ class ContainerRoot {
       : order_(order), plan_(*order.container), report_(report) {}
 
   // Opens everything that the plan takes from the machine. Needs the agent's user, in a mount
-  // namespace of the task's own.
-  void open();
+  // namespace of the task's own. `mapped` has `MappedMounts::trees`.
+  void open(const std::vector<int>& mapped);
   // Enters the new root and mounts everything in it. Call it as the superuser of the namespaces.
   void enter();
 

@@ -65,6 +65,7 @@ void put_mount(std::string& out, const MountPlan& mount) {
   put_number(out, "mount.read_only", mount.read_only);
   put_number(out, "mount.devices", mount.has_devices);
   put_number(out, "mount.optional", mount.is_optional);
+  put_number(out, "mount.map_ids", mount.maps_ids);
 }
 
 // The fields of a mount follow its target.
@@ -79,6 +80,7 @@ bool take_mount_field(std::vector<MountPlan>& mounts, std::string_view name,
   if (name == "mount.read_only") mount.read_only = true;
   if (name == "mount.devices") mount.has_devices = true;
   if (name == "mount.optional") mount.is_optional = true;
+  if (name == "mount.map_ids") mount.maps_ids = true;
   return true;
 }
 

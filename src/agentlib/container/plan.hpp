@@ -33,6 +33,7 @@ struct MountPlan {
   bool read_only = false;
   bool has_devices = false;  // Device files in `source` can be used.
   bool is_optional = false;  // Skipped if `source` does not exist.
+  bool maps_ids = false;     // Its files have the same owners inside the user namespace as outside.
   friend bool operator==(const MountPlan&, const MountPlan&) = default;
 };
 

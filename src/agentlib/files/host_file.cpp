@@ -37,11 +37,6 @@ bool is_below(const std::string& path, const std::vector<std::string>& allowed) 
   return false;
 }
 
-Error not_allowed(const std::string& path) {
-  return {Errc::permission, "the agent's operator does not allow tasks to use " + path +
-                                "; `cluster agent --host-path DIR` allows a directory"};
-}
-
 // `right` is S_IROTH or S_IXOTH.
 bool permits(const struct stat& file, const TaskUser& user, mode_t right) {
   const bool is_member =
@@ -73,6 +68,11 @@ Error not_readable(const std::string& path, const TaskUser& reader) {
 }
 
 }  // namespace
+
+Error not_allowed(const std::string& path) {
+  return {Errc::permission, "the agent's operator does not allow tasks to use " + path +
+                                "; `cluster agent --host-path DIR` allows a directory"};
+}
 
 Result<std::string> find_allowed(const std::string& path, const std::vector<std::string>& allowed) {
   auto real = without_links(path);

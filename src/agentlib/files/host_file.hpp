@@ -10,6 +10,8 @@
 
 namespace cluster::agentlib {
 
+Error not_allowed(const std::string& path);  // Tells how the operator can allow it.
+
 // Returns `path` without links if it is one of the operator's `allowed` directories or files, or
 // below one. Fails with `permission` otherwise, and with `not_found` if it does not exist.
 Result<std::string> find_allowed(const std::string& path, const std::vector<std::string>& allowed);

@@ -16,6 +16,7 @@
 #include "agentlib/files/copy_layers.hpp"
 #include "agentlib/files/host_file.hpp"
 #include "agentlib/files/layered_files.hpp"
+#include "agentlib/preparation/host_mounts.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/volume_inventory.hpp"
@@ -40,6 +41,24 @@ Result<bool> complete_volume(const std::string& made, const std::string& path) {
   if (code == EINVAL && !exists()) code = ::rename(from, path.c_str()) == 0 ? 0 : errno;
   if (code != 0 && !exists()) return system_error("create " + path, code);
   return code == 0;
+}
+
+// The volume's directory stays, because other tasks have mounted it. It gets the owner and the mode
+// of `owner`, unless that is null.
+Result<void> move_into_volume(const std::string& made, const std::string& path,
+                              const struct stat* owner) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(made, error), last; !error && at != last;
+       at.increment(error)) {
+    const auto moved =
+        complete_volume(at->path().string(), (path / at->path().filename()).string());
+    if (!moved) return moved.error();
+  }
+  if (error) return system_error("read " + made, error.value());
+  if (owner == nullptr || (::chown(path.c_str(), owner->st_uid, owner->st_gid) == 0 &&
+                           ::chmod(path.c_str(), owner->st_mode & ALLPERMS) == 0))
+    return {};
+  return system_error("set the owner of " + path, errno);
 }
 
 // Returns the path without links, below the sandbox as its supervisor knows it.
@@ -118,7 +137,12 @@ class VolumePreparation {
                           << 20;
       const std::uint64_t size = volume.size_max != 0 ? volume.size_max : memory / 2;
       if (size != 0) mount.options += ",size=" + std::to_string(size);
+    } else if (is_time_zone_mount(volume)) {
+      mount.source = real_host_path(volume.source);
+      mount.read_only = mount.is_optional = true;
     } else {
+      // Without root or an image, the task has the machine's ids anyway.
+      mount.maps_ids = volume.map_ids && image_ != nullptr && ::geteuid() == 0;
       auto source = find_source(volume);
       if (!source) return std::move(source).error();
       mount.source = *std::move(source);
@@ -137,15 +161,19 @@ class VolumePreparation {
 
   Result<std::string> find_source(const VolumeMount& volume) {
     switch (volume.kind) {
-      case VolumeKind::host: return find_allowed(volume.source, options_.host_paths);
+      case VolumeKind::host:
+        return find_host_mount(volume, options_.host_paths,
+                               std::filesystem::path(options_.directory).parent_path().string(),
+                               {.project = task_.settings.project, .role = task_.job_role});
       case VolumeKind::persistent:
         return is_external(volume) ? find_external(volume) : find_healthy(volume);
       default: break;
     }
     auto plain = plain_path(volume.source);
     if (!plain) return plain;
-    auto directory = root_.open_directory(*plain);
-    if (!directory) return std::move(directory).error();
+    if (std::error_code error; !std::filesystem::is_regular_file(sandbox_ + "/" + *plain, error)) {
+      if (auto made = root_.open_directory(*plain); !made) return std::move(made).error();
+    }
     // A link in the sandbox must not lead the mount out of it.
     return resolve_in_sandbox(sandbox_, *plain);
   }
@@ -163,7 +191,7 @@ class VolumePreparation {
       return Error{Errc::invalid_argument,
                    name + " is an external volume; give it its csi, or choose another name"};
     }
-    if (!rules::is_id(name)) {
+    if (!rules::is_scoped_id(name)) {
       return Error{Errc::invalid_argument, "\"" + name +
                                                "\" is no name for a persistent volume: use up to "
                                                "255 letters, digits, '.', '_' and '-'"};
@@ -191,7 +219,7 @@ class VolumePreparation {
     struct stat info {};
     std::vector<std::string> contents;
     const bool is_new = ::lstat(path.c_str(), &info) != 0;
-    if (image_ != nullptr && is_new) {
+    if (image_ != nullptr && (is_new || takes_files_later(path))) {
       contents = LayeredFiles(image_->layers).find_directory(target);
     }
     if (!contents.empty()) {
@@ -212,7 +240,14 @@ class VolumePreparation {
     return path;
   }
 
-  // No task sees the volume before it has all of the image's files.
+  // Another service of the task's project may have created the volume from an image without files.
+  bool takes_files_later(const std::string& path) const {
+    std::error_code error;
+    return !task_.settings.project.empty() && !std::filesystem::is_symlink(path, error) &&
+           std::filesystem::is_empty(path, error) && !error;
+  }
+
+  // No task sees a new volume before it has all of the image's files.
   Result<void> fill_new(const std::string& path, const std::vector<std::string>& contents) {
     std::string place = place_of_unfinished(options_.directory);
     if (::mkdtemp(place.data()) == nullptr) return system_error("create " + place, errno);
@@ -224,7 +259,9 @@ class VolumePreparation {
     const bool is_of_root = info.st_uid == image_ids().outside;
     if (copied) {
       auto completed = complete_volume(made, path);
-      if (!completed) copied = std::move(completed).error();
+      if (!completed) copied = completed.error();
+      if (completed && !*completed && takes_files_later(path))
+        copied = move_into_volume(made, path, is_of_root ? nullptr : &info);
       if (completed && *completed && is_of_root) prepared_.created.push_back(path);
     }
     remove_tree(place);

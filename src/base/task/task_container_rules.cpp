@@ -64,6 +64,12 @@ std::string problem_of_secret(const std::string& place, const SecretUse& secret)
     return place + ".variable is " + quoted_setting(secret.variable) +
            "; write the name of an environment variable: letters, digits and '_'";
   }
+  const bool is_mode = consists_of(secret.mode, "01234567") &&
+                       secret.mode.size() == (secret.mode.starts_with('0') ? 4U : 3U);
+  if (!secret.mode.empty() && (!is_mode || secret.file.empty())) {
+    return place + ".mode is " + quoted_setting(secret.mode) +
+           "; write the permissions of its `file`, such as \"0444\"";
+  }
   return secret.file.empty() ? "" : problem_of_absolute_path(place + ".file", secret.file);
 }
 

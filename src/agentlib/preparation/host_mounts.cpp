@@ -1,0 +1,132 @@
+#include "agentlib/preparation/host_mounts.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <set>
+#include <sstream>
+
+#include "agentlib/files/host_file.hpp"
+#include "agentlib/files/owned_file.hpp"
+#include "agentlib/files/whole_file.hpp"
+#include "cluster/project_names.hpp"
+
+namespace cluster::agentlib {
+namespace {
+
+constexpr const char* grants_marker = "_agent";
+
+std::string grants_directory(const std::string& directory) { return directory + "/host-paths/"; }
+
+// Each directory is opened from the one before it, so nobody can put a symlink in between.
+Result<void> create_host_directory(const std::filesystem::path& path) {
+  OwnedFile at(::open("/", O_PATH | O_DIRECTORY | O_CLOEXEC));
+  for (const auto& name : path.relative_path()) {
+    if (::mkdirat(at.get(), name.c_str(), 0755) != 0 && errno != EEXIST) break;
+    at = OwnedFile(::openat(at.get(), name.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+    if (!at) break;
+    errno = 0;
+  }
+  if (errno == 0) return {};
+  // This is no failure of the agent's own disk.
+  return Error{Errc::permission, system_error("create " + path.string(), errno).context};
+}
+
+// Tasks can create symlinks within granted directories, so such a path must not be resolved.
+bool passes_through(const std::filesystem::path& path, const std::vector<std::string>& granted) {
+  for (auto above = path.parent_path(); above.has_relative_path(); above = above.parent_path()) {
+    if (is_within_paths(real_host_path(above.string()), granted)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+void mark_agent_directory(const std::string& directory, const AgentId& agent) {
+  ::mkdir(grants_directory(directory).c_str(), 0700);
+  if (!may_grant_host_paths(directory, agent))
+    write_file(grants_directory(directory), grants_marker, agent.value(), {});
+}
+
+bool may_grant_host_paths(const std::string& directory, const AgentId& agent) {
+  return read_file(grants_directory(directory) + grants_marker, agent.value().size()) ==
+         agent.value();
+}
+
+std::vector<std::string> granted_host_paths(const std::string& directory,
+                                            const HostPathUser& user) {
+  std::istringstream lines(read_file(grants_directory(directory) + user.project).value_or(""));
+  std::vector<std::string> paths;
+  std::string role;
+  if (!std::getline(lines, role) || !(user.role + "/").starts_with(role + "/")) return paths;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with('/')) paths.push_back(line);
+  }
+  return paths;
+}
+
+Result<void> grant_host_paths(const std::string& directory, const HostPathUser& user,
+                              const std::vector<std::string>& paths) {
+  const std::vector<std::string> before = granted_host_paths(directory, user);
+  std::set<std::string> all(before.begin(), before.end());
+  for (const std::string& path : paths) {
+    if (!passes_through(path, {all.begin(), all.end()})) all.insert(real_host_path(path));
+  }
+  if (std::ranges::equal(all, before)) return {};
+  std::string text = user.role + "\n";
+  for (const std::string& path : all) {
+    if (!path.starts_with('/') || path.find('\n') != std::string::npos) {
+      return Error{Errc::invalid_argument,
+                   "a path that tasks may mount begins with / and has no line break, unlike \"" +
+                       path + "\""};
+    }
+    text += path + "\n";
+  }
+  const int code = write_file(grants_directory(directory), user.project, text, {.durable = true});
+  if (code != 0) return system_error("write to " + grants_directory(directory), code);
+  return {};
+}
+
+void revoke_host_paths(const std::string& directory, const std::string& project) {
+  ::unlink((grants_directory(directory) + project).c_str());
+}
+
+std::string real_host_path(const std::string& path) {
+  std::error_code error;
+  std::string real = std::filesystem::weakly_canonical(path, error).string();
+  if (error) real = std::filesystem::path(path).lexically_normal().string();
+  if (real.size() > 1 && real.ends_with('/')) real.pop_back();
+  return real;
+}
+
+bool is_within_paths(const std::string& path, const std::vector<std::string>& directories) {
+  return std::ranges::any_of(directories, [&](const std::string& one) {
+    return one == "/" || path == one || path.starts_with(one + "/");
+  });
+}
+
+bool is_time_zone_mount(const VolumeMount& mount) {
+  return mount.map_ids && (mount.source == "/etc/localtime" || mount.source == "/etc/timezone");
+}
+
+Result<std::string> find_host_mount(const VolumeMount& mount,
+                                    const std::vector<std::string>& host_paths,
+                                    const std::string& directory, const HostPathUser& user) {
+  std::vector<std::string> allowed;
+  if (is_project_name(user.project)) allowed = granted_host_paths(directory, user);
+  for (const std::string& path : host_paths) allowed.push_back(real_host_path(path));
+  const std::string wanted = real_host_path(mount.source);
+  if (mount.create && is_within_paths(wanted, allowed) && ::access(wanted.c_str(), F_OK) != 0) {
+    if (auto created = create_host_directory(wanted); !created) return created.error();
+  }
+  auto real = find_allowed(mount.source, {"/"});
+  if (!real && !mount.create) return real;
+  if (!is_within_paths(real ? *real : wanted, allowed)) return not_allowed(mount.source);
+  return real;
+}
+
+}  // namespace cluster::agentlib

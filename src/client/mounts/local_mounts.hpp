@@ -1,0 +1,29 @@
+// Makes the bind mounts of an application work on the cluster that it is deployed to.
+//
+// A cluster is local if all its agents listen on loopback, and the caller may write to their
+// directories. Such a caller could start them with any `--host-path`, so a grant gives it nothing
+// new. Call these functions inside `Call::blocking`, and never on behalf of somebody else.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/call.hpp"
+#include "cluster/job_spec.hpp"
+
+namespace cluster::calls {
+
+struct LocalMounts {
+  std::string project{};
+  std::string directory{};           // The application's. Everything in it is its own.
+  std::vector<std::string> paths{};  // Further absolute paths that its files name as relative ones.
+};
+
+// A local cluster lets the project mount the application's own paths. For another one, the mounts
+// become uploads and volumes. Returns sentences for the user.
+Result<std::vector<std::string>> resolve_local_mounts(const Call&, const std::vector<JobSpec*>&,
+                                                      const LocalMounts&);
+
+void revoke_local_mounts(const Call&, const std::string& project);
+
+}  // namespace cluster::calls

@@ -1,0 +1,156 @@
+"""Mounts and built images of applications on a real cluster, in a network namespace of its own."""
+import json
+import os
+import shutil
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+from harness import ClusterTest, until
+
+DOCKERFILE = """FROM scratch
+COPY root /
+COPY --chown=7:7 seed /app/modules/
+ENV PATH=/bin
+STOPSIGNAL SIGKILL
+CMD ["sleep", "600"]
+"""
+COMMON = 'build: ../image, restart: always, healthcheck: {test: [CMD, sh, -c, ":"], interval: 1s}'
+
+
+@unittest.skipUnless(os.environ.get("CLUSTER_TEST_APART") and all(map(shutil.which, ("buildah", "busybox", "skopeo"))),
+                     "needs root, namespaces, buildah, busybox and skopeo")
+class MountsTest(ClusterTest):
+    up = ("--masters", "1", "--agents", "4")
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.base = base = Path(cls.cluster.base)
+        (base / "storage.conf").write_text(f'[storage]\ndriver = "vfs"\ngraphroot = "{base}/b"\nrunroot = "{base}/r"\n')
+        os.environ["CONTAINERS_STORAGE_CONF"] = str(base / "storage.conf")
+        cls.write("image/Dockerfile", DOCKERFILE)
+        cls.write("image/seed", "seed")
+        (base / "image/root/bin").mkdir(parents=True)
+        shutil.copy(shutil.which("busybox"), base / "image/root/bin")
+        for name in ("sh", "sleep", "cat", "chown", "stat"):
+            (base / "image/root/bin" / name).symlink_to("busybox")
+        for grant in ("local admin", "ann developer --role a", "bob viewer"):
+            cls.cluster("rights", "grant", *grant.split(), check=True)
+
+    @classmethod
+    def write(cls, name, text):
+        (cls.base / name).parent.mkdir(parents=True, exist_ok=True)
+        (cls.base / name).write_text(text)
+
+    def ok(self, *arguments, **options):
+        return self.cluster(*arguments, cwd=self.base, check=True, **options).stdout.strip()
+
+    def deploy(self, project, check=True):
+        done = self.cluster("deploy", f"{project}/compose.yaml", cwd=self.base, check=check)
+        return done.stdout + done.stderr
+
+    def tasks(self, project):
+        return sorted(one["task"] for one in self.cluster.json("instances", "--project", project))
+
+    def inside(self, service, script):
+        task, = (one for one in self.tasks(service.split("~")[0]) if one.startswith(service + "."))
+        return self.ok("exec", task, "--", "sh", "-c", script)
+
+    def holders(self, image):
+        name = image.removeprefix("cluster://").replace("sha256:", "")
+        return {path.parents[2].name for path in Path(self.cluster.directory).glob(f"*/built-images/images/{name}")}
+
+    @unittest.skipIf(os.environ.get("CLUSTER_HAS_ADAPTERS") == "0", "needs the importers")
+    def test_a_local_cluster_mounts_as_docker_does(self):
+        self.write("shop/code/main", "code")
+        self.write("shop/compose.yaml", f"""
+services:
+  db: {{{COMMON}, volumes: [/app/modules, "./code:/app", "./var/data:/data", "common:/common"]}}
+  web: {{{COMMON}, depends_on: [db], volumes: ["common:/app/modules", "./code:/code:ro", "/etc/localtime:/etc/localtime:ro"]}}
+volumes: {{common: }}
+""")
+        self.deploy("shop")
+        self.assertEqual(self.inside("shop~db", "cat /app/main /app/modules/seed /common/seed"), "codeseedseed")
+        self.inside("shop~db", "echo kept > /app/modules/new && echo x > /data/x && chown 999 /data")
+        self.assertEqual([(self.base / "shop/var" / name).stat().st_uid for name in ("data", "data/x")], [999, 0])
+        self.assertEqual(self.inside("shop~web", "(echo > /code/main) || stat -c %u /app/modules/seed"), "7")
+
+        before = self.tasks("shop")
+        self.deploy("shop")
+        self.assertEqual(self.tasks("shop"), before)
+        self.ok("restart", "--wait", "shop~db")
+        self.assertEqual(self.inside("shop~db", "cat /app/modules/new"), "kept")
+
+        # Others get the path only with --host-path, which leaves the tasks running.
+        code = self.base / "shop/code"
+        self.write("blog/compose.yaml", f'services:\n  web: {{{COMMON}, volumes: ["{code}:/code"]}}\n')
+        self.assertIn(f"cluster up --host-path {code}", self.deploy("blog", check=False))
+        read = ("run", "--volume", f"{code}:/code", "--", "cat", "code/main")
+        self.assertIn("does not allow", self.cluster(*read).stderr)
+        before = self.tasks("shop")
+        self.ok("up", "--host-path", str(code))
+        self.assertEqual(self.ok(*read), "code")
+        until(lambda: self.tasks("shop") == before, 20, "the same tasks run")
+        self.ok("projects", "remove", "shop")
+        self.assertEqual(list(Path(self.cluster.directory).glob("*/host-paths/shop")), [])
+
+    @unittest.skipIf(os.environ.get("CLUSTER_HAS_ADAPTERS") == "0", "needs the importers")
+    def test_a_remote_cluster_gets_uploads_and_volumes(self):
+        # Without this file, the client does not recognise the agent as one of its machine.
+        marker = Path(self.cluster.directory, "agent-1/host-paths/_agent")
+        self.addCleanup(marker.write_text, marker.read_text())
+        marker.unlink()
+        self.write("far/app.conf", "one")
+        self.write("far/html/index", "page")
+        self.write("far/compose.yaml", f"""
+services:
+  web: {{{COMMON}, volumes: ["./app.conf:/etc/app.conf:ro", "./html:/html", "./state:/state"]}}
+""")
+        said = self.deploy("far")
+        for text in ("./app.conf is uploaded", "./html is uploaded; each task gets a copy", "./state becomes the volume"):
+            self.assertIn(text, said)
+        self.inside("far~web", "cat /etc/app.conf > /state/x")
+        before = self.tasks("far")
+        self.deploy("far")
+        self.assertEqual(self.tasks("far"), before)
+        self.write("far/app.conf", "two")
+        self.deploy("far")
+        self.assertEqual(self.inside("far~web", "cat /state/x /etc/app.conf /html/index"), "onetwopage")
+        self.assertFalse((self.base / "far/state").exists())
+
+    def test_an_image_reaches_an_agent_that_was_away_after_a_replica_is_lost(self):
+        ann, bob = ({**os.environ, "CLUSTER_TOKEN": self.ok("tokens", "make", name)} for name in ("ann", "bob"))
+        self.write("image/Other", DOCKERFILE + "ARG WORD\nENV WORD=$WORD\n")
+        build = ("build", "tool", str(self.base / "image"), "--file", "Other", "--build-arg", "WORD=hello", "--json")
+        self.assertIn('lacks the right "run"', self.cluster(*build, env=bob).stderr)
+        self.cluster.kill("agent-4")
+        built = json.loads(self.ok(*build, env=ann))
+        self.assertEqual(self.holders(built["image"]), {"agent-1", "agent-2", "agent-3"})
+        (self.base / "image/seed").touch()
+        self.assertEqual(json.loads(self.ok(*build, env=ann)), {**built, "sent_bytes": 0})
+
+        self.cluster.up()
+        self.cluster.kill("agent-1")
+        self.addCleanup(self.cluster.up)
+        late, = {agent["id"] for agent in self.cluster.json("agents")} - set(built["agents"])
+        self.ok("secrets", "set", "word", input="x")
+        self.assertEqual(self.ok("run", "--image", built["image"], "--set", f'placement=["agent is {late}"]',
+                                 "--set", 'secrets=[{"name": "word", "file": "/word", "mode": "0444"}]',
+                                 "--", "sh", "-c", "echo $WORD $(stat -c %a /word)"), "hello 444")
+
+    def test_a_failed_build_says_why(self):
+        self.write("broken/Dockerfile", "FROM scratch\nCOPY absent /\n")
+        for context, text in (("broken", "absent"), ("nowhere", "is no directory")):
+            done = self.cluster("build", "web", context, cwd=self.base)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertRegex(done.stderr, f"(?s)cannot build the image web.*{text}")
+
+
+if __name__ == "__main__":
+    if os.environ.get("CLUSTER_TEST_APART"):
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    elif os.geteuid() == 0 and subprocess.run(["unshare", "--net", "true"], check=False).returncode == 0:
+        os.execvpe("unshare", ["unshare", "--net", sys.executable, *sys.argv], {**os.environ, "CLUSTER_TEST_APART": "1"})
+    unittest.main()
