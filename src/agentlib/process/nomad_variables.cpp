@@ -5,6 +5,7 @@
 
 #include "agentlib/container/plan.hpp"
 #include "base/task/task_ports.hpp"
+#include "model/agent_network.hpp"
 
 namespace cluster::agentlib {
 
@@ -26,18 +27,24 @@ void add_nomad_variables(const TaskSpec& spec, const std::string& hostname, Laun
     std::filesystem::create_directory(order.sandbox + folder, ignored);
   }
   const NetworkSettings& network = spec.settings.network;
-  const bool is_private = network.mode == NetworkMode::bridge || network.mode == NetworkMode::cni;
+  const bool is_private = is_private_network(network.mode);
+  // A task with an address of its own has no open ports on its machine.
+  const auto label = spec.labels.find(task_address_label);
+  const bool has_address = label != spec.labels.end();
+  const std::string host =
+      has_address ? label->second.substr(0, label->second.find('/')) : hostname;
   const auto ports = first_ports(spec.resources, network.ports.size());
   for (std::size_t i = 0; i < ports.size(); ++i) {
     const PortMapping& port = network.ports[i];
     if (port.name.empty()) continue;
-    const std::string outside = std::to_string(ports[i]);
+    std::string outside = std::to_string(ports[i]);
     const std::string inside = is_private && port.port != 0 ? std::to_string(port.port) : outside;
+    if (has_address) outside = inside;
     add("NOMAD_PORT_" + port.name, inside);
     add("NOMAD_HOST_PORT_" + port.name, outside);
     for (const std::string begin : {"NOMAD_", "NOMAD_HOST_"}) {
-      add(begin + "IP_" + port.name, hostname);
-      add(begin + "ADDR_" + port.name, hostname + ":" + outside);
+      add(begin + "IP_" + port.name, host);
+      add(begin + "ADDR_" + port.name, host + ":" + outside);
     }
   }
 }

@@ -58,11 +58,13 @@ TEST_CASE("a Deployment of Kubernetes becomes a service", "[import]") {
   CHECK(stage.instances == 3);
   CHECK(stage.command.argv == Lines{"-g", "blue"});
   CHECK(stage.settings.image_entrypoint);
-  CHECK(stage.command.environment == std::map<std::string, std::string>{{"COLOUR", "blue"}});
+  CHECK(stage.command.environment ==
+        std::map<std::string, std::string>{
+            {"COLOUR", "blue"}, {"WEB_SERVICE_HOST", "web"}, {"WEB_SERVICE_PORT", "80"}});
   CHECK(stage.resources.to_string() == "cpus:0.25;mem:160");
   CHECK(stage.kill_grace == 30s);
   CHECK(stage.settings.stop_delay == 5s);
-  CHECK(stage.settings.network.mode == NetworkMode::bridge);
+  CHECK(stage.settings.network.mode == NetworkMode::cluster);
   CHECK(stage.settings.network.ports ==
         std::vector<PortMapping>{{.name = "http_api", .port = 80}, {.port = 81}});
   CHECK(stage.settings.checks.front().port == 80);
@@ -105,10 +107,10 @@ TEST_CASE("a manifest without resources has no limit of its memory", "[import]")
   CHECK(web.says("without a limit of its memory"));
 }
 
-TEST_CASE("a request of memory is named, because it limits a task", "[import]") {
+TEST_CASE("a request of memory does not become a limit", "[import]") {
   const Converted web = convert(workload("Deployment", "replicas: 1", "volumes: []",
                                          "resources: {requests: {cpu: 100m, memory: 32Mi}}"));
-  CHECK(web.only().resources.to_string() == "cpus:0.1;mem:32");
+  CHECK(web.only().resources.to_string() == "cpus:0.1");
   CHECK(web.says("requests.memory is only a request"));
 }
 
@@ -324,13 +326,14 @@ TEST_CASE("objects find each other across files and lists", "[import]") {
   CHECK(result.file("store").service.scaling.instances_max == 5);
   CHECK(result.file("store").service.scaling.rules.front().target == 0.8);
   CHECK(result.stage("web").settings.secrets ==
-        std::vector<SecretUse>{{.name = "c/a", .file = "/c/a"}, {.name = "c/b", .file = "/c/b"}});
-  CHECK(result.says("c/a, c/b"));
+        std::vector<SecretUse>{{.name = "c/a", .file = "/c/a", .mode = "0644"},
+                               {.name = "c/b", .file = "/c/b", .mode = "0644"}});
   const auto with_values = std::ranges::find_if(
       result.imported.jobs, [](const ImportedJob& one) { return !one.values.empty(); });
   REQUIRE(with_values != result.imported.jobs.end());
   CHECK(with_values->values == std::map<std::string, std::string>{{"c/a", "1"}, {"c/b", "2"}});
-  CHECK(result.says("names the host db; write store"));
+  CHECK(result.stage("store").settings.network.aliases.at(0).name == "db");
+  CHECK(result.losses().empty());
 }
 
 TEST_CASE("names of services in other files are reported", "[import]") {
@@ -369,6 +372,64 @@ TEST_CASE("images that another program was meant to name are reported", "[import
   const Lines losses = result.losses();
   CHECK(std::ranges::count(losses, "6: spec.containers[0].image") == 1);
   CHECK(std::ranges::count(losses, "8: spec.containers[1].image") == 1);
+}
+
+TEST_CASE("a Service gives its workload names, variables and published ports", "[import]") {
+  const auto with_service = [](const std::string& spec) {
+    return convert(
+        workload(
+            "Deployment", "replicas: 3", "volumes: []",
+            "args: [\"$(MY_API_SERVICE_HOST):$(MY_API_SERVICE_PORT_HTTP)\", my-api.default.svc]\n"
+            "        ports: [{name: own, containerPort: 8080}]") +
+        "---\nkind: Service\nmetadata: {name: my-api}\nspec: {selector: {app: web}, " + spec +
+        "}\n");
+  };
+  using Published = std::vector<PublishedPort>;
+  const Converted inner = with_service("ports: [{name: http, port: 80, targetPort: own}]");
+  const std::vector<ServiceAliasPort> ports{{.port = 80, .target = 8080, .name = "http"}};
+  CHECK(inner.only().settings.network.aliases ==
+        std::vector<ServiceAlias>{{.name = "my-api", .ports = ports},
+                                  {.name = "my-api.default", .ports = ports}});
+  CHECK(inner.only().settings.network.publish.empty());
+  CHECK(inner.only().command.argv.front() == "my-api:80");
+  CHECK(inner.losses().empty());
+
+  CHECK(with_service("type: NodePort, ports: [{port: 80, nodePort: 30080}, {port: 81}]")
+            .only()
+            .settings.network.publish == Published{{.port = 30080, .target = 80}, {.target = 81}});
+  CHECK(with_service("type: LoadBalancer, ports: [{port: 80, targetPort: 8080}]")
+            .only()
+            .settings.network.publish == Published{{.port = 80, .target = 8080}});
+  CHECK(with_service("clusterIP: None").only().settings.network.aliases.at(0).headless);
+  CHECK(with_service("loadBalancerSourceRanges: [10.0.0.0/8]").imported.remarks.back().is_fatal);
+}
+
+TEST_CASE("the values of Secrets are kept apart from the job file", "[import]") {
+  const std::string secret =
+      GENERATE("kind: Secret\nmetadata: {name: db}\ndata: {pw: aHVudGVyMg==}",
+               "kind: Secret\nmetadata: {name: db}\nstringData: {pw: hunter2}",
+               "secretGenerator: [{name: db, literals: [pw=hunter2]}]");
+  const Converted web = convert(
+      secret + "\n---\n" +
+      workload(
+          "Deployment", "replicas: 1",
+          "volumes: [{name: s, secret: {secretName: db, defaultMode: 0440}}]",
+          "envFrom: [{secretRef: {name: db}}]\n        volumeMounts: [{name: s, mountPath: /s}]"));
+  CHECK(web.only().settings.secrets ==
+        std::vector<SecretUse>{{.name = "db/pw", .variable = "pw"},
+                               {.name = "db/pw", .file = "/s/pw", .mode = "0440"}});
+  CHECK(web.imported.jobs.front().private_values.at("db/pw") == "hunter2");
+  CHECK(web.imported.jobs.front().values.empty());
+  CHECK(web.losses().empty());
+}
+
+TEST_CASE("the pods of a StatefulSet have names of their own", "[import]") {
+  const Converted web =
+      convert(workload("StatefulSet", "serviceName: peers", "volumes: []",
+                       "env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]"));
+  CHECK(web.only().settings.ordered);
+  CHECK(web.only().command.environment.at("POD") == "web-$(CLUSTER_INDEX)");
+  CHECK(web.losses().empty());
 }
 
 }  // namespace cluster::importing

@@ -60,7 +60,8 @@ TEST_CASE("a job of Nomad is the same in its file and in its API", "[import]") {
   CHECK(stage.command.environment.at("MyName") == "a");
   CHECK(stage.kill_grace == 90s);
   CHECK(stage.resources.to_string() == "cpus:0.5;mem:256");
-  CHECK(stage.settings.network.mode == NetworkMode::bridge);
+  CHECK(stage.settings.network.mode == NetworkMode::cluster);
+  CHECK(stage.settings.network.publish == std::vector<PublishedPort>{{.target = 5678}});
   CHECK(stage.settings.network.ports == std::vector<PortMapping>{{.name = "http", .port = 5678}});
   of_file.command.environment = stage.command.environment;
   CHECK(of_file == stage);
@@ -250,7 +251,6 @@ TEST_CASE("no field of Nomad is dropped silently", "[import]") {
   CHECK(stage.settings.secrets.front().name == "web/t/1");
   CHECK(stage.command.environment.at("A") == "t");
   CHECK(web.says("ephemeral_disk[0].sticky is not supported"));
-  CHECK(web.says("template[0].data is the file local/1"));
   // Each remark has the line of its field.
   const Lines losses = web.losses();
   CHECK(std::ranges::count(losses, "23: job[0].group[0].task[1].template[1].data") == 1);
@@ -272,6 +272,54 @@ TEST_CASE("programs of Nomad's drivers are found", "[import]") {
   CHECK(off.only().settings.placement.front().attribute == "suspended");
   CHECK_FALSE(off.only().settings.image_entrypoint);
   CHECK(off.says("group[0].count"));
+}
+
+TEST_CASE("all paths below /local move into the sandbox, and those of the machine are named",
+          "[import]") {
+  const Converted java =
+      convert(job("", "env { A = \"/local\", B = \"/usr/local/b:/localhost\" }",
+                  "class_path = \"/local/a.jar:/local/b.jar\"\n class = \"Main\"", "java"));
+  CHECK(java.only().command.argv.at(2) ==
+        "$(CLUSTER_SANDBOX)/local/a.jar:$(CLUSTER_SANDBOX)/local/b.jar");
+  CHECK(java.only().command.environment.at("A") == "$(CLUSTER_SANDBOX)/local");
+  CHECK(java.only().command.environment.at("B") == "/usr/local/b:/localhost");
+  CHECK(java.imported.jobs.front().job.host_network_stages == Lines{"main"});
+
+  const Converted docker = convert(job("", "", "image = \"a\"\n volumes = [\"/srv/a:/data\"]"));
+  CHECK(docker.says("--host-path /srv/a"));
+  CHECK(docker.only().settings.volumes.front().map_ids);
+  CHECK(docker.only().settings.network.mode == NetworkMode::cluster);
+}
+
+TEST_CASE("a template of Nomad that lists instances becomes a template", "[import]") {
+  const std::string api = R"hcl(job "backend" {
+  group "g" {
+    network { port "http" { static = 8080 } }
+    service { name = "api", port = "http" }
+    task "t" { driver = "docker", config { image = "api" } }
+  }
+})hcl";
+  const auto with_template = [&](const std::string& text) {
+    const std::string web = job(
+        "",
+        "template {\n destination = \"local/lb.conf\"\n change_mode = \"signal\"\n data = <<EOF\n" +
+            text + "\nEOF\n }",
+        "image = \"a\"\n volumes = [\"local:/etc/lb\"]");
+    return convert(
+        ImportRequest{.files = {{.name = "a", .bytes = web}, {.name = "b", .bytes = api}}});
+  };
+  const Converted both = with_template(
+      "{{ range nomadService \"api\" -}}\n {{ .Address }}:{{ .Port }};{{ else }}none{{ end }}");
+  CHECK(both.stage("web").settings.templates ==
+        std::vector<ConfigTemplate>{
+            {.path = "/etc/lb/lb.conf",
+             .text = "{{#services.backend}}{{address}}:{{ports.http}};{{/services.backend}}"
+                     "{{^services.backend}}none{{/services.backend}}\n",
+             .on_change = "signal HUP"}});
+  CHECK(both.stage("backend").settings.network.aliases.at(1).name == "api.service.consul");
+  CHECK(both.stage("backend").settings.network.publish.at(0).port == 8080);
+  CHECK(both.losses().empty());
+  CHECK(with_template("{{ key \"x\" }}").imported.remarks.front().is_fatal);
 }
 
 }  // namespace cluster::importing

@@ -33,6 +33,21 @@ inline constexpr FieldTable secret_fields{
     "Secret",
     {{{converted, "apiVersion kind metadata data stringData"},
       {without_effect, "type immutable", "the cluster stores any value"}}}};
+inline constexpr std::string_view by_kustomize = "deploy the output of `kubectl kustomize`";
+inline constexpr FieldTable kustomization_fields{
+    "Kustomization",
+    {{{converted, "apiVersion kind metadata namespace secretGenerator configMapGenerator"},
+      {without_effect, "resources generatorOptions labels commonLabels commonAnnotations",
+       "all given files are converted as they are"},
+      {unsupported,
+       "bases components patches patchesStrategicMerge patchesJson6902 images replicas "
+       "replacements vars namePrefix nameSuffix helmCharts",
+       by_kustomize, true}}}};
+inline constexpr FieldTable generator_fields{
+    "secretGenerator, configMapGenerator",
+    {{{converted, "name namespace literals"},
+      {without_effect, "type options", "the cluster stores any value"},
+      {unsupported, "files envs env behavior", by_kustomize, true}}}};
 
 inline constexpr FieldTable deployment_fields{
     "Deployment, ReplicaSet, ReplicationController",
@@ -43,11 +58,10 @@ inline constexpr FieldTable stateful_set_fields{
     "StatefulSet",
     {{{converted,
        "replicas template updateStrategy minReadySeconds volumeClaimTemplates selector "
-       "podManagementPolicy"},
+       "podManagementPolicy serviceName"},
       {without_effect, "revisionHistoryLimit", no_history},
       {without_effect, "persistentVolumeClaimRetentionPolicy",
        "volumes stay until `cluster volumes --remove`"},
-      {unsupported, "serviceName", "an instance has no name of its own"},
       {unsupported, "ordinals"}}}};
 inline constexpr FieldTable daemon_set_fields{
     "DaemonSet",
@@ -120,19 +134,20 @@ inline constexpr FieldTable storage_class_fields{
 
 inline constexpr FieldTable service_fields{
     "Service",
-    {{{converted, "selector ports type clusterIP externalName"},
-      {without_effect, "clusterIPs ipFamilies ipFamilyPolicy publishNotReadyAddresses",
-       "clients find the addresses of the instances (docs/discovery.md)"},
-      {unsupported,
-       "sessionAffinity sessionAffinityConfig externalIPs loadBalancerIP loadBalancerClass "
-       "loadBalancerSourceRanges externalTrafficPolicy internalTrafficPolicy trafficDistribution "
-       "healthCheckNodePort allocateLoadBalancerNodePorts",
-       "the cluster has no load balancer; see docs/discovery.md for HAProxy"}}}};
+    {{{converted, "selector ports type clusterIP externalName publishNotReadyAddresses"},
+      {without_effect, "clusterIPs ipFamilies ipFamilyPolicy", "services have IPv4 addresses"},
+      {without_effect, "externalTrafficPolicy healthCheckNodePort allocateLoadBalancerNodePorts",
+       "every machine routes a published port to all instances"},
+      {unsupported, "externalIPs loadBalancerIP loadBalancerClass",
+       "ports are published at the machines' addresses"},
+      {unsupported, "sessionAffinity sessionAffinityConfig", "write expose.sticky"},
+      {unsupported, "internalTrafficPolicy trafficDistribution", "write network.near"},
+      {unsupported, "loadBalancerSourceRanges",
+       "everybody could connect; write expose.allow_addresses", true}}}};
 inline constexpr FieldTable service_port_fields{
     "ports of a Service",
-    {{{converted, "name port targetPort protocol"},
-      {without_effect, "appProtocol", "clients know it"},
-      {unsupported, "nodePort", "`cluster instances` shows the ports of the machines"}}}};
+    {{{converted, "name port targetPort protocol nodePort"},
+      {without_effect, "appProtocol", "clients know it"}}}};
 
 inline constexpr FieldTable ingress_fields{
     "Ingress",
@@ -158,15 +173,14 @@ inline constexpr FieldTable pod_fields{
     {{{converted,
        "containers initContainers volumes restartPolicy terminationGracePeriodSeconds hostNetwork "
        "nodeSelector affinity topologySpreadConstraints nodeName hostAliases dnsConfig "
-       "securityContext hostname activeDeadlineSeconds"},
+       "securityContext hostname activeDeadlineSeconds enableServiceLinks"},
       {without_effect, "tolerations", "agents have no taints"},
       {without_effect, "priority priorityClassName preemptionPolicy",
        "services have no priorities"},
       {without_effect, "imagePullSecrets", "agents have the credentials of registries"},
       {without_effect, "serviceAccount serviceAccountName automountServiceAccountToken",
        "there is no API of Kubernetes"},
-      {without_effect, "schedulerName dnsPolicy enableServiceLinks os readinessGates",
-       "the cluster has only one way"},
+      {without_effect, "schedulerName dnsPolicy os readinessGates", "the cluster has only one way"},
       {unsupported,
        "hostPID hostIPC hostUsers shareProcessNamespace runtimeClassName subdomain "
        "setHostnameAsFQDN "
@@ -181,7 +195,7 @@ inline constexpr FieldTable pod_security_fields{
        "appArmorProfile windowsOptions"}}}};
 inline constexpr FieldTable host_alias_fields{"hostAliases", {{{converted, "ip hostnames"}}}};
 inline constexpr FieldTable dns_config_fields{
-    "dnsConfig", {{{converted, "nameservers"}, {unsupported, "searches options"}}}};
+    "dnsConfig", {{{converted, "nameservers searches"}, {unsupported, "options"}}}};
 inline constexpr FieldTable spread_fields{
     "topologySpreadConstraints",
     {{{converted, "topologyKey whenUnsatisfiable"},
@@ -220,9 +234,7 @@ inline constexpr FieldTable container_fields{
       {unsupported, "tty stdin stdinOnce", "tasks have no terminal"},
       {unsupported, "volumeDevices resizePolicy restartPolicyRules"}}}};
 inline constexpr FieldTable container_port_fields{
-    "ports of a container",
-    {{{converted, "name containerPort protocol hostPort"},
-      {unsupported, "hostIP", "ports are reachable at all addresses"}}}};
+    "ports of a container", {{{converted, "name containerPort protocol hostPort hostIP"}}}};
 inline constexpr FieldTable variable_fields{"env", {{{converted, "name value valueFrom"}}}};
 inline constexpr FieldTable variable_source_fields{
     "valueFrom",
@@ -287,21 +299,12 @@ inline constexpr FieldTable volume_fields{
        "photonPersistentDisk "
        "portworxVolume quobyte scaleIO storageos",
        own_volumes}}}};
-inline constexpr FieldTable host_path_fields{
-    "hostPath", {{{converted, "path"}, {without_effect, "type", "the path must exist"}}}};
+inline constexpr FieldTable host_path_fields{"hostPath", {{{converted, "path type"}}}};
 inline constexpr FieldTable empty_dir_fields{"emptyDir", {{{converted, "medium sizeLimit"}}}};
 inline constexpr FieldTable value_files_fields{
-    "configMap and secret volumes",
-    {{{converted, "name secretName items optional"},
-      {without_effect, "defaultMode", "only the task's user can read the files"}}}};
-inline constexpr FieldTable value_file_fields{
-    "items",
-    {{{converted, "key path"},
-      {without_effect, "mode", "only the task's user can read the files"}}}};
-inline constexpr FieldTable projected_fields{
-    "projected",
-    {{{converted, "sources"},
-      {without_effect, "defaultMode", "only the task's user can read the files"}}}};
+    "configMap and secret volumes", {{{converted, "name secretName items optional defaultMode"}}}};
+inline constexpr FieldTable value_file_fields{"items", {{{converted, "key path mode"}}}};
+inline constexpr FieldTable projected_fields{"projected", {{{converted, "sources defaultMode"}}}};
 inline constexpr FieldTable projection_fields{
     "sources of projected",
     {{{converted, "configMap secret"},
@@ -315,6 +318,8 @@ inline constexpr const FieldTable* all[] = {&list_fields,
                                             &metadata_fields,
                                             &config_map_fields,
                                             &secret_fields,
+                                            &kustomization_fields,
+                                            &generator_fields,
                                             &deployment_fields,
                                             &stateful_set_fields,
                                             &daemon_set_fields,

@@ -6,11 +6,13 @@
 #include <unordered_map>
 #include <utility>
 
+#include "adapters/import/application_volumes.hpp"
 #include "adapters/import/formats.hpp"
 #include "adapters/import/kubernetes/kubernetes_cron.hpp"
 #include "adapters/import/kubernetes/kubernetes_failures.hpp"
 #include "adapters/import/kubernetes/kubernetes_ingress.hpp"
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
+#include "adapters/import/kubernetes/kubernetes_services.hpp"
 #include "adapters/import/kubernetes/kubernetes_storage.hpp"
 #include "base/task/spec_rules.hpp"
 
@@ -159,7 +161,9 @@ class WorkloadReader {
       pod_.volumes[name.get<std::string>()].mount = std::move(volume);
       stage_.settings.ordered = true;
     });
-    // Instances without volumes of their own start together in any case.
+    // Only the instances of an ordered service have DNS names of their own.
+    if (!in.text("serviceName").empty()) stage_.settings.ordered = true;
+    // Instances that are not ordered start together in any case.
     const bool is_parallel = in.text("podManagementPolicy") == "Parallel";
     workload_.job.settings.parallel_start = is_parallel && stage_.settings.ordered;
     if (!stage_.settings.ordered) {
@@ -253,20 +257,23 @@ class HelperReader {
   }
 
   void read(const Object& object) {
-    static const std::set<std::string, std::less<>> read_elsewhere = {"ConfigMap", "Secret",
-                                                                      "Ingress", "StorageClass"};
+    static const std::set<std::string, std::less<>> read_elsewhere = {
+        "ConfigMap", "Secret", "Ingress", "StorageClass", "Namespace", "Kustomization"};
     if (read_elsewhere.contains(object.kind)) return;
     const std::string place = pointer(object.place, "kind");
     if (object.kind == "Service") {
-      read_service(object);
+      services_.read(object);
     } else if (object.kind == "HorizontalPodAutoscaler") {
       read_autoscaler(object);
     } else if (object.kind == "PersistentVolumeClaim") {
       FieldReader<object_fields> in(*object.value, object.place, *object.findings);
       WorkloadReader::skip_head(in);
       FieldReader<claim_fields>(in, "spec").take("accessModes");
-    } else if (object.kind == "Namespace") {
-      object.findings->push_back({place, "is Namespace, which the cluster does not have", false});
+    } else if (object.kind == "NetworkPolicy") {
+      object.findings->push_back(
+          fatal_finding(place,
+                        "is NetworkPolicy, which was not converted: all tasks of the project could "
+                        "connect; write allow_from"));
     } else if (object.kind.empty()) {
       object.findings->push_back({object.place, "has no kind, and was left out"});
     } else {
@@ -277,113 +284,11 @@ class HelperReader {
   // Call it when all Services are known.
   void read_ingresses() {
     for (const Object& object : objects_.all()) {
-      if (object.kind == "Ingress") read_ingress(object, services_, objects_);
-    }
-  }
-
-  // Applications find each other differently here.
-  void tell_hosts() {
-    for (const Object& object : objects_.all()) {
-      hosts_.begin_next();
-      if (object.kind == "ConfigMap" && object.value->contains("data")) {
-        tell((*object.value)["data"], pointer(object.place, "data"), object);
-      } else if (object.kind != "Service" && object.kind != "Secret") {
-        tell_hosts_of(*object.value, object.place, object);
-      }
+      if (object.kind == "Ingress") read_ingress(object, services_.known(), objects_);
     }
   }
 
  private:
-  void tell(const Json& value, const std::string& place, const Object& object) {
-    hosts_.tell(value, place, "", {}, *object.findings);
-  }
-
-  // Looks for containers, and there into what the programs get.
-  void tell_hosts_of(const Json& value, const std::string& place, const Object& object) {
-    if (!value.is_structured()) return;
-    std::size_t index = 0;
-    for (auto item = value.begin(); item != value.end(); ++item, ++index) {
-      if (!item->is_structured()) continue;
-      const bool is_list = value.is_array();
-      const std::string key = is_list ? "" : item.key();
-      const std::string at = is_list ? pointer(place, index) : pointer(place, key);
-      if (key == "env" || key == "args" || key == "command") {
-        tell(*item, at, object);
-      } else if (key != "metadata" && key != "status") {
-        tell_hosts_of(*item, at, object);
-      }
-    }
-  }
-
-  void read_service(const Object& object) {
-    FieldReader<object_fields> in(*object.value, object.place, *object.findings);
-    WorkloadReader::skip_head(in);
-    FieldReader<service_fields> spec(in, "spec");
-    const Texts selector = spec.map("selector");
-    std::vector<std::size_t> selected = objects_.select(object.space, selector);
-    std::erase_if(selected, [&](std::size_t i) { return !objects_.workloads()[i].is_converted; });
-    const std::string job = selected.empty() ? "" : objects_.name_of(selected.front());
-    hosts_.add(object.name, job);
-    if (const std::string name = spec.text("externalName"); !name.empty()) {
-      return spec.refuse("externalName", "is " + name + "; give its clients this name");
-    }
-    const std::string type = spec.text("type", "ClusterIP");
-    if (type != "ClusterIP") {
-      spec.refuse(
-          "type",
-          "is " + type + ", but the cluster has no load balancer; docs/discovery.md shows one");
-    }
-    spec.take("clusterIP");
-    if (selected.empty()) {
-      spec.take("ports");
-      return object.findings->push_back(
-          {selector.empty() ? spec.place() : spec.place_of("selector"),
-           "selects nothing that was converted"});
-    }
-    if (job != object.name) {
-      object.findings->push_back(
-          {object.place + "/metadata/name",
-           "is " + object.name + ", but clients find the service as " + job});
-    }
-    KnownService& known = services_[object.space + "/" + object.name];
-    known.workloads = selected;
-    spec.each("ports", [&](const Json& item, const std::string& at) {
-      FieldReader<service_port_fields> port(item, at, *object.findings);
-      read_port(port, known);
-    });
-  }
-
-  void read_port(FieldReader<service_port_fields>& port, KnownService& service) {
-    constexpr std::uint32_t most = 65535;
-    const std::string name = port.text("name");
-    const std::string protocol = port.text("protocol", "TCP");
-    const std::uint32_t offered = port.whole("port", 0, most);
-    const Json* target = port.take("targetPort");
-    const bool is_name =
-        target != nullptr && target->is_string() &&
-        target->get_ref<const std::string&>().find_first_not_of("0123456789") != std::string::npos;
-    const std::uint32_t inside =
-        target == nullptr || is_name ? offered : port.whole("targetPort", offered, most);
-    for (const std::size_t index : service.workloads) {
-      std::vector<PodPort>& ports = objects_.workloads()[index].ports;
-      auto known = std::ranges::find_if(ports, [&](const PodPort& one) {
-        return is_name ? one.name == target->get_ref<const std::string&>() : one.port == inside;
-      });
-      if (is_name && known == ports.end()) port.refuse("targetPort", "names no port of the pods");
-      if (known == ports.end() && (is_name || inside == 0)) continue;
-      if (known == ports.end()) {
-        ports.push_back({.name = name,
-                         .port = static_cast<std::uint16_t>(inside),
-                         .protocol = protocol == "UDP" ? "udp" : "tcp"});
-        known = std::prev(ports.end());
-      }
-      if (offered != 0 && offered != known->port)
-        known->service_port = static_cast<std::uint16_t>(offered);
-      service.ports[std::to_string(offered)] = known->port;
-      if (!name.empty()) service.ports[name] = known->port;
-    }
-  }
-
   void read_autoscaler(const Object& object) {
     FieldReader<object_fields> in(*object.value, object.place, *object.findings);
     WorkloadReader::skip_head(in);
@@ -419,7 +324,7 @@ class HelperReader {
     }
     if (objects_.workloads()[found->second].job.job.stages.front().settings.ordered) {
       return spec.refuse("scaleTargetRef",
-                         "names a StatefulSet with volumes, whose size only people change here");
+                         "names a StatefulSet, whose size only people change here");
     }
     scaling.instances_min =
         std::clamp(scaling.instances_min, 1u, std::max(scaling.instances_max, 1u));
@@ -428,14 +333,14 @@ class HelperReader {
 
   Objects& objects_;
   std::unordered_map<std::string, std::size_t> by_name_;
-  KnownServices services_;
-  KnownHosts hosts_;
+  ServiceConverter services_{objects_};
 };
 
 void set_ports(Workload& workload) {
   StageSpec& stage = workload.job.job.stages.front();
   NetworkSettings& network = stage.settings.network;
   if (workload.is_on_host) {
+    workload.job.job.host_network_stages = {stage.name};
     std::vector<HostPort> ports;
     for (const PodPort& port : workload.ports) {
       ports.push_back({.name = port.name, .port = port.port, .protocol = port.protocol});
@@ -446,13 +351,10 @@ void set_ports(Workload& workload) {
   for (const PodPort& port : workload.ports) {
     std::string name = variable_name(port.name);
     if (!names.insert(name).second) name.clear();
-    network.ports.push_back({.name = std::move(name),
-                             .port = port.port,
-                             .protocol = port.protocol,
-                             .service_port = port.service_port});
+    network.ports.push_back(
+        {.name = std::move(name), .port = port.port, .protocol = port.protocol});
   }
-  // A bridge is only needed for ports of its own.
-  if (!network.ports.empty()) network.mode = NetworkMode::bridge;
+  network.mode = NetworkMode::cluster;
 }
 
 }  // namespace
@@ -467,7 +369,10 @@ void import_kubernetes(std::vector<Source*>& sources, std::vector<ImportedJob>& 
     if (!Objects::runs_pods(object.kind)) helpers.read(object);
   }
   helpers.read_ingresses();
-  helpers.tell_hosts();
+  report_foreign_services(objects);
+  std::vector<JobSpec*> all;
+  for (Workload& workload : objects.workloads()) all.push_back(&workload.job.job);
+  colocate_volume_users(all);
   for (Workload& workload : objects.workloads()) {
     if (!workload.is_converted) continue;
     set_ports(workload);
@@ -475,6 +380,7 @@ void import_kubernetes(std::vector<Source*>& sources, std::vector<ImportedJob>& 
     const std::string problem = problem_of_exposed_port(settings, workload.job.job.stages.front());
     if (!problem.empty()) {
       settings.expose.reset();
+      settings.more_routes.clear();
       workload.object->findings->push_back(
           {workload.object->place, "is not published: " + problem});
     }

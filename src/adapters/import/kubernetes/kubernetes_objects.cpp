@@ -7,6 +7,7 @@
 #include "adapters/import/formats.hpp"
 #include "adapters/import/kubernetes/kubernetes_storage.hpp"
 #include "base/text/base64.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {
@@ -67,6 +68,8 @@ void Objects::add(const Json& value, const std::string& place, Source& source) {
   }
   Object object{
       .value = &value, .place = place, .source = &source, .findings = &findings, .kind = name};
+  if (name.empty() && (value.contains("secretGenerator") || value.contains("configMapGenerator")))
+    object.kind = "Kustomization";
   if (value.contains("metadata")) {
     FieldReader<metadata_fields> in(value["metadata"], pointer(place, "metadata"), findings);
     object.name = in.text("name", in.text("generateName"));
@@ -91,10 +94,19 @@ void Objects::add_values(const Object& object) {
   } else if (object.kind == "Secret") {
     FieldReader<secret_fields> in(*object.value, object.place, *object.findings);
     for (const char* field : {"apiVersion", "kind", "metadata"}) in.ObjectReader::take(field);
-    Texts& keys = secrets_[name];
-    for (const char* field : {"data", "stringData"}) {
-      for (const auto& value : in.ObjectReader::map(field)) keys[value.first];
+    Texts& values = secrets_[name];
+    for (auto& [key, text] : in.map("data")) {
+      std::erase_if(text, [](char c) { return c == '\n' || c == '\r'; });
+      const auto value = from_base64(text);
+      if (!value)
+        in.fatal("data", "has " + key + ", which is not in base64; write it under stringData");
+      values[key] = value.value_or("");
     }
+    for (const auto& [key, value] : in.map("stringData")) values[key] = value;
+  } else if (object.kind == "Kustomization") {
+    add_generated_values(object);
+  } else if (object.kind == "Service") {
+    add_service(object);
   } else if (object.kind == "StorageClass") {
     storage_classes_[object.name] = read_storage_class(object);
   } else if (object.kind == "PersistentVolumeClaim") {
@@ -102,6 +114,63 @@ void Objects::add_values(const Object& object) {
     shared_claims_[name] = modes != nullptr && modes->is_array() &&
                            std::ranges::find(*modes, "ReadWriteMany") != modes->end();
   }
+}
+
+void Objects::add_generated_values(const Object& object) {
+  FieldReader<kustomization_fields> in(*object.value, object.place, *object.findings);
+  for (const char* field : {"apiVersion", "kind", "metadata"}) in.ObjectReader::take(field);
+  object.source->project = in.text("namespace");
+  const auto into = [&](std::map<std::string, Texts>& all) {
+    return [&](const Json& item, const std::string& at) {
+      FieldReader<generator_fields> one(item, at, *object.findings);
+      Texts& values = all[one.text("namespace", object.space) + "/" + one.text("name")];
+      for (const std::string& literal : one.texts("literals")) {
+        const std::size_t equals = literal.find('=');
+        if (equals == std::string::npos)
+          return one.fatal("literals", "has an entry that is not NAME=VALUE");
+        const std::string value = literal.substr(equals + 1);
+        const bool is_quoted = value.size() > 1 && value.front() == value.back() &&
+                               (value.front() == '"' || value.front() == '\'');
+        values[literal.substr(0, equals)] = is_quoted ? value.substr(1, value.size() - 2) : value;
+      }
+    };
+  };
+  in.each("secretGenerator", into(secrets_));
+  in.each("configMapGenerator", into(configs_));
+}
+
+void Objects::add_service(const Object& object) {
+  constexpr std::size_t links_max = 500;  // Each pod gets all of them.
+  service_spaces_[object.name].insert(object.space);
+  const Json* spec = value_at(*object.value, "spec");
+  if (spec == nullptr || !spec->is_object() || object.name.empty()) return;
+  Findings reported_later;
+  ObjectReader in(*spec, "", reported_later);
+  if (in.text("clusterIP") == "None") return;
+  Texts& links = links_[object.space];
+  const std::string prefix = upper_case(variable_name(object.name)) + "_SERVICE_";
+  if (links.size() >= links_max) {
+    return object.findings->push_back(
+        {object.place, "has no " + prefix + "HOST, because the namespace has too many Services",
+         false});
+  }
+  in.each("ports", [&](const Json& item, const std::string& at) {
+    ObjectReader port(item, at, reported_later);
+    links.emplace(prefix + "HOST", object.name);
+    links.emplace(prefix + "PORT", port.text("port"));
+    const std::string name = upper_case(variable_name(port.text("name")));
+    if (!name.empty()) links.emplace(prefix + "PORT_" + name, port.text("port"));
+  });
+}
+
+std::size_t Objects::namespaces_with_service(const std::string& name) const {
+  const auto found = service_spaces_.find(name);
+  return found == service_spaces_.end() ? 0 : found->second.size();
+}
+
+Texts Objects::service_links(const std::string& space) const {
+  const auto found = links_.find(space);
+  return found == links_.end() ? Texts() : found->second;
 }
 
 void Objects::add_workload(const Object& object) {
@@ -131,6 +200,7 @@ void Objects::name_jobs() {
   has_namespaces_ = spaces.size() > 1;
   for (Workload& one : workloads_) {
     const Object& object = *one.object;
+    if (!has_namespaces_ && object.space != "default") object.source->project = object.space;
     one.job_name = named_job(
         has_namespaces_ && !object.name.empty() ? object.space + "-" + object.name : object.name,
         object.place + "/metadata/name", *object.findings);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -29,7 +30,6 @@ struct PodPort {
   std::string name{};
   std::uint16_t port = 0;  // That the container listens on.
   std::string protocol = "tcp";
-  std::uint16_t service_port = 0;  // That clients of its Service use; 0: the same.
 };
 
 // An object that runs pods, and what becomes of it.
@@ -52,7 +52,7 @@ class Objects {
   const std::vector<Object>& all() const { return all_; }
   std::vector<Workload>& workloads() { return workloads_; }
 
-  // The values of a ConfigMap, or the keys of a Secret with empty values. Null: it is in no file.
+  // The values of a ConfigMap or a Secret. Null: it is in no file.
   const Texts* config(const std::string& space, const std::string& name) const;
   const Texts* secret(const std::string& space, const std::string& name) const;
   // The name under which the cluster stores a value: "db/password".
@@ -63,6 +63,11 @@ class Objects {
   // Null: it is in no file. One without a driver has no CSI plug-in.
   const ExternalVolume* storage_class(const std::string& name) const;
 
+  bool has_namespaces() const { return has_namespaces_; }
+  std::size_t namespaces_with_service(const std::string& name) const;
+  // Returns the variables by which pods find the Services of a namespace: DB_SERVICE_HOST.
+  Texts service_links(const std::string& space) const;
+
   // Returns the workloads whose pods have all these labels.
   std::vector<std::size_t> select(const std::string& space, const Texts& selector) const;
   const std::string& name_of(std::size_t workload) const { return workloads_[workload].job_name; }
@@ -70,6 +75,8 @@ class Objects {
  private:
   void add(const Json&, const std::string& place, Source&);
   void add_values(const Object&);
+  void add_generated_values(const Object&);
+  void add_service(const Object&);
   void add_workload(const Object&);
   void name_jobs();
 
@@ -77,6 +84,8 @@ class Objects {
   std::vector<Workload> workloads_;
   std::map<std::string, Texts> configs_;  // By "NAMESPACE/NAME".
   std::map<std::string, Texts> secrets_;
+  std::map<std::string, Texts> links_;                           // By namespace.
+  std::map<std::string, std::set<std::string>> service_spaces_;  // By the Service's name.
   std::map<std::string, bool> shared_claims_;
   std::map<std::string, ExternalVolume> storage_classes_;  // They have no namespace.
   std::unordered_map<std::string, std::vector<std::size_t>> by_label_;

@@ -79,7 +79,14 @@ class PodReader {
         settings_.network.hosts[name] = address;
       }
     });
-    settings_.network.dns = FieldReader<dns_config_fields>(in, "dnsConfig").texts("nameservers");
+    if (in.truth("enableServiceLinks", true)) pod_.links = pod_.objects.service_links(pod_.space());
+    FieldReader<dns_config_fields> dns(in, "dnsConfig");
+    settings_.network.dns = dns.texts("nameservers");
+    if (pod_.workload.is_on_host) return;
+    std::vector<std::string>& search = settings_.network.search;
+    search = dns.texts("searches");
+    if (pod_.objects.has_namespaces())
+      search.insert(search.begin(), pod_.space() + ".svc.cluster.local");
   }
 
   template <const FieldTable& table>
@@ -134,13 +141,17 @@ class PodReader {
     };
     const double cpu = amount_of(amounts.requests, "cpu");
     cpus_ += cpu > 0 ? cpu : amount_of(amounts.limits, "cpu");
+    if (amount_of(amounts.limits, "cpu") <= 0) settings_.cpu_burst = true;
     const double limit = amount_of(amounts.limits, "memory");
     const double request = amount_of(amounts.requests, "memory");
-    memory_ += (limit > 0 ? limit : request) / mebibyte;
+    memory_ += limit / mebibyte;
     if (limit == 0 && request > 0) {
-      pod_.findings.push_back({place + "/resources/requests/memory",
-                               "is only a request, but the task is killed if it uses more; raise "
-                               "mem, or write mem = 0 for no limit"});
+      // A task's `mem` is also its limit, and programs often use more than they request.
+      is_memory_unlimited_ = true;
+      pod_.findings.push_back(
+          {place + "/resources/requests/memory",
+           "is only a request, so mem is 0: nothing is reserved or limited; set limits.memory",
+           false});
     }
     if (limit == 0 && request == 0) lacks_memory_ = true;
     disk_ += std::max(amount_of(amounts.limits, "ephemeral-storage"),
@@ -160,18 +171,20 @@ class PodReader {
       stage_.resources.set(name, amount);
     };
     set("cpus", cpus_);
-    const bool has_limit = memory_ > 0;
+    const bool has_limit = memory_ > 0 && !is_memory_unlimited_;
     if (has_limit) set("mem", memory_ + (lacks_memory_ ? usual.mem().to_double() : 0));
     set("disk", disk_);
     set("gpus", gpus_);
     if (!lacks_memory_) return;
     pod_.findings.push_back(
-        {place, "has a container without a limit of its memory, " +
-                    (has_limit ? "for which " + usual.mem().to_string() +
-                                     " MiB were added to mem, the limit of the task"
-                               : std::string("so mem is 0: the task may use up that of its "
-                                             "machine")) +
-                    "; set mem to what it needs"});
+        {place,
+         "has a container without a limit of its memory, " +
+             (has_limit ? "for which " + usual.mem().to_string() +
+                              " MiB were added to mem, the limit of the task"
+                        : std::string("so mem is 0: the task may use up that of its "
+                                      "machine")) +
+             "; set mem to what it needs",
+         has_limit});
   }
 
   void read_ports(FieldReader<container_fields>& in) {
@@ -181,16 +194,19 @@ class PodReader {
       const auto inside = static_cast<std::uint16_t>(port.whole("containerPort", 0, most));
       const std::string protocol = port.text("protocol", "TCP");
       const std::uint32_t outside = port.whole("hostPort", 0, most);
-      if (outside != 0 && !pod_.workload.is_on_host) {
-        port.refuse("hostPort",
-                    "is not reserved: the task gets another port of the machine, which "
-                    "`cluster instances` shows");
-      }
+      const std::string address = port.text("hostIP");
       const std::string name = port.text("name");
       if (protocol == "SCTP") return port.refuse("protocol", "is tcp or udp");
       if (inside == 0) return port.refuse("containerPort", "is missing");
       pod_.workload.ports.push_back(
           {.name = name, .port = inside, .protocol = protocol == "UDP" ? "udp" : "tcp"});
+      if (outside == 0 || pod_.workload.is_on_host) return;
+      if (pod_.workload.job.job.kind != JobKind::service)
+        return port.refuse("hostPort", "is published only for services");
+      settings_.network.publish.push_back({.address = address == "0.0.0.0" ? "" : address,
+                                           .port = static_cast<std::uint16_t>(outside),
+                                           .target = inside,
+                                           .protocol = pod_.workload.ports.back().protocol});
     });
   }
 
@@ -227,6 +243,7 @@ class PodReader {
     bool replaces_entrypoint = false;
     stage_.command.argv = read_command(in, variables, replaces_entrypoint, pod_);
     stage_.command.environment = std::move(variables.values);
+    stage_.command.environment.merge(variables.links);
     settings_.image_entrypoint = !replaces_entrypoint || settings_.image.empty();
     settings_.directory = in.text("workingDir");
     read_mounts(in, pod_);
@@ -264,6 +281,7 @@ class PodReader {
   double disk_ = 0;
   double gpus_ = 0;
   bool lacks_memory_ = false;
+  bool is_memory_unlimited_ = false;
 };
 
 }  // namespace

@@ -14,7 +14,7 @@ namespace cluster::importing::kubernetes {
 struct PodVolume {
   VolumeMount mount{};
   // The files of a ConfigMap or Secret: the path within the volume, and the secret with the value.
-  Texts files{};
+  std::map<std::string, SecretUse> files{};
   bool is_converted = true;
 };
 
@@ -25,6 +25,7 @@ struct PodContext {
   Findings& findings;
   std::map<std::string, PodVolume> volumes{};
   std::map<std::string, std::uint16_t> port_names{};
+  Texts links{};  // See `Objects::service_links`.
   const std::string& space() const { return workload.object->space; }
 };
 
@@ -37,6 +38,7 @@ struct Amounts {
 struct Variables {
   Texts values{};
   std::set<std::string> secrets{};  // Variables whose values only the task will know.
+  Texts links{};
 };
 
 // kubernetes_pod.cpp. Reads the template of a pod. Its first container is the task's command.

@@ -44,11 +44,12 @@ std::string expanded(std::string_view text, const Variables& variables, bool is_
   return replaced_references(text, [&](const std::string& name) -> std::optional<std::string> {
     const auto known = variables.values.find(name);
     if (known != variables.values.end()) return known->second;
+    if (variables.links.contains(name)) return variables.links.at(name);
     if (!variables.secrets.contains(name)) return std::nullopt;
     if (is_script) return "${" + name + "}";
-    findings.push_back({place, "has $(" + name +
-                                   "), the value of a secret, which only a shell can insert: "
-                                   "command = [\"/bin/sh\", \"-c\", ...]"});
+    findings.push_back(fatal_finding(place, "has $(" + name +
+                                                "), the value of a secret, which only a shell can "
+                                                "insert: command = [\"/bin/sh\", \"-c\", ...]"));
     return std::nullopt;
   });
 }
@@ -58,6 +59,7 @@ class VariableReader {
   VariableReader(const Amounts& amounts, PodContext& pod) : amounts_(amounts), pod_(pod) {}
 
   Variables read(FieldReader<container_fields>& in) {
+    variables_.links = pod_.links;
     in.each("envFrom", [&](const Json& item, const std::string& at) { read_all_of(item, at); });
     in.each("env", [&](const Json& item, const std::string& at) { read_one(item, at); });
     return std::move(variables_);
@@ -67,8 +69,17 @@ class VariableReader {
   void use_secret(const std::string& secret, const std::string& key, const std::string& name,
                   const std::string& place) {
     const std::string stored = pod_.objects.secret_name(pod_.space(), secret, key);
+    const Texts* values = pod_.objects.secret(pod_.space(), secret);
+    if (values == nullptr || !values->contains(key)) {
+      pod_.findings.push_back({place, "must be stored first: cluster secrets set " + stored});
+    } else if (values->at(key).empty()) {
+      return set(name, "");
+    } else {
+      pod_.workload.job.private_values[stored] = values->at(key);
+    }
     add_once(pod_.stage.settings.secrets, SecretUse{.name = stored, .variable = name});
-    pod_.findings.push_back({place, "must be stored first: cluster secrets set " + stored});
+    variables_.values.erase(name);
+    variables_.links.erase(name);
     variables_.secrets.insert(name);
   }
 
@@ -79,7 +90,7 @@ class VariableReader {
       const Texts* values = pod_.objects.config(pod_.space(), config.text("name"));
       const bool is_optional = config.truth("optional", false);
       if (values == nullptr && !is_optional) {
-        config.refuse("name", "names no ConfigMap of these files; add its variables");
+        config.fatal("name", "names no ConfigMap of these files; add its variables");
       }
       if (values != nullptr) {
         for (const auto& [key, value] : *values) variables_.values[prefix + key] = value;
@@ -90,9 +101,9 @@ class VariableReader {
       const Texts* keys = pod_.objects.secret(pod_.space(), name);
       const bool is_optional = secret.truth("optional", false);
       if (keys == nullptr && !is_optional) {
-        secret.refuse("name",
-                      "names no Secret of these files; add an entry of secrets for each "
-                      "of its variables");
+        secret.fatal("name",
+                     "names no Secret of these files; add an entry of secrets for each "
+                     "of its variables");
       }
       if (keys == nullptr) return;
       for (const auto& key : *keys) {
@@ -111,9 +122,13 @@ class VariableReader {
       return;
     }
     if (FieldReader<key_reference_fields> secret(from, "secretKeyRef"); !secret.is_missing()) {
-      secret.take("optional");  // The value is stored before the task starts.
-      variables_.values.erase(name);
-      use_secret(secret.text("name"), secret.text("key"), name, from.place_of("secretKeyRef"));
+      const Texts* values = pod_.objects.secret(pod_.space(), secret.text("name"));
+      const std::string key = secret.text("key");
+      if (secret.truth("optional", false) && (values == nullptr || !values->contains(key))) {
+        return from.refuse("secretKeyRef",
+                           "is optional and in none of these files, so " + name + " is not set");
+      }
+      use_secret(secret.text("name"), key, name, from.place_of("secretKeyRef"));
     }
     if (FieldReader<key_reference_fields> config(from, "configMapKeyRef"); !config.is_missing()) {
       const std::string key = config.text("key");
@@ -123,8 +138,8 @@ class VariableReader {
       if (values != nullptr && values->contains(key)) {
         set(name, values->at(key));
       } else if (!is_optional) {
-        from.refuse("configMapKeyRef", "names " + map + "/" + key +
-                                           ", which is in none of these files; add the value");
+        from.fatal("configMapKeyRef",
+                   "names " + map + "/" + key + ", which is in none of these files; add the value");
       }
     }
     if (FieldReader<field_reference_fields> field(from, "fieldRef"); !field.is_missing()) {
@@ -146,6 +161,10 @@ class VariableReader {
   void read_field(FieldReader<field_reference_fields>& in, const std::string& name) {
     const std::string path = in.text("fieldPath");
     constexpr std::string_view of_labels = "metadata.labels['";
+    if (path == "metadata.name" && pod_.stage.settings.ordered)
+      return set(name, pod_.workload.job_name + "-$(CLUSTER_INDEX)");
+    if (path.starts_with("status.podIP") && !pod_.workload.is_on_host)
+      return set(name, "$(CLUSTER_ADDRESS)");
     if (path == "metadata.name" || path == "metadata.uid") return set(name, "$(CLUSTER_TASK)");
     if (path == "metadata.namespace") return set(name, pod_.space());
     if (path == "spec.nodeName") return set(name, "$(CLUSTER_AGENT)");

@@ -1,51 +1,68 @@
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "adapters/import/formats.hpp"
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
+#include "model/colocation.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {
 
+constexpr const char* usual_file_mode = "0644";
+
+// Manifests write 0644, 0o644 or 420.
+std::string file_mode_of(std::string text, const std::string& otherwise) {
+  if (text.empty()) return otherwise;
+  if (text.starts_with("0o")) text.erase(1, 1);
+  const auto bits = std::strtoul(text.c_str(), nullptr, 0);
+  return "0" + std::to_string(bits >> 6 & 7) + std::to_string(bits >> 3 & 7) +
+         std::to_string(bits & 7);
+}
+
 // A volume whose files are the values of a ConfigMap or a Secret. The cluster stores them as
 // secrets, because a job file has no files.
 void read_files(FieldReader<value_files_fields>& in, bool is_secret, PodVolume& known,
-                PodContext& pod) {
+                PodContext& pod, const std::string& usual_mode = usual_file_mode) {
   const std::string source = is_secret ? in.text("secretName", in.text("name")) : in.text("name");
   const bool is_optional = in.truth("optional", false);
-  Texts paths;  // By key.
+  const std::string mode = file_mode_of(in.text("defaultMode"), usual_mode);
+  const Texts* values =
+      is_secret ? pod.objects.secret(pod.space(), source) : pod.objects.config(pod.space(), source);
+  std::string missing;
+  const auto add = [&](const std::string& key, const std::string& path,
+                       const std::string& its_mode) {
+    const std::string stored = pod.objects.secret_name(pod.space(), source, key);
+    if (values != nullptr && values->contains(key)) {
+      (is_secret ? pod.workload.job.private_values : pod.workload.job.values)[stored] =
+          values->at(key);
+    } else if (is_optional) {
+      return;
+    } else {
+      missing += (missing.empty() ? "" : ", ") + stored;
+    }
+    known.files[path] = {.name = stored, .mode = its_mode};
+  };
+  bool has_items = false;
   in.each("items", [&](const Json& item, const std::string& at) {
     FieldReader<value_file_fields> file(item, at, pod.findings);
     const std::string key = file.text("key");
-    paths[key] = file.text("path", key);
+    add(key, file.text("path", key), file_mode_of(file.text("mode"), mode));
+    has_items = true;
   });
-  const Texts* values =
-      is_secret ? pod.objects.secret(pod.space(), source) : pod.objects.config(pod.space(), source);
-  if (paths.empty()) {
-    if (values != nullptr) {
-      for (const auto& value : *values) paths[value.first] = value.first;
-    } else if (!is_optional) {
-      pod.findings.push_back(
-          {in.place(), "names " + source +
-                           ", which is in none of these files, so its keys are not known; add an "
-                           "entry of secrets for each file"});
-    }
+  if (!has_items && values != nullptr) {
+    for (const auto& value : *values) add(value.first, value.first, mode);
+  } else if (!has_items && !is_optional) {
+    pod.findings.push_back(
+        fatal_finding(in.place(), "names " + source +
+                                      ", which is in none of these files, so its keys are not "
+                                      "known; add an entry of secrets for each file"));
   }
-  std::string names;
-  for (const auto& [key, path] : paths) {
-    const std::string stored = pod.objects.secret_name(pod.space(), source, key);
-    known.files[path] = stored;
-    if (values != nullptr && !is_secret && values->contains(key)) {
-      pod.workload.job.values[stored] = values->at(key);
-    }
-    names += (names.empty() ? "" : ", ") + stored;
-  }
-  if (paths.empty()) return;
+  if (missing.empty()) return;
   pod.findings.push_back(
       {in.place(),
-       "has files that must be stored first, each with cluster secrets set NAME --file "
-       "FILE: " +
-           names});
+       "has files that must be stored first, each with cluster secrets set NAME --file FILE: " +
+           missing});
 }
 
 void read_volume(const Json& item, const std::string& place, PodContext& pod) {
@@ -53,7 +70,11 @@ void read_volume(const Json& item, const std::string& place, PodContext& pod) {
   const std::string name = in.text("name");
   PodVolume& known = pod.volumes[name];
   if (FieldReader<host_path_fields> host(in, "hostPath"); !host.is_missing()) {
-    known.mount.source = host.text("path");
+    const std::string type = host.text("type");
+    known.mount = {.source = host.text("path"),
+                   .map_ids = true,
+                   .create = type.empty() || type == "DirectoryOrCreate"};
+    host.refuse("path", "must be allowed on the agents: --host-path " + known.mount.source);
   } else if (FieldReader<empty_dir_fields> empty(in, "emptyDir"); in.has("emptyDir")) {
     const bool is_memory = empty.text("medium") == "Memory";
     known.mount.kind = is_memory ? VolumeKind::tmpfs : VolumeKind::sandbox;
@@ -71,27 +92,29 @@ void read_volume(const Json& item, const std::string& place, PodContext& pod) {
     // Other volumes of an ordered service belong to all of its instances.
     const bool is_shared =
         pod.objects.is_shared_claim(pod.space(), source) || pod.stage.settings.ordered;
-    known.mount = {.kind = VolumeKind::persistent,
-                   .source = job_name(source),
-                   .read_only = claim.truth("readOnly", false),
-                   .shared = is_shared};
-    claim.refuse("claimName",
-                 is_shared ? "became a volume of each machine; add a placement rule for one "
-                             "machine, so that all tasks find the same data"
-                           : "became a volume of the first machine where the service runs, to "
-                             "which it returns");
+    known.mount = {
+        .kind = VolumeKind::persistent,
+        .source = job_name(pod.objects.has_namespaces() ? pod.space() + "-" + source : source),
+        .read_only = claim.truth("readOnly", false),
+        .shared = is_shared};
+    if (pod.stage.settings.ordered) {
+      claim.refuse("claimName",
+                   "became a volume of each machine; add a placement rule for one machine, so that "
+                   "all tasks find the same data");
+    }
   } else if (FieldReader<value_files_fields> config(in, "configMap"); !config.is_missing()) {
     read_files(config, false, known, pod);
   } else if (FieldReader<value_files_fields> secret(in, "secret"); !secret.is_missing()) {
     read_files(secret, true, known, pod);
   } else if (FieldReader<projected_fields> sources(in, "projected"); !sources.is_missing()) {
+    const std::string mode = file_mode_of(sources.text("defaultMode"), usual_file_mode);
     sources.each("sources", [&](const Json& one, const std::string& at) {
       FieldReader<projection_fields> source(one, at, pod.findings);
       if (FieldReader<value_files_fields> map(source, "configMap"); !map.is_missing()) {
-        read_files(map, false, known, pod);
+        read_files(map, false, known, pod, mode);
       }
       if (FieldReader<value_files_fields> key(source, "secret"); !key.is_missing()) {
-        read_files(key, true, known, pod);
+        read_files(key, true, known, pod, mode);
       }
     });
   } else {
@@ -104,13 +127,14 @@ void read_volume(const Json& item, const std::string& place, PodContext& pod) {
 
 void mount_files(const PodVolume& volume, const std::string& path, const std::string& sub_path,
                  PodContext& pod) {
-  for (const auto& [file, stored] : volume.files) {
+  for (const auto& [file, use] : volume.files) {
     const bool is_folder = file.starts_with(sub_path + "/");
     if (!sub_path.empty() && sub_path != file && !is_folder) continue;
     const std::string below = sub_path.empty() ? "/" + file
                               : is_folder      ? file.substr(sub_path.size())
                                                : "";
-    add_once(pod.stage.settings.secrets, SecretUse{.name = stored, .file = path + below});
+    add_once(pod.stage.settings.secrets,
+             SecretUse{.name = use.name, .file = path + below, .mode = use.mode});
   }
 }
 
@@ -131,8 +155,7 @@ void read_mounts(FieldReader<container_fields>& in, PodContext& pod) {
     const bool is_read_only = one.truth("readOnly", false);
     if (volume == pod.volumes.end()) return one.refuse("name", "names no volume of the pod");
     if (!volume->second.is_converted) {
-      return one.refuse("name",
-                        "names a volume that was not converted, so " + path + " is missing");
+      return one.fatal("name", "names a volume that was not converted, so " + path + " is missing");
     }
     while (sub_path.ends_with('/')) sub_path.pop_back();
     if (!volume->second.files.empty()) return mount_files(volume->second, path, sub_path, pod);
@@ -142,16 +165,19 @@ void read_mounts(FieldReader<container_fields>& in, PodContext& pod) {
     target.read_only = target.read_only || is_read_only;
     const bool has_path = target.kind == VolumeKind::host || target.kind == VolumeKind::sandbox;
     if (!sub_path.empty() && has_path) target.source += "/" + sub_path;
-    if (!sub_path.empty() && !has_path) {
+    if (!sub_path.empty() && target.kind == VolumeKind::persistent && target.csi.driver.empty()) {
+      target.source = volume_named_after(target.source + "/" + sub_path);
+      one.refuse("subPath", "became the separate volume " + target.source);
+    } else if (!sub_path.empty() && !has_path) {
       one.refuse("subPath", "was not converted: the whole volume appears at " + path);
     }
     // All containers of a task see its volumes at the same paths.
     const auto same = std::ranges::find(mounts, path, &VolumeMount::target);
     if (same == mounts.end()) return mounts.push_back(std::move(target));
     if (same->kind != target.kind || same->source != target.source) {
-      return one.refuse("mountPath", "is " + path +
-                                         ", where another container has another volume; all "
-                                         "containers of a task see the same ones");
+      return one.fatal("mountPath", "is " + path +
+                                        ", where another container has another volume; all "
+                                        "containers of a task see the same ones");
     }
     same->read_only = same->read_only && target.read_only;
   });

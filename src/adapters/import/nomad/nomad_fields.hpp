@@ -19,9 +19,9 @@ inline constexpr FieldTable job_fields{
     "job",
     {{{converted,
        "name id type group task datacenters constraint affinity spread update meta periodic "
-       "parameterized stop reschedule"},
+       "parameterized stop reschedule namespace"},
       {without_effect, "priority", "jobs have no priorities"},
-      {without_effect, "region namespace node_pool", "there is one of them"},
+      {without_effect, "region node_pool", "there is one of them"},
       {without_effect, "migrate all_at_once", own_way},
       {without_effect,
        "status status_description version version_tag stable submit_time create_index modify_index "
@@ -85,7 +85,8 @@ inline constexpr FieldTable network_fields{
 inline constexpr FieldTable port_fields{
     "port",
     {{{converted, "name label static value to"},
-      {unsupported, "host_network ignore_collision", "ports are those of the machine"}}}};
+      {unsupported, "host_network", "the port would be open at all addresses", true},
+      {unsupported, "ignore_collision", "ports are those of the machine"}}}};
 inline constexpr FieldTable dns_fields{
     "dns", {{{converted, "servers"}, {unsupported, "searches options"}}}};
 inline constexpr FieldTable service_fields{
@@ -146,11 +147,12 @@ inline constexpr FieldTable artifact_option_fields{"options of artifact",
                                                    {{{converted, "checksum archive"}}}};
 inline constexpr FieldTable template_fields{
     "template",
-    {{{converted, "data source destination env left_delimiter right_delimiter"},
-      {without_effect,
-       "change_mode change_signal change_script splay wait once vault_grace error_on_missing_key",
-       "the text does not change while the task runs"},
-      {unsupported, "perms uid gid", "only the task's user can read the file"}}}};
+    {{{converted,
+       "data source destination env left_delimiter right_delimiter change_mode change_signal "
+       "perms"},
+      {without_effect, "splay wait once vault_grace error_on_missing_key",
+       "the agent renders the file at once"},
+      {unsupported, "change_script uid gid"}}}};
 inline constexpr FieldTable volume_mount_fields{
     "volume_mount",
     {{{converted, "volume destination read_only"},

@@ -5,6 +5,7 @@
 #include <cctype>
 #include <utility>
 
+#include "adapters/import/application_volumes.hpp"
 #include "adapters/import/nomad/nomad_parts.hpp"
 #include "base/task/spec_rules.hpp"
 
@@ -43,6 +44,7 @@ class JobReader {
                             ", which runs a task on each node; here it has one instance, "
                             "so set `instances` to the number of agents");
     }
+    if (const std::string space = in.text("namespace"); space != "default") source_.project = space;
     meta_ = read_map(in, "meta");
     read_times(in);
     read_datacenters(in);
@@ -83,6 +85,10 @@ class JobReader {
     ImportedJob own{.job = {.name = name_, .kind = JobKind::service}};
     own.settings.deployment = update_;
     StageSpec stage = read_group(group, at, own);
+    const bool is_on_host = stage.settings.network.mode == NetworkMode::host;
+    if (is_on_host)
+      (is_service_ ? own : batch)
+          .job.host_network_stages.push_back(is_service_ || is_single ? "main" : stage.name);
     if (!is_service_) {
       // Nomad ends no task because another has failed.
       stage.settings.keep_going = stage.instances > 1 || !is_single;
@@ -240,6 +246,7 @@ class JobReader {
       });
     }
     set_variables(group);
+    name_services(group, job);
     job.values = std::move(group.values);
     return stage;
   }
@@ -318,8 +325,7 @@ class JobReader {
       volume.take("read_only");
       group.volumes[name] = source;
       findings_.push_back({at, "became the persistent volume " + source +
-                                   " of each machine, which is "
-                                   "empty at first" +
+                                   ", which is empty at first" +
                                    std::string(type == "host" ? ""
                                                               : "; Nomad keeps it on another "
                                                                 "storage system")});
@@ -360,12 +366,19 @@ class JobReader {
 void import_nomad(Source& source, std::vector<ImportedJob>& jobs) {
   const Json& file = source.document->value;
   if (!file.is_object()) return;
-  // The JSON may be the job itself.
-  if (file.contains("group")) return nomad::JobReader(source, jobs).read(file, "");
-  FieldReader<nomad::file_fields> in(file, "", source.findings);
-  nomad::blocks(in, "job", [&](const Json& job, const std::string& at) {
-    nomad::JobReader(source, jobs).read(job, at);
-  });
+  const std::size_t first = jobs.size();
+  if (file.contains("group")) {  // The JSON may be the job itself.
+    nomad::JobReader(source, jobs).read(file, "");
+  } else {
+    FieldReader<nomad::file_fields> in(file, "", source.findings);
+    nomad::blocks(in, "job", [&](const Json& job, const std::string& at) {
+      nomad::JobReader(source, jobs).read(job, at);
+    });
+  }
+  std::vector<JobSpec*> added;
+  for (std::size_t i = first; i < jobs.size(); ++i) added.push_back(&jobs[i].job);
+  colocate_volume_users(added);
+  nomad::resolve_template_services(jobs);
 }
 
 }  // namespace cluster::importing

@@ -3,6 +3,7 @@
 #include <limits>
 
 #include "adapters/import/nomad/nomad_parts.hpp"
+#include "base/task/spec_rules.hpp"
 
 namespace cluster::importing::nomad {
 namespace {
@@ -16,7 +17,7 @@ class NetworkReader {
   void read(const Json& object, const std::string& place) {
     FieldReader<network_fields> in(object, place, group_.findings);
     const std::string mode = in.text("mode", "host");
-    if (mode == "bridge") network_.mode = NetworkMode::bridge;
+    if (mode == "bridge") network_.mode = NetworkMode::cluster;
     if (mode == "none") network_.mode = NetworkMode::none;
     if (mode.starts_with("cni/")) {
       network_.mode = NetworkMode::cni;
@@ -42,6 +43,7 @@ class NetworkReader {
       const bool is_on_host = config.value("network_mode", Json()) == "host";
       has_ports_ =
           has_ports_ || (!is_on_host && (config.contains("ports") || config.contains("port_map")));
+      needs_host_ = needs_host_ || is_on_host || !config.contains("image");
       each_block(config.value("port_map", Json()), "", [&](const Json& map, const std::string&) {
         Findings reported_later;
         const Json holder = {{"map", map}};
@@ -56,18 +58,24 @@ class NetworkReader {
   }
 
   void finish() {
-    if (network_.mode == NetworkMode::host && has_ports_) network_.mode = NetworkMode::bridge;
-    group_.is_private = network_.mode == NetworkMode::bridge || network_.mode == NetworkMode::cni;
+    // Docker gives each container a private network, also in a group on the machine's.
+    if (network_.mode == NetworkMode::host && (has_ports_ || !needs_host_))
+      network_.mode = NetworkMode::cluster;
+    group_.is_private = network_.mode == NetworkMode::cluster || network_.mode == NetworkMode::cni;
     if (!group_.is_private) {
       std::vector<HostPort> ports;
       for (const Port& port : group_.ports)
         ports.push_back({.name = port.label, .port = port.fixed});
       return use_host_ports(std::move(ports), group_.stage);
     }
+    const bool is_published = group_.is_service && network_.mode == NetworkMode::cluster;
+    std::uint16_t dynamic = 20000;  // Nomad's range begins here.
     for (Port& port : group_.ports) {
-      if (port.inside == 0) port.inside = port.fixed;
+      if (port.inside == 0) port.inside = port.fixed == 0 && is_published ? dynamic++ : port.fixed;
+      if (is_published) network_.publish.push_back({.port = port.fixed, .target = port.inside});
       network_.ports.push_back({.name = variable_name(port.label), .port = port.inside});
     }
+    if (is_published) return;
     for (const auto& [port, place] : fixed_) {
       group_.findings.push_back(
           {place, "is port " + std::to_string(port) +
@@ -98,6 +106,7 @@ class NetworkReader {
   Group& group_;
   NetworkSettings& network_;
   bool has_ports_ = false;
+  bool needs_host_ = false;
   std::vector<std::pair<std::uint16_t, std::string>> fixed_;
 };
 
@@ -176,15 +185,17 @@ void read_networks(FieldReader<group_fields>& in, Group& group) {
   reader.finish();
 }
 
-// Clients find a service by the name of its job, so only its checks are taken over.
-void read_services(const Json& object, const std::string& place, const Group& group,
+void read_services(const Json& object, const std::string& place, Group& group,
                    std::vector<HealthCheck>& checks) {
   FieldReader<service_fields> in(object, place, group.findings);
-  const std::string name = in.text("name");
-  if (!name.empty() && name != group.stage.name && name != group.job) {
-    in.refuse("name", "is " + name + "; clients find the service by the name of its job");
-  }
+  const std::string name = in.text("name", group.job + "-" + group.name);
   const std::string port = in.text("port");
+  if (rules::is_id(name)) group.services[name] = port;
+  const bool is_alias =
+      rules::is_id(name) && group.stage.settings.network.mode == NetworkMode::cluster;
+  if (!is_alias && in.has("name") && name != group.stage.name && name != group.job) {
+    in.refuse("name", "is " + name + "; DNS has the service under the name of its job");
+  }
   blocks(in, "check", [&](const Json& check, const std::string& at) {
     read_check(check, at, port, group, checks);
   });

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -31,6 +32,7 @@ struct Group {
   bool is_private = false;  // It has a network of its own.
   Texts volumes{};          // Names of volumes -> sources.
   Texts values{};           // Names of secrets -> texts of templates.
+  Texts services{};         // Names of services -> labels of their ports.
 };
 
 // A block is an object in JSON, and a list of objects in job files.
@@ -68,8 +70,8 @@ Duration read_duration(FieldReader<table>& in, typename FieldReader<table>::Name
 
 // nomad_network.cpp. Reads the networks of the group and of its tasks, and gives the stage ports.
 void read_networks(FieldReader<group_fields>&, Group&);
-// Appends the health checks of "service".
-void read_services(const Json& service, const std::string& place, const Group&,
+// Notes the name of a "service", and appends its health checks.
+void read_services(const Json& service, const std::string& place, Group&,
                    std::vector<HealthCheck>&);
 
 // nomad_runtime.cpp. Replaces "${NOMAD_...}" and "$NOMAD_...", which Nomad or its environment would
@@ -100,6 +102,15 @@ std::string render_template(std::string& text, const std::string& place, const G
 // Reads the lines NAME=value of a template for variables.
 void read_template_variables(const std::string& text, const std::string& place, const Group&,
                              Texts& environment);
+
+// nomad_discovery.cpp. Translates a template that needs instances of services, or variables that
+// only the agent knows, to Mustache. None: it needs neither, or has other functions.
+std::optional<std::string> translate_template(const std::string& text, const Group&,
+                                              const std::string& task);
+// Gives the job the names of the group's services.
+void name_services(const Group&, ImportedJob&);
+// Lets templates name jobs and ports instead of Nomad's services, as far as these are known.
+void resolve_template_services(std::vector<ImportedJob>&);
 
 // nomad_task.cpp. Appends a task to the group's stage. The main one is its command.
 void read_task(const Json&, const std::string& place, bool is_main, Group&);

@@ -17,9 +17,9 @@ std::optional<std::string> port_value(const std::string& label, bool is_of_machi
   };
   const auto port = std::ranges::find_if(group.ports, is_meant);
   if (port == group.ports.end()) return std::nullopt;
-  const std::uint16_t known = !group.is_private ? port->fixed
-                              : is_of_machine   ? std::uint16_t{0}
-                                                : port->inside;
+  std::uint16_t known = group.is_private ? port->inside : port->fixed;
+  // On the task network, other tasks connect to the task's own address and port.
+  if (is_of_machine && group.stage.settings.network.mode == NetworkMode::cni) known = 0;
   return known != 0 ? std::to_string(known) : "$(PORT_" + upper_case(variable_name(label)) + ")";
 }
 

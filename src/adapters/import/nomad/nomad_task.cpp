@@ -48,7 +48,7 @@ class TaskReader {
     read_templates(in);
     read_config(in);
     for (auto& [name, value] : read_map(in, "env")) {
-      environment_[name] = value_of(value, in.place_of("env"));
+      environment_[name] = with_sandbox_paths(value_of(value, in.place_of("env")));
     }
     if (!name_.empty()) environment_.emplace("NOMAD_TASK_NAME", name_);
     if (const std::string user = in.text("user"); !user.empty()) user_ = user;
@@ -106,20 +106,26 @@ class TaskReader {
     return with_values(text, place, group_, name_, is_script);
   }
 
-  // Arguments, in which programs without an image find /local in their sandbox.
-  void add_arguments(const std::vector<std::string>& texts, const std::string& place) {
-    for (const std::string& text : texts) {
-      std::string value = value_of(text, place, is_shell_line(command_));
-      if (!has_image_) {
-        for (const char* folder : {"/local/", "/alloc/", "/secrets/"}) {
-          const std::size_t at = value.find(folder);
-          const bool is_path =
-              at == 0 || (at != value.npos && (value[at - 1] == '=' || value[at - 1] == ' '));
-          if (is_path) value.insert(at, "$(CLUSTER_SANDBOX)");
-        }
+  // Programs without an image find /local in their sandbox.
+  std::string with_sandbox_paths(std::string value) const {
+    constexpr std::string_view separators = "=:,; \"'";
+    if (has_image_) return value;
+    for (const std::string_view folder : {"/local", "/alloc", "/secrets"}) {
+      for (std::size_t at = value.rfind(folder); at != value.npos;
+           at = at == 0 ? value.npos : value.rfind(folder, at - 1)) {
+        const std::size_t end = at + folder.size();
+        const bool begins = at == 0 || separators.find(value[at - 1]) != separators.npos;
+        const bool ends = end == value.size() || value[end] == '/' ||
+                          separators.find(value[end]) != separators.npos;
+        if (begins && ends) value.insert(at, "$(CLUSTER_SANDBOX)");
       }
-      command_.push_back(std::move(value));
     }
+    return value;
+  }
+
+  void add_arguments(const std::vector<std::string>& texts, const std::string& place) {
+    for (const std::string& text : texts)
+      command_.push_back(with_sandbox_paths(value_of(text, place, is_shell_line(command_))));
   }
 
   void read_config(FieldReader<task_fields>& in) {
@@ -177,13 +183,17 @@ class TaskReader {
   }
 
   // Files that templates write are secrets; others are in the sandbox.
-  void add_volume(const std::string& source, const std::string& target, bool is_read_only) {
+  void add_volume(const std::string& source, const std::string& target, bool is_read_only,
+                  const std::string& place) {
     const std::string path = sandbox_path(source);
     bool is_template = false;
     for (const auto& [file, secret] : template_files_) {
       const bool is_same = file == path;
       if (!is_same && !file.starts_with(path + "/")) continue;
       is_template = true;
+      for (ConfigTemplate& one : settings_.templates) {
+        if (one.path == "/" + file) one.path = target + file.substr(path.size());
+      }
       for (SecretUse& use : settings_.secrets) {
         if (use.name == secret) use.file = target + (is_same ? "" : file.substr(path.size()));
       }
@@ -194,7 +204,12 @@ class TaskReader {
     settings_.volumes.push_back({.kind = is_host ? VolumeKind::host : VolumeKind::sandbox,
                                  .source = is_host ? source : path,
                                  .target = target,
-                                 .read_only = is_read_only});
+                                 .read_only = is_read_only,
+                                 .map_ids = is_host,
+                                 .create = is_host});
+    if (is_host)
+      group_.findings.push_back(
+          {place, "has a path that must be allowed on the agents: --host-path " + source});
   }
 
   void read_volumes(FieldReader<config_fields>& config) {
@@ -206,7 +221,8 @@ class TaskReader {
         config.refuse("volumes", "has " + volume + ", which has no target");
         continue;
       }
-      add_volume(volume.substr(0, colon), target.substr(0, end), target.substr(end) == ":ro");
+      add_volume(volume.substr(0, colon), target.substr(0, end), target.substr(end) == ":ro",
+                 config.place_of("volumes"));
     }
     const auto mount = [&](const Json& one, const std::string& at) {
       FieldReader<docker_mount_fields> in(one, at, group_.findings);
@@ -214,7 +230,7 @@ class TaskReader {
       const std::string source = in.text("source");
       const std::string target = in.text("target");
       const bool is_read_only = in.truth("readonly", false);
-      if (type == "bind") return add_volume(source, target, is_read_only);
+      if (type == "bind") return add_volume(source, target, is_read_only, at);
       VolumeMount volume{.kind = VolumeKind::tmpfs, .target = target, .read_only = is_read_only};
       if (type == "volume") {
         volume.kind = source.empty() ? VolumeKind::sandbox : VolumeKind::persistent;
@@ -303,6 +319,7 @@ class TaskReader {
       });
     });
     all.set("cpus", Scalar::from_double(cores > 0 ? cores : cpu / megahertz_per_cpu));
+    if (cores == 0) settings_.cpu_burst = true;  // Nomad's `cpu` is a share, not a limit.
     all.set("mem", Scalar::from_double(memory));
     group_.stage.resources += all;
   }
@@ -343,6 +360,13 @@ class TaskReader {
     });
   }
 
+  static std::string read_change(FieldReader<template_fields>& in) {
+    const std::string mode = in.text("change_mode", "restart");
+    const std::string signal = in.text("change_signal", "SIGHUP");
+    if (mode == "signal") return "signal " + signal.substr(signal.starts_with("SIG") ? 3 : 0);
+    return mode == "restart" ? mode : "nothing";
+  }
+
   void read_templates(FieldReader<task_fields>& task) {
     blocks(task, "template", [&](const Json& object, const std::string& place) {
       FieldReader<template_fields> in(object, place, group_.findings);
@@ -352,6 +376,15 @@ class TaskReader {
       const bool is_environment = in.truth("env", false);
       const bool has_own_marks = in.text("left_delimiter", "{{") != "{{";
       in.take("right_delimiter");
+      const std::string mode = in.text("perms", "644");
+      std::string on_change = read_change(in);
+      if (auto dynamic = is_environment || has_own_marks
+                             ? std::nullopt
+                             : translate_template(text, group_, name_)) {
+        template_files_.try_emplace(path);
+        return settings_.templates.push_back(
+            {.path = "/" + path, .text = *std::move(dynamic), .on_change = std::move(on_change)});
+      }
       const std::string original = text;
       std::string unknown =
           has_own_marks ? "" : render_template(text, in.place_of("data"), group_, name_);
@@ -364,17 +397,21 @@ class TaskReader {
       const std::string secret = job_name(group_.job) + "/" + job_name(name_) + "/" +
                                  job_name(path.substr(path.rfind('/') + 1));
       template_files_[path] = secret;
-      settings_.secrets.push_back({.name = secret, .file = "/" + path});
+      settings_.secrets.push_back({.name = secret, .file = "/" + path, .mode = mode});
       if (source.empty()) group_.values[secret] = text;
       // References work only in arguments and variables.
       const std::size_t reference = text.find("$(");
       if (unknown.empty() && reference != text.npos && original.find("$(") == text.npos) {
         unknown = text.substr(reference, text.find(')', reference) + 1 - reference);
       }
-      in.refuse(source.empty() ? "data" : "source",
-                "is the file " + path + ", which must be stored first: cluster secrets set " +
-                    secret + " --file FILE" +
-                    (unknown.empty() ? "" : "; write the value of " + unknown + " into it"));
+      if (!source.empty()) {
+        in.refuse("source", "is the file " + path +
+                                ", which must be stored first: cluster secrets set " + secret +
+                                " --file FILE");
+      } else if (!unknown.empty()) {
+        in.fatal("data", "is the file " + path + " with " + unknown +
+                             ", which cannot be converted; write its value instead");
+      }
     });
   }
 
@@ -398,8 +435,14 @@ class TaskReader {
   void show_folders(const Json& task) {
     if (!has_image_) return;
     const std::string text = printed(task);
-    for (const char* folder : {"/local", "/alloc", "/secrets"}) {
-      const bool is_used = text.find(std::string("\"") + folder) != text.npos ||
+    for (const auto& [variable, folder] :
+         {std::pair{"NOMAD_TASK_DIR", "/local"}, std::pair{"NOMAD_ALLOC_DIR", "/alloc"},
+          std::pair{"NOMAD_SECRETS_DIR", "/secrets"}}) {
+      // The files of templates are only there, and not below /sandbox.
+      const bool has_files = !template_files_.empty() && text.find(variable) != text.npos;
+      if (has_files) environment_.emplace(variable, folder);
+      const bool is_used = has_files || text.find(std::string(":") + folder + "/") != text.npos ||
+                           text.find(std::string("\"") + folder) != text.npos ||
                            text.find(std::string("=") + folder + "/") != text.npos ||
                            text.find(std::string(" ") + folder + "/") != text.npos;
       const auto& volumes = settings_.volumes;

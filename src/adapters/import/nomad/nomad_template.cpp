@@ -42,8 +42,9 @@ void read_template_variables(const std::string& text, const std::string& place, 
     if (line.empty() || line.starts_with('#')) continue;
     std::string value = equals == line.npos ? "" : line.substr(equals + 1);
     if (equals == line.npos || line.find("{{") != line.npos) {
-      group.findings.push_back({place, "has the line " + line.substr(0, 60) +
-                                           ", which was left out; add the variable, or a secret"});
+      group.findings.push_back(
+          fatal_finding(place, "has the line " + line.substr(0, 60) +
+                                   ", which was left out; add the variable, or a secret"));
       continue;
     }
     if (value.size() > 1 && value.front() == '"' && value.back() == '"') {

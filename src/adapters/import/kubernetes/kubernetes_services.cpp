@@ -1,0 +1,152 @@
+#include "adapters/import/kubernetes/kubernetes_services.hpp"
+
+#include <algorithm>
+#include <map>
+#include <string_view>
+
+#include "adapters/import/kubernetes/kubernetes_pod.hpp"
+
+namespace cluster::importing::kubernetes {
+namespace {
+
+constexpr std::uint32_t service_port_max = 65535;
+
+// Returns the port of the workload's pods, which it declares if necessary; 0: there is none.
+std::uint16_t target_port_of(FieldReader<service_port_fields>& in, const ServiceAliasPort& port,
+                             Workload& workload) {
+  const std::string target = in.text("targetPort");
+  const bool is_name = target.find_first_not_of("0123456789") != std::string::npos;
+  const auto number =
+      static_cast<std::uint16_t>(is_name ? 0 : in.whole("targetPort", port.port, service_port_max));
+  const auto known = std::ranges::find_if(workload.ports, [&](const PodPort& one) {
+    return is_name ? one.name == target : one.port == number && one.protocol == port.protocol;
+  });
+  if (known != workload.ports.end()) return known->port;
+  if (is_name) in.refuse("targetPort", "names no port of the pods");
+  if (number != 0)
+    workload.ports.push_back({.name = port.name, .port = number, .protocol = port.protocol});
+  return number;
+}
+
+NetworkSettings& network_of(Workload& workload) {
+  return workload.job.job.stages.front().settings.network;
+}
+
+bool can_have_aliases(const Workload& workload) {
+  return !workload.is_on_host && workload.job.job.kind == JobKind::service;
+}
+
+void report_names_in(const Json& value, const std::string& place, const Objects& objects,
+                     Findings& findings) {
+  if (value.is_structured()) {
+    for (const auto& [key, item] : value.items()) {
+      if (key != "metadata" && key != "status")
+        report_names_in(item, pointer(place, key), objects, findings);
+    }
+  }
+  if (!value.is_string()) return;
+  constexpr std::string_view label_letters = "abcdefghijklmnopqrstuvwxyz0123456789-";
+  const auto& text = value.get_ref<const std::string&>();
+  for (std::size_t end = text.find(".svc", 1); end != std::string::npos;
+       end = text.find(".svc", end + 1)) {
+    const std::size_t dot = text.find_last_not_of(label_letters, end - 1);
+    if (dot == std::string::npos || dot == 0 || text[dot] != '.') continue;
+    const std::size_t begin = text.find_last_not_of(label_letters, dot - 1) + 1;
+    const std::string name = text.substr(begin, dot - begin);
+    if (name.empty() || objects.namespaces_with_service(name) > 0) continue;
+    return findings.push_back(
+        {place, "names the host " + name + ", a service that was not converted"});
+  }
+}
+
+}  // namespace
+
+void ServiceConverter::read(const Object& object) {
+  FieldReader<object_fields> in(*object.value, object.place, *object.findings);
+  for (const char* field : {"apiVersion", "kind", "metadata"}) in.ObjectReader::take(field);
+  FieldReader<service_fields> spec(in, "spec");
+  const Texts selector = spec.map("selector");
+  const std::string type = spec.text("type", "ClusterIP");
+  const bool is_headless = spec.text("clusterIP") == "None";
+  const bool routes_unready = spec.truth("publishNotReadyAddresses", false);
+  spec.take("ports");
+  if (const std::string name = spec.text("externalName"); !name.empty()) {
+    return spec.fatal("externalName", "is " + name + "; give its clients this name");
+  }
+  std::vector<Workload>& workloads = objects_.workloads();
+  std::vector<std::size_t> selected = objects_.select(object.space, selector);
+  std::erase_if(selected, [&](std::size_t i) { return !workloads[i].is_converted; });
+  if (selected.empty()) {
+    return object.findings->push_back({selector.empty() ? spec.place() : spec.place_of("selector"),
+                                       "selects nothing that was converted"});
+  }
+  KnownService& known = known_[object.space + "/" + object.name];
+  known.workloads = selected;
+  std::map<std::size_t, std::vector<ServiceAliasPort>> ports;  // By workload.
+  spec.each("ports", [&](const Json& item, const std::string& at) {
+    FieldReader<service_port_fields> one(item, at, *object.findings);
+    ServiceAliasPort port{
+        .port = static_cast<std::uint16_t>(one.whole("port", 0, service_port_max)),
+        .protocol = one.text("protocol") == "UDP" ? "udp" : "tcp",
+        .name = one.text("name")};
+    one.take("nodePort");
+    std::string publisher;
+    for (const std::size_t index : selected) {
+      port.target = target_port_of(one, port, workloads[index]);
+      if (port.target == 0 || port.port == 0) continue;
+      known.ports[std::to_string(port.port)] = port.target;
+      if (!port.name.empty()) known.ports[port.name] = port.target;
+      ports[index].push_back(port);
+      if (!can_have_aliases(workloads[index]) || (type != "NodePort" && type != "LoadBalancer"))
+        continue;
+      if (publisher.empty()) {
+        publisher = workloads[index].job_name;
+        publish(one, type, port, network_of(workloads[index]));
+      } else {
+        one.refuse("port",
+                   "is published only for " + publisher + ", not for " + workloads[index].job_name);
+      }
+    }
+  });
+  for (const std::size_t index : selected) {
+    if (!can_have_aliases(workloads[index])) {
+      spec.refuse(
+          "selector",
+          "selects " + workloads[index].job_name +
+              ", which does not get the Service's name, because it is a batch or uses hostNetwork");
+      continue;
+    }
+    NetworkSettings& network = network_of(workloads[index]);
+    network.route_unready = network.route_unready || routes_unready;
+    ServiceAlias alias{.name = object.name, .ports = ports[index], .headless = is_headless};
+    // The pods' search domain resolves a name that several namespaces have.
+    if (objects_.namespaces_with_service(object.name) == 1) add_once(network.aliases, alias);
+    alias.name += "." + object.space;
+    add_once(network.aliases, std::move(alias));
+  }
+}
+
+// All load balancers share the addresses of the machines, so only one can have a port.
+void ServiceConverter::publish(FieldReader<service_port_fields>& in, const std::string& type,
+                               const ServiceAliasPort& port, NetworkSettings& network) {
+  PublishedPort published{
+      .port = static_cast<std::uint16_t>(in.whole("nodePort", 0, service_port_max)),
+      .target = port.target,
+      .protocol = port.protocol};
+  const bool is_balanced =
+      type == "LoadBalancer" && published_.emplace(port.port, port.protocol).second;
+  if (!is_balanced || published.port != 0) add_once(network.publish, published);
+  published.port = port.port;
+  if (is_balanced) return add_once(network.publish, std::move(published));
+  if (type == "LoadBalancer")
+    in.refuse("port", "is that of another LoadBalancer, so it is published like a NodePort");
+}
+
+void report_foreign_services(const Objects& objects) {
+  for (const Object& object : objects.all()) {
+    if (object.kind == "ConfigMap" || Objects::runs_pods(object.kind))
+      report_names_in(*object.value, object.place, objects, *object.findings);
+  }
+}
+
+}  // namespace cluster::importing::kubernetes
