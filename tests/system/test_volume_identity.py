@@ -21,6 +21,7 @@ spec:
   template:
     metadata: {labels: {app: db}}
     spec:
+      hostNetwork: true
       containers: [{name: db, image: "postgres:16", volumeMounts: [{name: d, mountPath: /data}]}]
       volumes: [{name: d, persistentVolumeClaim: {claimName: pgdata}}]
 """
