@@ -67,6 +67,44 @@ class Operations(unittest.TestCase):
         self.page.see("Why it waits")
         self.page.see("the largest agent has")
 
+    def test_routes_volumes_and_backups_are_shown_to_those_who_may_see_them(self) -> None:
+        backups = f"{self.cluster.base}/{HOSTILE}"
+        os.mkdir(backups)
+        with open(self.cluster.base + "/wiki.toml", "w", encoding="utf-8") as file:
+            file.write("""name = "wiki"
+                kind = "service"
+                ordered = true
+                shell = "exec sleep 600"
+                deployment = { healthy_for = "100ms" }
+                network = { ports = [{ name = "http" }] }
+                volumes = [{ kind = "persistent", source = "data", target = "data" }]
+                expose = { host = ["wiki.test"], allow_addresses = ["10.0.0.0/8"] }""")
+        self.cluster("deploy", "--wait", file.name, check=True)
+        self.addCleanup(lambda: self.cluster("kill", "--wait", "wiki", check=True))
+        self.cluster("volumes", "snapshot", "wiki", "before", check=True)
+        for _ in range(2):
+            self.cluster("volumes", "backup", "--keep", "1", "wiki", backups, "--", "date", check=True)
+        (backup,) = self.cluster.json("volumes", "backups")
+        self.assertTrue(os.path.exists(backup["place"]))
+
+        self.log_in("victor", "routes")
+        self.page.find("//tr[contains(., 'wiki.test/')][contains(., 'from 10.0.0.0/8')]")
+        self.page.click_text("Volumes")
+        self.page.see(backup["place"])
+        self.page.click("//table[@aria-label='Snapshots']//tr[th='wiki.0.data.before']//a")
+        self.page.see("not available on this agent")
+        self.assertNotIn("placement", self.page.run("return document.body.textContent"))
+        self.assertEqual(self.page.errors(), [])
+
+        self.cluster("rights", "grant", "paula", "developer", "--role", "press", check=True)
+        token = self.cluster("tokens", "make", "paula", check=True).stdout.strip()
+        self.assertEqual(self.cluster.json("routes", "--token", token), [])
+        self.assertEqual(self.cluster.json("volumes", "backups", "--token", token), [])
+        forget = ("volumes", "forget-backup", "wiki.0", backup["place"])
+        self.assertEqual(self.cluster(*forget, "--token", self.tokens["victor"]).returncode, 1)
+        self.cluster(*forget, check=True)
+        self.assertEqual(self.cluster.json("volumes", "backups"), [])
+
     def test_an_operator_drains_an_agent(self) -> None:
         self.log_in("olga", "agents")
         self.page.click("tbody th a")

@@ -59,11 +59,11 @@ export class Page {
   /**
    * Keeps data of the master up to date, and draws the view when it changes.
    * @template Data
-   * @param {string} path @returns {Watch<Data>}
+   * @param {string} path @param {number} [pauseMin] @returns {Watch<Data>}
    */
-  watch(path) {
+  watch(path, pauseMin) {
     /** @type {Watch<Data>} */
-    const watch = new Watch(path, () => this.redraw());
+    const watch = new Watch(path, () => this.redraw(), pauseMin);
     this.#watches.push(watch);
     return watch;
   }

@@ -24,14 +24,19 @@ export class Watch {
 
   #path;
   #changed;
+  #pauseMin;
   #etag = "";
   #failures = 0;
   #timer = 0;
   /** @type {AbortController | null} */
   #request = null;
 
-  /** @param {string} path @param {() => void} changed Called when a member changed. */
-  constructor(path, changed) {
+  /**
+   * @param {string} path @param {() => void} changed Called when a member changed.
+   * @param {number} [pauseMin] The shortest time between two requests, in milliseconds.
+   */
+  constructor(path, changed, pauseMin = PAUSE_MIN) {
+    this.#pauseMin = pauseMin;
     this.#path = path;
     this.#changed = changed;
     watches.add(this);
@@ -77,7 +82,7 @@ export class Watch {
       this.error = null;
       this.isStale = false;
       this.at = Date.now();
-      pause = Math.min(Math.max(PAUSE_MIN, answer.cost * 1000 * watches.size), PAUSE_MAX);
+      pause = Math.min(Math.max(this.#pauseMin, answer.cost * 1000 * watches.size), PAUSE_MAX);
       if (hasNews) this.#changed();
     } catch (error) {
       if (request.signal.aborted) return;

@@ -8,7 +8,7 @@ import { layoutOf } from "./graph_layout.js";
 import { readyOf } from "./instances.js";
 import { pathOf } from "./stage_graph.js";
 
-const OUTSIDE = "People outside"; // No service has a space in its name.
+const OUTSIDE = "External clients"; // No service has a space in its name.
 
 /** @typedef {Pick<ServiceRow, "name" | "instances" | "counts" | "exposed" | "depends_on">} Node */
 
@@ -108,7 +108,7 @@ export function serviceGraph(services, traffic) {
   };
   const size = [width, Math.ceil(height)];
   return section(
-    "Who uses whom",
+    "Dependencies",
     h(
       "div",
       { class: "graph services" },

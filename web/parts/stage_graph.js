@@ -9,6 +9,9 @@ import { WIDTH, layoutOf } from "./graph_layout.js";
 /** @typedef {import("./graph_layout.js").Place} Place */
 /** @typedef {import("./graph_layout.js").Layout} Layout */
 
+const ZOOM_MIN = 0.7; // Smaller text is hard to read.
+const PADDING = 10;
+
 /** Those that people look for come first. */
 const STATES = ["failed", "stopped", "running", "waiting", "succeeded", "skipped"];
 
@@ -230,10 +233,16 @@ export class StageGraph {
     );
   }
 
-  /** @param {HTMLElement} box */
+  /**
+   * Shrinks a graph that nearly fits. A larger one scrolls to the stage that matters most.
+   * @param {HTMLElement} box
+   */
   #scroll(box) {
+    const fit = (box.clientWidth - PADDING) / /** @type {Layout} */ (this.#layout).width;
+    const zoom = fit >= ZOOM_MIN ? Math.min(fit, 1) : 1;
+    box.style.setProperty("--zoom", String(zoom));
     const { x, y, height } = /** @type {Place} */ (this.#reached);
-    box.scrollTo(x - (box.clientWidth - WIDTH) / 2, y - (box.clientHeight - height) / 2);
+    box.scrollTo(x - (box.clientWidth - WIDTH) / 2, y * zoom - (box.clientHeight - height) / 2);
   }
 
   /** @param {KeyboardEvent} event @param {Place[]} places */

@@ -165,9 +165,10 @@ export function jobView(page) {
     const hasFailed = job.state === "failed" || job.failed > 0;
     const exit = last === undefined || last.exit === null ? "" : ` with exit code ${last.exit}`;
     const attempts = countOf(Math.max(job.failures, 1), "attempt");
+    const isRepeated = hasFailed && job.message?.endsWith(`failed once: exit code ${last?.exit}`);
     return callout(
       hasFailed ? "bad" : "calm",
-      job.message ? h("p", null, job.message) : null,
+      job.message && !isRepeated ? h("p", null, job.message) : null,
       last
         ? h(
             "p",

@@ -33,7 +33,7 @@ function attention({ problems, problems_total: total = problems.length }) {
   if (problems.length === 0)
     return section(
       "Needs attention",
-      h("p", { class: "fine" }, "Nothing. All services, masters and agents are well."),
+      h("p", { class: "fine" }, "Nothing. All services, masters and agents are healthy."),
     );
   const more = total - problems.length;
   return section(
@@ -84,7 +84,7 @@ function servicesOf({ services, worst_services: worst = [] }) {
       "p",
       null,
       h("a", { href: to`services` }, total === 1 ? "One service" : `All ${count(total)} services`),
-      counts.length > 0 ? `: ${counts.join(", ")}` : ", all well",
+      counts.length > 0 ? `: ${counts.join(", ")}` : ", all healthy",
     ),
   );
 }
@@ -115,21 +115,21 @@ function tiles({ agents, frameworks, jobs, tasks }) {
     tile(
       "Running tasks",
       tasks.running ?? 0,
-      `${count(tasks.finished ?? 0)} finished lately`,
+      `${count(tasks.finished ?? 0)} finished recently`,
       `${to`tasks`}?state=running`,
     ),
     tile("Waiting tasks", tasks.waiting ?? 0, "not started yet", `${to`tasks`}?state=waiting`),
     tile(
       "Failed tasks",
       failed,
-      "lately",
+      "recently",
       `${to`tasks`}?state=${encodeURIComponent("failed,lost,error,dropped")}`,
       true,
     ),
     tile(
       "Active jobs",
       jobs.active ?? 0,
-      `${count(jobs.failed ?? 0)} failed lately`,
+      `${count(jobs.failed ?? 0)} failed recently`,
       `${to`jobs`}?state=active`,
     ),
     tile(
@@ -162,7 +162,7 @@ function agentBar(agent) {
 
 /** @param {List<TaskRow>} failures */
 function latestFailures({ rows }) {
-  if (rows.length === 0) return h("p", { class: "fine" }, "No task has failed lately.");
+  if (rows.length === 0) return h("p", { class: "fine" }, "No task has failed recently.");
   return h(
     "ul",
     { class: "failures" },
@@ -245,9 +245,13 @@ export function overviewView(page) {
               ),
             ),
           ),
-          agentsSection(),
+          h(
+            "div",
+            { class: "stack" },
+            agentsSection(),
+            section("Latest failures", whenLoaded(failures, latestFailures)),
+          ),
         ),
-        section("Latest failures", whenLoaded(failures, latestFailures)),
       ]),
     ],
   };

@@ -34,7 +34,9 @@ function ownerCell(task) {
 
 /** @param {TaskRow} task */
 function stateCell(task) {
-  const exit = task.exit === null || task.exit === 0 ? null : h("small", null, `exit ${task.exit}`);
+  // Wide screens have a column with the reason.
+  const style = task.why?.includes(`code ${task.exit}`) ? "narrow" : null;
+  const exit = task.exit ? h("small", { class: style }, `exit ${task.exit}`) : null;
   return [taskBadge(task), exit];
 }
 
@@ -58,7 +60,7 @@ export function taskList(page, fixed = {}, empty = "There is no task.", stageNam
       { label: "Task", sort: "name", cell: taskCell },
       { label: "State", sort: "state", cell: stateCell },
       {
-        label: "Why",
+        label: "Reason",
         isWide: true,
         cell: (task) => h("span", { class: "clipped", title: task.why }, task.why),
       },
