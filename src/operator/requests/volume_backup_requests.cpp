@@ -16,7 +16,7 @@ namespace {
 constexpr const char* volume_backups_document = "history/volume-backups";
 constexpr std::size_t backups_of_volume_max = 20;
 constexpr std::size_t backup_records_size_max = 256 << 10;
-constexpr std::size_t backup_text_size_max = 2000;
+constexpr std::size_t backup_row_size_max = 2000;
 constexpr std::size_t backup_changes_max = 2000;
 
 Result<wire::VolumeBackupRows> decode_volume_backups(const DocumentRecord* document) {
@@ -50,7 +50,7 @@ std::string problem_of_backup_record(const VolumeBackupInfo& row) {
   }
   const std::size_t size =
       row.place.size() + row.machine.size() + row.service.size() + row.role.size();
-  return size <= backup_text_size_max ? "" : "the location of a backup has over 2000 characters";
+  return size <= backup_row_size_max ? "" : "the location of a backup has over 2000 characters";
 }
 
 AccessObject object_of_backup(const VolumeBackupInfo& row) {
