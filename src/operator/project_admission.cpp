@@ -92,7 +92,7 @@ void assign_project_roles(Request& request, const ClusterState& state) {
     if (plan->deploy) assign_role(plan->deploy->job, state);
   } else if (auto* put = body.get_if<wire::PutUploadChunk>()) {
     std::string role = role_of_project(state, project_of_name(put->job));
-    if (!role.empty()) put->role = std::move(role);
+    if (put->role.empty() && role != "*") put->role = std::move(role);
   } else if (auto* change = body.get_if<wire::ChangeProjectRequest>()) {
     if (change->action == wire::ProjectAction::create && change->role.empty())
       change->role = role_of_new_project(change->name, request.caller, state);

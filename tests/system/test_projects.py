@@ -144,6 +144,13 @@ class ProjectsTest(ClusterTest):
         self.assertNotIn("active", [row["state"] for row in self.cluster.json("jobs", "--project", "etl")])
         self.refused("there is no project etl", "retry", job)
 
+    def test_uploads_have_the_role_of_their_job(self):
+        self.create("open")
+        self.create("team", "--role", "eng")
+        for project, role in ("open", ""), ("team", ""), ("team", 'role = "eng/search"'):
+            self.ok("submit", "--project", project, "--wait", "-",
+                    input=f'{SMALL}{role}\nuploads = ["{os.path.abspath(__file__)}"]\nshell = "test -s test_projects.py"')
+
     def test_permissions_follow_the_role_of_the_project(self):
         def user(name, *scope):
             self.ok("rights", "grant", name, "developer", *scope)

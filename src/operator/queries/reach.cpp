@@ -183,7 +183,8 @@ std::vector<std::string> describe_reach(const ReachFacts& facts) {
         "it has no name for tasks of the cluster, because none of its ports has a number; "
         "write it in the job file, as in network = { ports = [\"http=8080\"] }");
   } else {
-    lines.push_back("tasks of the cluster reach it at " + first_names(places, places_named_max));
+    const std::string who = project_of_name(facts.service).empty() ? "the cluster" : "its project";
+    lines.push_back("tasks of " + who + " reach it at " + first_names(places, places_named_max));
     for (const auto& [why, hosts] : names_missing_at(facts)) {
       lines.push_back("the name does not work on " + first_names(hosts, hosts_named_max) + ": " +
                       why);

@@ -16,7 +16,7 @@ TEST_CASE("a spec keeps its meaning when it is stored, printed and read again", 
       name = "web"
       project = "shop"
       kind = "service"
-      shell = "true"
+      image = "web"
       depends_on = ["db", "default~ldap", "mail~relay"]
       allow_from = ["front"]
       placement = [{ rule = "near", value = "db" }]
