@@ -67,6 +67,7 @@ constexpr ObjectType all_object_types[] = {
      "launched:string|null updated:string|null reason why healthy:boolean|null ready:boolean|null"},
     {"TaskDetails", "A task with its history.",
      "...TaskRow signal?:integer message? data_bytes?:integer result? steps:[TaskStep] "
+     "memory_peak_bytes?:integer cpu_seconds?:number "
      "spans:[TaskSpan] containers:[string] spec:ShownTaskSpec|null"},
     {"TaskStep", "When a task entered a state.", "state at"},
     {"TaskSpan", "A phase of a task's launch.", "name begins ends"},
