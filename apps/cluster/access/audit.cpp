@@ -40,9 +40,8 @@ int cmd_audit(const AuditCommand& options) {
 
 void add_audit(CliCommand program) {
   const auto options = std::make_shared<AuditCommand>();
-  const CliCommand command =
-      program.add("audit", "List who did what, from where, and what was refused",
-                  [options] { return cmd_audit(*options); });
+  const CliCommand command = program.add("audit", "Show the audit log: changes and denied requests",
+                                         [options] { return cmd_audit(*options); });
   const CliOption json = command.json(options->json);
   command.flag("--json-lines", options->json_lines, "One object on each line").excludes(json);
   command.number("--limit", options->filter.limit, "At most this many entries, the latest ones")
@@ -54,7 +53,7 @@ void add_audit(CliCommand program) {
                  "Only entries after this position, to continue an export");
   command.option("--who", options->filter.who,
                  "Only entries whose author has this text in the name");
-  command.flag("--refused", options->filter.only_refused, "Only refused requests");
+  command.flag("--refused", options->filter.only_refused, "Only denied requests");
   add_client(command, options->client);
   command.footer(
       "Examples:\n"

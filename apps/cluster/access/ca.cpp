@@ -85,7 +85,8 @@ void add_ca(CliCommand program) {
     return command;
   };
   const CliCommand ca = add(program, "ca", "Show or rotate the cluster's own CA", show_ca);
-  for (const CliCommand& command : {ca, add(ca, "show", "Show it, as without `show`", show_ca)}) {
+  for (const CliCommand& command :
+       {ca, add(ca, "show", "Show it (the default subcommand)", show_ca)}) {
     command.flag("--pem", options->pem, "Print the trusted CA certificates, for HTTPS clients");
   }
   const CliCommand set = add(ca, "set", "Change how long certificates last", set_ca);

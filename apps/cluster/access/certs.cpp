@@ -121,7 +121,7 @@ CliCommand add_certs_action(CliCommand certs, const std::shared_ptr<CertsOptions
   command
       .option("directory", options->path,
               action == Action::show ? "A directory of certificates, or one file"
-                                     : "The authority's directory")
+                                     : "The CA's directory")
       .required();
   if (action != Action::show) {
     options->days = action == Action::init ? authority_days : certificate_days;
@@ -138,21 +138,21 @@ void add_certs(CliCommand program) {
   const CliCommand certs = program.add("certs", "Create certificates for a cluster");
   certs.footer(
       "Examples:\n"
-      "  cluster certs init certs                                # an authority, once\n"
+      "  cluster certs init certs                                # a CA, once\n"
       "  cluster certs member certs --id 1 --host 10.0.0.1       # certs/member-1, for machine 1\n"
       "  cluster certs agent certs --name web-1 --host 10.0.0.9  # certs/agent-web-1\n"
       "  cluster certs client certs --name alice                 # certs/client-alice\n"
       "  cluster certs show certs/member-1                       # for whom, until when\n\n"
       "Copy certs/member-1 to its machine and start the master there with --certs. Everybody with "
       "a\n"
-      "certificate from the authority may use the cluster. certs/ca.key signs new certificates: "
+      "certificate from the CA may use the cluster. certs/ca.key signs new certificates: "
       "keep\n"
       "it secret. Processes notice replaced files without a restart. These commands never "
       "overwrite\n"
       "a file.");
   constexpr const char* about_hosts = "A host name or address where it listens; may be repeated";
   const auto fresh = [] { return std::make_shared<CertsOptions>(); };
-  add_certs_action(certs, fresh(), Action::init, "init", "Create an authority");
+  add_certs_action(certs, fresh(), Action::init, "init", "Create a certificate authority (CA)");
   const auto member = fresh();
   const CliCommand for_member = add_certs_action(certs, member, Action::member, "member",
                                                  "Create a certificate for a master");

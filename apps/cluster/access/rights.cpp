@@ -109,16 +109,16 @@ void add_object(CliCommand command, RightsOptions& options) {
 void add_rights(CliCommand program) {
   const auto options = std::make_shared<RightsOptions>();
   const auto list = [options] { return cmd_rights(*options); };
-  const CliCommand rights = program.add("rights", "Show and change who may do what", list);
+  const CliCommand rights = program.add("rights", "Show and change permissions (RBAC)", list);
   for (const CliCommand& command :
-       {rights, rights.add("list", "List them, as without `list`", list)}) {
+       {rights, rights.add("list", "List them (the default subcommand)", list)}) {
     command.json(options->json);
     add_client(command, options->client);
   }
-  const CliCommand grant = rights.add("grant", "Give rights, beside those that somebody has",
+  const CliCommand grant = rights.add("grant", "Grant additional permissions",
                                       [options] { return cmd_grant(*options); });
   const CliCommand revoke =
-      rights.add("revoke", "Take rights back", [options] { return cmd_revoke(*options); });
+      rights.add("revoke", "Revoke permissions", [options] { return cmd_revoke(*options); });
   const CliCommand remove =
       rights.add("remove", "Remove a whole grant", [options] { return cmd_revoke(*options); });
   for (const CliCommand& command : {grant, revoke, remove}) {
@@ -151,7 +151,7 @@ void add_rights(CliCommand program) {
 
 void add_can_i(CliCommand program) {
   const auto options = std::make_shared<RightsOptions>();
-  const CliCommand command = program.add("can-i", "Say whether you have a right, and why not",
+  const CliCommand command = program.add("can-i", "Check whether you have a permission",
                                          [options] { return cmd_can_i(*options); });
   command.option("right", options->rights, "view, output, run, run-as, kill, exec ...")
       .required()

@@ -61,22 +61,22 @@ int cmd_remove_token(const TokensOptions& options) {
 void add_tokens(CliCommand program) {
   const auto options = std::make_shared<TokensOptions>();
   const auto list = [options] { return cmd_tokens(*options); };
-  const CliCommand tokens = program.add("tokens", "Make texts that prove who somebody is", list);
+  const CliCommand tokens = program.add("tokens", "Create, list and revoke access tokens", list);
   for (const CliCommand& command :
-       {tokens, tokens.add("list", "List them, as without `list`", list)}) {
+       {tokens, tokens.add("list", "List them (the default subcommand)", list)}) {
     command.json(options->json);
     add_client(command, options->client);
   }
-  const CliCommand make = tokens.add("make", "Make a token, and print it once",
+  const CliCommand make = tokens.add("make", "Create a token, and print it once",
                                      [options] { return cmd_make_token(*options); });
-  make.option("name", options->token.principal, "Who its holder is; default: you");
+  make.option("name", options->token.principal, "The user that it identifies; default: you");
   make.option("--group", options->token.groups, "A group of the holder; may be repeated")
       .one_at_a_time();
   make.duration("--for", options->token.lifetime, "How long it is valid",
                 {.least = std::chrono::seconds(1), .most = std::chrono::hours(24 * 3650)});
   make.option("--description", options->token.description, "What it is for, shown in the list");
   const CliCommand remove =
-      tokens.add("remove", "End a token at once", [options] { return cmd_remove_token(*options); });
+      tokens.add("remove", "Revoke a token", [options] { return cmd_remove_token(*options); });
   remove.option("id", options->id, "Its id, from the list").required();
   for (const CliCommand& command : {make, remove}) {
     command.json(options->json);
@@ -89,7 +89,7 @@ void add_tokens(CliCommand program) {
       "  cluster tokens make ci --for 2000h --description 'builds of web'\n"
       "  CLUSTER_TOKEN=~/.cluster-token cluster status\n"
       "  cluster tokens remove 1f0c9a3b5d6e7f80\n\n"
-      "A token for somebody else needs the right `permissions`.");
+      "A token for somebody else needs the permission `permissions`.");
 }
 
 }  // namespace cluster::app

@@ -117,7 +117,7 @@ CliCommand CliCommand::add_kind(const std::string& name, const std::string& help
                                 const std::function<void(CliCommand)>& describe) const {
   const CliCommand kind = add(name, help, run);
   describe(kind);
-  describe(kind.add("list", "List them, as without `list`", run));
+  describe(kind.add("list", "List them (the default subcommand)", run));
   return kind;
 }
 CliCommand CliCommand::command(const std::string& name) const {

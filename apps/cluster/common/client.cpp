@@ -149,8 +149,8 @@ void add_client(CliCommand command, ConnectOptions& options) {
       .under("Which cluster");
   command
       .option("--token", options.token,
-              "Who you are: a token of `cluster tokens make`, or a file with it; default: "
-              "CLUSTER_TOKEN, else the certificate says it")
+              "An access token from `cluster tokens make`, or a file with it; default: "
+              "CLUSTER_TOKEN, else the certificate identifies you")
       .under("Security");
   add_security(command, options.security,
                "; default: CLUSTER_CERTS, else those of the cluster that `up` started");

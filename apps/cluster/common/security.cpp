@@ -34,7 +34,7 @@ void add_security(CliCommand command, SecurityOptions& options, const std::strin
               "File with the certificate; needs " + begin + "key and " + begin + "ca")
       .under(group);
   command.option(begin + "key", options.key, "File with the private key").under(group);
-  command.option(begin + "ca", options.authorities, "File with the trusted authorities")
+  command.option(begin + "ca", options.authorities, "File with the trusted CA certificates")
       .under(group);
   command
       .flag("--insecure", options.insecure,

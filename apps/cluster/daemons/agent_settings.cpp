@@ -17,7 +17,7 @@ void add_agent_files(CliCommand command, AgentSettings& options) {
               "How many files keep the output of --output-max", 1, 100)
       .shows_default();
   command.flag("--offer-unused", options.offer_unused,
-               "Offer what running tasks do not use as revocable_cpus and revocable_mem");
+               "Oversubscription: offer unused resources as revocable_cpus and revocable_mem");
   constexpr const char* group = "Images, downloads and volumes of tasks";
   command
       .option("--registry", options.registry,

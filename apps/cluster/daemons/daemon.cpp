@@ -79,9 +79,8 @@ void add_log_level(CliCommand command, std::string& level) {
 }
 
 void add_dns_option(CliCommand command, std::string& listen) {
-  command.option(
-      "--dns", listen,
-      "HOST:PORT at which to answer DNS questions about services, as `cluster dns` does");
+  command.option("--dns", listen,
+                 "HOST:PORT at which to answer DNS queries about services, as `cluster dns` does");
 }
 
 Result<DnsServer> start_dns(const Client& client, const std::string& listen,

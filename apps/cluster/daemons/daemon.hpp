@@ -32,7 +32,7 @@ void add_daemon_security(CliCommand, DaemonOptions&);
 Result<void> use_identity(const std::string& directory, Enrollment adoption, DaemonOptions&);
 
 void add_log_level(CliCommand, std::string& level);
-// Adds the option with which a master or an agent answers DNS questions.
+// Adds the option with which a master or an agent answers DNS queries.
 void add_dns_option(CliCommand, std::string& listen);
 // `listen` is HOST:PORT, and replaces the address in the options.
 Result<DnsServer> start_dns(const Client&, const std::string& listen, DnsServerOptions = {});

@@ -1,4 +1,4 @@
-// `cluster dns`: answers DNS questions about services until a signal comes.
+// `cluster dns`: answers DNS queries about services until a signal comes.
 #include <cstdio>
 #include <memory>
 
@@ -35,16 +35,15 @@ int cmd_dns(const DnsOptions& options) {
 
 void add_dns(CliCommand program) {
   const auto options = std::make_shared<DnsOptions>();
-  const CliCommand command =
-      program.add("dns", "Answer DNS questions about services, until SIGTERM",
-                  [options] { return cmd_dns(*options); });
+  const CliCommand command = program.add("dns", "Answer DNS queries about services, until SIGTERM",
+                                         [options] { return cmd_dns(*options); });
   command
       .option("--listen", options->listen,
               "HOST:PORT to listen at, for UDP and TCP; port 0: a free one")
       .shows_default();
   command.option("--domain", options->dns.domain, "The domain of the services' names")
       .shows_default();
-  command.duration("--ttl", options->dns.ttl, "How long clients may keep an answer",
+  command.duration("--ttl", options->dns.ttl, "How long clients may cache a response",
                    {.most = std::chrono::hours(1)});
   add_client(command, options->client);
   command.footer(
@@ -52,7 +51,7 @@ void add_dns(CliCommand program) {
       "  cluster dns --listen 127.0.0.1:8600\n"
       "  dig @127.0.0.1 -p 8600 web.cluster\n"
       "  dig @127.0.0.1 -p 8600 _http._tcp.web.cluster SRV\n\n"
-      "Questions about other names are refused, and never passed on. docs/discovery.md lists the "
+      "Queries for other names are refused, never forwarded. docs/discovery.md lists the "
       "names.");
 }
 

@@ -25,7 +25,7 @@ void add_http(CliCommand command, HttpOptions& options, const std::string& usual
   command.flag("--http-plain", options.plain,
                "Serve --http without authentication to other machines");
   command.flag("--http-optional", options.is_optional,
-               "Go on without HTTP if another process has the port of --http");
+               "Continue without HTTP if another process has the port of --http");
 }
 
 Result<std::optional<GatewayOptions>> gateway_of(const HttpOptions& options,

@@ -115,7 +115,7 @@ void add_ingress(CliCommand program) {
   const CliCommand command =
       program.add("ingress", "Route external traffic to services, until SIGTERM",
                   [options] { return cmd_ingress(*options); });
-  command.option("--http", options->http, "ADDRESS:PORT or :PORT at which to take HTTP")
+  command.option("--http", options->http, "ADDRESS:PORT or :PORT to listen at for HTTP")
       .shows_default();
   command.option("--https", options->https, "The same for HTTPS; needs --certs or --acme");
   command.option("--certs", options->certificates,

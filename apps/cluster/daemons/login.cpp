@@ -25,7 +25,7 @@ void add_login(CliCommand command, LoginOptions& options) {
       "Where the provider sends browsers back: https://HOST/cluster/v1/login/callback; default: "
       "the address that the browser used");
   add("--oidc-ca", options.authorities_file,
-      "The provider's authority (PEM); default: those that the system trusts");
+      "The provider's CA certificate (PEM); default: those that the system trusts");
   command.duration("--oidc-session", options.session, "How long a login lasts",
                    {.least = std::chrono::minutes(1)});
 }

@@ -234,14 +234,14 @@ void add_master(CliCommand program) {
   const auto options = std::make_shared<MasterCommand>();
   const CliCommand command = program.add("master", "Run one master of a cluster, until SIGTERM",
                                          [options] { return cmd_master(*options); });
-  command.number("--id", options->id, "A founder's number among the members", 1);
-  command.option("--members", options->members, "All founders: 1=HOST:PORT,2=HOST:PORT,...");
+  command.number("--id", options->id, "The id of this initial member", 1);
+  command.option("--members", options->members, "All initial members: 1=HOST:PORT,2=HOST:PORT,...");
   command.option("--cluster-id", options->cluster_id,
-                 "The cluster's id, the same for all founders: 1 to 16 hexadecimal digits");
+                 "The cluster's id, the same for all initial members: 1 to 16 hexadecimal digits");
   command.option("--join", options->join,
                  "Join a cluster with this token, printed by `cluster members add`");
   command.number("--expect", options->expect,
-                 "Found a cluster of this many masters, including this one, that find each "
+                 "Bootstrap a cluster of this many masters, including this one, that find each "
                  "other; or join the one that is there",
                  1);
   command.option(
@@ -265,12 +265,11 @@ void add_master(CliCommand program) {
                  "Register the masters in ZooKeeper too, for frameworks that look there: "
                  "zk://HOST:PORT,HOST:PORT/PATH");
   command.duration("--agent-timeout", options->agent_timeout,
-                   "How long an agent may be silent before its tasks are given to others",
+                   "How long an agent may be silent before its tasks are rescheduled",
                    {.least = agent_timeout_min});
-  command.duration(
-      "--agent-gone-after", options->agent_gone_after,
-      "How long an agent may be unreachable before it is declared gone for good; 0s: only an "
-      "operator does that");
+  command.duration("--agent-gone-after", options->agent_gone_after,
+                   "How long an agent may be unreachable before it is declared gone; 0s: only an "
+                   "operator does that");
   command.duration("--partition-timeout", options->partition_timeout,
                    "How long no tasks are replaced when most agents fall silent together; 0s: "
                    "eight agent timeouts");
@@ -302,7 +301,7 @@ void add_master(CliCommand program) {
       "  One master on this machine:\n"
       "    cluster master --id 1 --members 1=127.0.0.1:5050 --cluster-id c0ffee \\\n"
       "      --dir /var/lib/cluster/master --certs certs/member-1\n"
-      "  The second of three founders, as `cluster init` prints it:\n"
+      "  The second of three initial members, as `cluster init` prints it:\n"
       "    cluster master --id 2 --members 1=10.0.0.1:7001,2=10.0.0.2:7001,3=10.0.0.3:7001 \\\n"
       "      --cluster-id c0ffee --dir /var/lib/cluster/m2 --certs /etc/cluster/certs\n"
       "  Each of three that find each other; one more started in this way joins them:\n"

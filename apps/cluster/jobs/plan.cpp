@@ -107,7 +107,7 @@ void add_why(CliCommand program) {
 void add_plan(CliCommand program) {
   const auto options = std::make_shared<PlanArguments>();
   const CliCommand command =
-      program.add("plan", "Show what a job file or drained agents would change, without doing it",
+      program.add("plan", "Dry run: show what a job file or a drain would change",
                   [options] { return cmd_plan(*options); });
   command.option("file", options->file, "A job file; -: standard input");
   add_parameters(command, options->parameters);

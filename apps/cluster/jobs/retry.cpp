@@ -31,9 +31,8 @@ int cmd_retry(const RetryOptions& options) {
 
 void add_retry(CliCommand program) {
   const auto options = std::make_shared<RetryOptions>();
-  const CliCommand command =
-      program.add("retry", "Run again what has not succeeded of a batch that has ended",
-                  [options] { return cmd_retry(*options); });
+  const CliCommand command = program.add("retry", "Rerun the unsuccessful tasks of an ended batch",
+                                         [options] { return cmd_retry(*options); });
   command.option("job", options->job, "The job's id, or its name for the latest one")
       .not_empty()
       .required();

@@ -223,7 +223,7 @@ void add_run(CliCommand program) {
               "Create a schedule instead of running now: \"0 2 * * *\", @daily")
       .not_empty();
   command.option("--time-zone", options->schedule.time_zone,
-                 "That of the schedule and the deadline; default: UTC");
+                 "The time zone of the schedule and the deadline; default: UTC");
   add_settings(command, options->settings);
   add_client(command, options->client);
   command.footer(
@@ -242,7 +242,7 @@ void add_run(CliCommand program) {
       "ended\n"
       "it, 127 if there is no such program, and for several instances the first that is not 0.\n"
       "The job stops on Ctrl-C, on any signal that ends this program, and when nobody reads its\n"
-      "output any more (| head). Without -i or -t, it goes on if this program or its machine\n"
+      "output any more (| head). Without -i or -t, it continues if this program or its machine\n"
       "dies. Programs and data must be on the agents' machines, in the\n"
       "image, or named by --upload or --download.\n\n"
       "With -i or -t, the command starts once it is connected to this program, and ends with it:\n"

@@ -207,7 +207,7 @@ void add_schedules(CliCommand program) {
                       cmd_resume_schedule);
   add_schedule_change(schedules, options, "run", "Start a run now", cmd_run_schedule)
       .wait(options->wait, "Print the run's id, and show progress until it ends");
-  add_schedule_change(schedules, options, "remove", "Remove a schedule; its current run goes on",
+  add_schedule_change(schedules, options, "remove", "Remove a schedule; its current run continues",
                       cmd_remove_schedule);
   add_schedule_test(schedules);
   schedules.footer(

@@ -258,7 +258,7 @@ void add_elect(CliCommand program) {
   const auto options = std::make_shared<HoldOptions>();
   options->is_election = true;
   const CliCommand command =
-      program.add("elect", "Run a command in one of several copies; the others stand by",
+      program.add("elect", "Leader election: run a command in one of several copies",
                   [options] { return cmd_hold(*options); });
   command.option("name", options->name, "The election's name").required();
   command.option("--value", options->value,

@@ -348,7 +348,7 @@ void add_kv_watch(CliCommand kv);        // In kv_watch.cpp.
 void add_kv_maintenance(CliCommand kv);  // In kv_maintenance.cpp.
 
 void add_kv(CliCommand program) {
-  const CliCommand kv = program.add("kv", "Read, change and watch keys that the masters store");
+  const CliCommand kv = program.add("kv", "Read, change and watch the key-value store");
   kv.footer(
       "Examples:\n"
       "  cluster kv put config/limit 8\n"

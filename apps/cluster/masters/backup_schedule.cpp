@@ -97,7 +97,8 @@ void add_backup_schedule(CliCommand program) {
       .not_empty()
       .shows_default()
       .completes({});
-  set.option("--time-zone", options->settings.time_zone, "That of the schedule; default: UTC");
+  set.option("--time-zone", options->settings.time_zone,
+             "The time zone of the schedule; default: UTC");
   set.number("--keep", options->settings.keep, "Remove all but the latest N backups; 0: keep all")
       .shows_default();
   set.option("--credentials-secret", options->settings.credentials_secret,

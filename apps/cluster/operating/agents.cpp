@@ -179,7 +179,7 @@ void add_agents(CliCommand program) {
       "  cluster agents drain --wait 10m web-7");
   const auto drain = std::make_shared<ChangeAgentOptions>();
   const CliCommand command = add_change(agents, list, AgentAction::drain, "drain",
-                                        "End an agent's tasks, before work on its machine", drain);
+                                        "Evict an agent's tasks before maintenance", drain);
   command.wait(drain->wait,
                "How long to wait for the last task to end, and for its outputs to be copied");
   command.footer(
@@ -190,11 +190,12 @@ void add_agents(CliCommand program) {
       "of\n"
       "jobs start again on other agents; this does not count as a failed attempt.");
   add_change(agents, list, AgentAction::deactivate, "deactivate",
-             "Start no more tasks on an agent; running ones continue")
+             "Cordon an agent: no new tasks; running ones continue")
       .footer("Examples:\n  cluster agents deactivate web-7");
-  add_change(agents, list, AgentAction::reactivate, "reactivate", "Start tasks on an agent again")
+  add_change(agents, list, AgentAction::reactivate, "reactivate",
+             "Uncordon an agent: it accepts tasks again")
       .footer("Examples:\n  cluster agents reactivate web-7");
-  add_change(agents, list, AgentAction::gone, "gone", "Declare an agent lost for good")
+  add_change(agents, list, AgentAction::gone, "gone", "Declare an agent permanently lost")
       .footer(
           "Examples:\n  cluster agents gone web-7\n\n"
           "Use it for a destroyed machine. Its tasks count as lost. If the agent comes back after "

@@ -114,7 +114,7 @@ void add_quota(CliCommand program) {
   const auto options = std::make_shared<QuotaOptions>();
   const auto show = [options] { return cmd_show_quota(*options); };
   const CliCommand quota =
-      program.add("quota", "Show and set what roles are guaranteed, and their limits", show);
+      program.add("quota", "Show and set quotas: the guarantees and limits of roles", show);
   const CliCommand one = quota.add("show", "Show the quotas, and what is used of them", show);
   const CliCommand list = quota.add("list", "The same as `show`", show);
   for (const CliCommand& command : {one, list}) {
@@ -156,7 +156,7 @@ void add_quota(CliCommand program) {
       "  cluster quota show eng\n"
       "  cluster quota remove eng\n\n"
       "A job names its role: role = \"eng/search\" in its file, or `cluster run --role`.\n"
-      "docs/sharing.md says who gets what, and which tasks make room for others.");
+      "docs/sharing.md explains fair sharing and preemption.");
 }
 
 }  // namespace cluster::app

@@ -113,7 +113,7 @@ int cmd_recover(const RecoverOptions& options) {
 void add_recover(CliCommand program) {
   const auto options = std::make_shared<RecoverOptions>();
   const CliCommand command =
-      program.add("recover", "Continue from one master's data if most masters are lost for good",
+      program.add("recover", "Recover from permanent quorum loss with one master's data",
                   [options] { return cmd_recover(*options); });
   command.option("survivor", options->survivor, "The directory of a stopped master").required();
   const CliOption force =

@@ -36,7 +36,7 @@ int cmd_demand(const ListOptions& options) {
 void add_demand(CliCommand program) {
   const auto options = std::make_shared<ListOptions>();
   const CliCommand command =
-      program.add("demand", "Show which tasks lack room on the agents, and which agents are idle",
+      program.add("demand", "Show missing capacity and idle agents, for cluster autoscaling",
                   [options] { return cmd_demand(*options); });
   command.json(options->json);
   add_client(command, options->client);

@@ -125,9 +125,9 @@ int cmd_test_scaling(const TestScalingOptions& options) {
 
 void add_scaling(CliCommand program) {
   const auto options = std::make_shared<ScalingOptions>();
-  const CliCommand command = program.add(
-      "scaling", "Show how a service scales itself, or test its rules on recorded metrics",
-      [options] { return cmd_scaling(*options); });
+  const CliCommand command =
+      program.add("scaling", "Show a service's autoscaling, or test its rules on recorded metrics",
+                  [options] { return cmd_scaling(*options); });
   command.option("service", options->name, "Its name").not_empty();
   command.json(options->json);
   add_client(command, options->client);

@@ -132,15 +132,15 @@ struct ChangeCommand {
 constexpr ChangeCommand changes[] = {
     {"scale", "Change the number of instances of a service", "Number of instances", true,
      "Examples:\n  cluster scale web 5\n  cluster scale --wait web 0"},
-    {"rollback", "Go back to an earlier version of a service",
+    {"rollback", "Roll a service back to an earlier version",
      "The version; default: the one before the current", false,
      "Examples:\n  cluster rollback --wait web\n  cluster rollback web 3"},
     {"pause", "Pause the deployment of a service", nullptr, false,
      "Examples:\n  cluster pause web"},
     {"resume", "Resume a paused deployment", nullptr, false, "Examples:\n  cluster resume web"},
-    {"promote", "Continue a deployment that waits for it", nullptr, false,
+    {"promote", "Promote a canary or blue-green deployment", nullptr, false,
      "Examples:\n  cluster promote --wait web"},
-    {"cancel", "Cancel a deployment and go back to the version before it", nullptr, false,
+    {"cancel", "Cancel a deployment and roll it back", nullptr, false,
      "Examples:\n  cluster cancel --wait web"},
     {"restart", "Replace all instances of a service by new ones of the same version", nullptr,
      false, "Examples:\n  cluster restart --wait web"}};
@@ -162,7 +162,7 @@ void add_change(CliCommand program, const ChangeCommand& change) {
   } else if (options->action == "rollback" || options->action == "restart") {
     command.flag("--force", options->change.force, force_help);
   }
-  command.wait(options->wait, "Show progress until the service has what this command asks for");
+  command.wait(options->wait, "Show progress until the service reaches the requested state");
   command.json(options->json);
   add_change_options(command, options->change);
   add_client(command, options->client);

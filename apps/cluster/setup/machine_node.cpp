@@ -85,7 +85,7 @@ void add_machine_settings(CliCommand command, MachineSettings& settings) {
               masters_max)
       .shows_default();
   command.duration("--agent-timeout", settings.agent_timeout,
-                   "How long an agent may be silent before its tasks are given to others",
+                   "How long an agent may be silent before its tasks are rescheduled",
                    {.least = agent_timeout_min});
   add_agent_settings(command, settings.agent);
   add_login(command, settings.login);

@@ -88,8 +88,8 @@ int cmd_top(const TopOptions& options) {
 
 void add_top(CliCommand program) {
   const auto options = std::make_shared<TopOptions>();
-  const CliCommand command =
-      program.add("top", "Show what running tasks use", [options] { return cmd_top(*options); });
+  const CliCommand command = program.add("top", "Show the resource usage of running tasks",
+                                         [options] { return cmd_top(*options); });
   command.option("--job", options->job, "Only the tasks of this job or service");
   command.option("--sort", options->order, "What comes first: cpu, memory, disk, network or name")
       .shows_default();

@@ -78,7 +78,7 @@ void add_volume_copies(CliCommand volumes, const std::shared_ptr<VolumeScope>& s
     return command;
   };
   const CliCommand snapshot =
-      add("snapshot", "Keep a volume as it is now, on its machine", cmd_snapshot,
+      add("snapshot", "Take a snapshot of a volume on its machine", cmd_snapshot,
           "A volume, or all of a service (db) or an instance (db.0)");
   snapshot.option("name", options->name, "Is added to the volume's name; default: snapshot-TIME")
       .not_empty();

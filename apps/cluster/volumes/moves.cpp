@@ -78,11 +78,12 @@ void add_volume_moves(CliCommand volumes, const std::shared_ptr<VolumeScope>& sc
   command.option("volume", options->volume, "A volume of an ordered service, or its instance: db.0")
       .not_empty()
       .required();
-  const CliOption to = command
-                           .option("--to", options->to,
-                                   "The agent's id or host name; default: the best that has room")
-                           .not_empty()
-                           .completes({Names::agents});
+  const CliOption to =
+      command
+          .option("--to", options->to,
+                  "The agent's id or host name; default: the best that has capacity")
+          .not_empty()
+          .completes({Names::agents});
   const CliOption wait =
       command.wait(options->wait, "Wait for the end of the move, which is the default");
   command.flag("--detach", options->detaches, "Do not wait for the end of the move").excludes(wait);
@@ -97,7 +98,7 @@ void add_volume_moves(CliCommand volumes, const std::shared_ptr<VolumeScope>& sc
       "  cluster volumes move --cancel db.0.data\n\n"
       "The instance runs while its files are copied, and stops for the last difference. The "
       "masters\n"
-      "go on if this command ends. The old copy stays until `cluster volumes --remove` deletes "
+      "continue if this command ends. The old copy stays until `cluster volumes --remove` deletes "
       "it.");
 }
 
