@@ -34,15 +34,16 @@ std::string resolver_configuration(const TaskSpec& task) {
   for (const std::string& server : settings.network.dns) {
     if (server != resolver_address) text += "nameserver " + server + "\n";
   }
-  // Members of a database listen on the address of their own name.
+  // Members of a database listen on the address of their own name. The agent does not know whether
+  // the service is ordered.
   const auto& variables = task.command.environment;
   const auto service = variables.find("CLUSTER_SERVICE");
   const auto index = variables.find("CLUSTER_INDEX");
-  if (!settings.ordered || service == variables.end() || index == variables.end()) return text;
+  if (service == variables.end() || index == variables.end()) return text;
   const std::string name = lower_case(unqualified_name(service->second));
   const std::string own = "own " + name + "-" + index->second;
   if (own.find('\n') != own.npos) return text;
-  text += own + "\n" + own + "." + name + "\n";
+  text += own + "." + name + "\n";
   for (const ServiceAlias& alias : settings.network.aliases) {
     text += own + "." + lower_case(alias.name) + "\n";
   }

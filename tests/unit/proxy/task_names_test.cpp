@@ -109,7 +109,6 @@ TEST_CASE("an ordered instance resolves its own names before it is listed", "[pr
   TaskSpec task;
   task.command.environment = {{"CLUSTER_SERVICE", "shop~zk"}, {"CLUSTER_INDEX", "1"}};
   task.settings.project = "shop";
-  task.settings.ordered = true;
   task.settings.network.aliases = {{.name = "peers"}};
   TaskNames names(std::vector<wire::InstanceRow>{});
   names.scope = dns::parse_resolver_options(agentlib::resolver_configuration(task)).scope;
