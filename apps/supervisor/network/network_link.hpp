@@ -7,6 +7,7 @@
 #include <string>
 
 #include "agentlib/container/plan.hpp"
+#include "network/task_resolver.hpp"
 #include "network/user_network.hpp"
 
 class NetworkLink {
@@ -29,4 +30,5 @@ class NetworkLink {
   std::string result_;  // Holds the plugins' answer.
   int network_ = -1;    // Keeps the network namespace until the plugins have cleaned up.
   UserNetwork user_network_;
+  TaskResolver resolver_;
 };
