@@ -4,6 +4,7 @@ import http.client
 import json
 import os
 import shutil
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -40,6 +41,18 @@ class CheckTest(unittest.TestCase):
         self.assertIn("compose.yaml:4: services.b.network_mode", refused.stderr)
         self.assertEqual("project shop is valid: a, b\n", deploy("--check", "--accept-losses").stdout)
 
+    def test_a_database_gets_a_volume_unless_its_data_directory_is_mounted(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        for image, target, more, has_volume in (
+                ("redis", "/data/redis.conf", {}, True), ("redis", "/data/", {}, False),
+                ("postgres", "/var/lib/postgresql/server.key", {}, True),
+                ("postgres", "/var/lib/postgresql/data", {}, False),
+                ("postgres", "/pg", {"environment": {"PGDATA": "/pg/16"}}, False)):
+            service = {"image": image, "volumes": [f"./own:{target}"]} | more
+            Path(folder, "compose.yaml").write_text(json.dumps({"name": "shop", "services": {"db": service}}))
+            job_file = program("import", "--project", "default", folder, check=True).stdout
+            self.assertEqual(has_volume, "db-data-" in job_file or "db-var-lib-" in job_file, job_file)
+
 
 @unittest.skipUnless(all(map(shutil.which, ("buildah", "busybox", "nft"))), "needs buildah, busybox-static, nftables")
 class ApplicationTest(ClusterTest):
@@ -49,12 +62,12 @@ class ApplicationTest(ClusterTest):
         cls.cluster = Cluster()
         base = cls.cluster.base
         os.chmod(base, 0o755)
-        os.makedirs(f"{base}/root/bin")
-        shutil.copy(shutil.which("busybox"), f"{base}/root/bin")
+        os.makedirs(f"{base}/files/bin")
+        shutil.copy(shutil.which("busybox"), f"{base}/files/bin")
         for name in ("sh", "cat", "sleep", "httpd", "wget", "test"):
-            os.symlink("busybox", f"{base}/root/bin/{name}")
+            os.symlink("busybox", f"{base}/files/bin/{name}")
         cls.image = f"oci:{base}/image:1"
-        for step in (("from", "--name", "c", "scratch"), ("copy", "c", f"{base}/root", "/"),
+        for step in (("from", "--name", "c", "scratch"), ("copy", "c", f"{base}/files", "/"),
                      ("config", "--env", "PATH=/bin", "--stop-signal", "SIGKILL", "c"), ("commit", "c", cls.image)):
             command("buildah", "--root", f"{base}/b", "--runroot", f"{base}/r", "--storage-driver", "vfs", *step)
         command("chmod", "-R", "a+rX", f"{base}/image")
@@ -128,6 +141,30 @@ class ApplicationTest(ClusterTest):
         for text in ("migrate: failed", "| no such table", "web: not deployed", "once: exited with code 0"):
             self.assertIn(text, done.stderr)
         self.assertEqual([], self.cluster.json("services", "--project", "broken"))
+
+    def test_a_new_version_that_exits_does_not_remove_the_service(self):
+        check = {"test": "test -e /ready", "start_interval": "200ms"}
+        self.deploy(self.write("typo", {"web": self.script(": > /ready; sleep 999", healthcheck=check)}))
+
+        done = self.cluster("deploy", str(self.write("typo", {"web": self.script("true", healthcheck=check)})))
+
+        self.assertEqual(1, done.returncode)
+        self.assertIn("returns to version 1", done.stderr)
+        until(lambda: self.cluster("exec", "typo~web", "--", "cat", "/ready").returncode == 0, 20, "version 1 runs")
+
+    def test_a_port_that_cannot_move_to_all_addresses_blocks_no_other(self):
+        def site(name, *ports):
+            return self.write(name, {"web": self.server(f"echo {name} > /page; httpd -f -h /", ports=ports)})
+
+        self.deploy(site("wide", "127.0.0.1:8090:80", "127.0.0.1:8091:80"))
+        self.deploy(site("wide", "8090:80", "127.0.0.1:8091:80"))
+        socket.create_connection(("127.0.0.2", 8090)).close()
+        with socket.create_server(("127.0.0.2", 8091)):
+            job_file = program("import", str(site("wide", "8091:80")), check=True).stdout
+            self.cluster("deploy", "-", input=job_file, check=True)
+            until(lambda: "8091/tcp: another program listens" in self.cluster("tasks", "--json").stdout, 20, "it fails")
+            self.deploy(site("plain", "80:80"))
+            until(lambda: get(80, "/page") == "plain\n", 10, "the other port is open")
 
     def test_the_first_deployment_warns_about_data_in_the_default_project(self):
         folder = self.write("wiki", {"db": self.server("sleep 999", volumes=["pages:/data"])}, volumes={"pages": {}})

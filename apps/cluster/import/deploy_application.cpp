@@ -42,6 +42,8 @@ int follow_application(const ApplicationSpec& spec, const DeployOptions& options
   auto events = limited.client().deploy_application(spec, how);
   for (;;) {
     const auto event = events.next().get();
+    if (!event && event.error().code == Errc::cancelled)
+      complain("no further job starts until you repeat the command");
     if (!event) return limited.fail(event.error());
     if (!*event) break;
     if (options.json) {

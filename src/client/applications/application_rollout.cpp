@@ -202,8 +202,11 @@ class ApplicationRollout {
     }
     const std::vector<TaskInfo> tasks = observe(name);
     const TaskInfo* ended = last_ended(tasks);
-    if (job.may_exit && is_deploying && ended != nullptr && ended->state == TaskState::finished)
-      return complete_service(name);
+    if (job.may_exit && is_deploying && ended != nullptr && ended->state == TaskState::finished) {
+      const std::uint32_t serving = found->rows.front().record.current;
+      if (serving == 0) return complete_service(name);
+      if (step.outcome == DeploymentOutcome::open) return keep_version(name, serving);
+    }
     if (step.outcome == DeploymentOutcome::failed) return Error{Errc::failed, step.text};
     if (step.outcome == DeploymentOutcome::paused) finish(name, Kind::warning, step.text);
     if (is_deploying && ended != nullptr && !std::exchange(progress.has_crashed, true)) {
@@ -217,6 +220,16 @@ class ApplicationRollout {
         now() > progress.started_at + job.spec.service_settings.deployment.deadline)
       return Error{Errc::failed, step.text};
     return {};
+  }
+
+  // A program that has served before is no one-time command.
+  Result<void> keep_version(const std::string& name, std::uint32_t serving) {
+    const auto cancelled = client_.cancel_deployment(name).get();
+    if (!cancelled) return cancelled.error();
+    return Error{Errc::failed,
+                 fmt::format("the new version has exited, so the service returns to version {} "
+                             "(a one-time command needs restart: \"no\")",
+                             serving)};
   }
 
   Result<void> complete_service(const std::string& name) {

@@ -61,6 +61,9 @@ Result<void> open_application_project(ApplicationRun& run) {
     if (!project) warn_about_default_project(run);
     if (!spec.origin.empty()) settings.notes[origin_note] = spec.origin;
     project = run.client.create_project(spec.project, settings).get();
+    if (!project && project.error().code == Errc::already_exists) {
+      return Error{Errc::already_exists, project.error().context + "; --project names another one"};
+    }
     if (!project) return project.error();
     run.notes = project->notes;
     run.report({.text = "created project " + spec.project});
@@ -126,13 +129,14 @@ Result<void> provide_application_mounts(ApplicationRun& run) {
   std::vector<JobSpec*> specs;
   specs.reserve(run.spec.jobs.size());
   for (ApplicationJob& job : run.spec.jobs) specs.push_back(&job.spec);
-  const auto notices = resolve_local_mounts(run.call, specs,
-                                            {.project = run.spec.project,
-                                             .directory = run.spec.directory,
-                                             .paths = run.spec.local_paths});
+  std::map<std::string, std::string> notes = run.notes;
+  const auto notices = resolve_local_mounts(
+      run.call, specs,
+      {.project = run.spec.project, .directory = run.spec.directory, .paths = run.spec.local_paths},
+      notes);
   if (!notices) return notices.error();
   for (const std::string& notice : *notices) run.report({.text = notice});
-  return {};
+  return run.set_notes(std::move(notes));
 }
 
 Result<void> store_application_secrets(ApplicationRun& run) {
