@@ -94,6 +94,8 @@ def deploy(shop: local_mesos.Operator, project: str, images: str, expected: str)
     output = shop.run("deploy", "--json", "--wait=5m", "--project", project, "--var", f"IMAGES={images}",
                       "--var", f"PORT={PORTS[project]}", str(shop_images.SHOP / "compose.yaml"))
     events = [json.loads(line) for line in output.splitlines()]
+    for event in events:
+        print(f"  {event['name'] or project}: {event['text']}")
     if {one["name"] for one in events if one["kind"] == expected} != {"web", "worker", "db", "cache"}:
         raise local_mesos.Failure(f"not all services of {project} are {expected}:\n{output}")
     print(f"{project}: {expected} after {time.monotonic() - began:.1f} s", flush=True)
@@ -161,7 +163,9 @@ def run_here(build: pathlib.Path, images: str) -> None:
         shop = local_mesos.Operator(cluster)
         use(shop, images, lambda: shop.run("up"), [""])
         shop.run("down")
-        if left := [*(network() - before), *local_mesos.processes_below(cluster.home)]:
+        processes = [pathlib.Path(f"/proc/{one}/cmdline").read_text().replace("\0", " ")
+                     for one in local_mesos.processes_below(cluster.home)]
+        if left := [*(network() - before), *processes]:
             raise local_mesos.Failure(f"`cluster down` has left: {left}")
         print("nothing is left on the machine", flush=True)
 
