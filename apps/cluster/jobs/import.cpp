@@ -199,7 +199,7 @@ void add_import(CliCommand program) {
       "  cluster import --dir jobs deployment.yaml config.yaml\n"
       "  cluster import --var tag=1.25 web.nomad\n"
       "  cluster import simulation.sh > simulation.toml\n\n"
-      "What could not be converted appears on standard error, with its line. docs/marathon.md "
+      "What could not be converted appears on standard error, with its line. docs/import.md "
       "says\n"
       "what is converted.");
 }
