@@ -20,10 +20,14 @@ std::string task_resolv_conf(const TaskSpec& task, std::string_view of_machine) 
     if (key == "options") options += key + rest + "\n";
   }
   if (!settings.network.search.empty()) domains.clear();
-  for (const std::string& domain : settings.network.search) domains += " " + domain;
+  // A pod's namespace precedes the project, whose name may be that of another namespace.
+  std::string namespaces;
+  for (const std::string& domain : settings.network.search) {
+    (domain.ends_with(".svc.cluster.local") ? namespaces : domains) += " " + domain;
+  }
   const std::string project(settings.project.empty() ? default_project : settings.project);
   // With more dots, "example.com" would first mean the service "example" of the project "com".
-  return "nameserver " + std::string(resolver_address) + "\nsearch " + project +
+  return "nameserver " + std::string(resolver_address) + "\nsearch" + namespaces + " " + project +
          ".svc.cluster.local svc.cluster.local" + domains + "\n" + options + "options ndots:1\n";
 }
 

@@ -126,6 +126,12 @@ TEST_CASE("a task searches its project, then the machine's or the job's domains"
         "options ndots:5\noptions ndots:1\n");
   task.settings.network.search = {"corp"};
   CHECK_THAT(agentlib::task_resolv_conf(task, machine), Catch::Contains(".local corp\n"));
+  task.settings.project = "shop";
+  task.settings.network.search = {"corp", "staging.svc.cluster.local"};
+  CHECK_THAT(
+      agentlib::task_resolv_conf(task, machine),
+      Catch::Contains(
+          "search staging.svc.cluster.local shop.svc.cluster.local svc.cluster.local corp\n"));
   task.labels["cluster.address"] = "10.112.7.5/22";
   CHECK(agentlib::host_gateway_of(task, true) == "10.112.4.1");
 }
