@@ -32,6 +32,21 @@ stringData: {auth: 'ann:)" +
                  ingress_hash + "'}\n" + ingresses);
 }
 
+std::string backend_manifest(const std::string& name, const std::string& ports = "") {
+  return "---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {name: " + name +
+         "}\nspec: {template: {metadata: {labels: {app: web, id: " + name +
+         "}}, spec: {containers: [{name: c, image: x, ports: [" + ports + "]}]}}}\n";
+}
+
+std::string web_service_manifest(const std::string& spec, const std::string& annotations = "") {
+  return "---\nkind: Service\nmetadata: {name: web, annotations: {" + annotations + "}}\nspec: {" +
+         spec + "}\n";
+}
+
+bool stops_deployment(const Converted& result) {
+  return std::ranges::any_of(result.imported.remarks, &Remark::is_fatal);
+}
+
 Converted with_balancer_labels(const std::string& labels) {
   return convert(
       R"({"id": "web", "cmd": "run", "portDefinitions": [{"name": "a"}, {"name": "b"}], "labels": {"HAPROXY_0_VHOST": "a.org", )" +
@@ -99,6 +114,62 @@ TEST_CASE("an app whose protection is lost is not published", "[import][ingress]
   CAPTURE(label);
   CHECK_FALSE(
       with_balancer_labels(R"("HAPROXY_GROUP": "external", )" + label).file("web").service.expose);
+}
+
+TEST_CASE("a restricted LoadBalancer is not published", "[import][ingress]") {
+  const auto check = [](bool is_restricted, const std::string& annotations,
+                        const std::string& more = "") {
+    CAPTURE(annotations, more);
+    const Converted result = convert(
+        backend_manifest("web") +
+        web_service_manifest(
+            "type: LoadBalancer, selector: {app: web}, ports: [{port: 80, nodePort: 30080}]" + more,
+            annotations));
+    CHECK(stops_deployment(result) == is_restricted);
+    CHECK(result.only().settings.network.publish.empty() == is_restricted);
+    CHECK_FALSE(result.only().settings.network.aliases.empty());
+  };
+  const std::string beta = "service.beta.kubernetes.io/";
+  check(true, beta + "aws-load-balancer-internal: 0.0.0.0/0");
+  check(true, beta + "aws-load-balancer-scheme: internal");
+  check(true, beta + "aws-load-balancer-type: external");
+  check(true, beta + "azure-load-balancer-internal: true");
+  check(true, beta + "load-balancer-source-ranges: 10.0.0.0/8");
+  check(true, "networking.gke.io/load-balancer-type: Internal");
+  check(true, "", ", loadBalancerSourceRanges: [10.0.0.0/8]");
+  check(false, beta + "azure-load-balancer-internal: 'false'");
+  check(false, beta + "load-balancer-source-ranges: 0.0.0.0/0");
+  check(false, beta + "aws-load-balancer-type: external, " + beta +
+                   "aws-load-balancer-scheme: internet-facing");
+}
+
+TEST_CASE("a Service must select the workload that has its name", "[import][ingress]") {
+  const std::string both = backend_manifest("web") + backend_manifest("cache");
+  const Converted shadowed = convert(both + web_service_manifest("selector: {id: cache}"));
+  CHECK(stops_deployment(shadowed));
+  CHECK(shadowed.says("meant for cache; rename the Service"));
+  CHECK_FALSE(stops_deployment(convert(both + web_service_manifest("selector: {app: web}"))));
+}
+
+TEST_CASE("an Ingress leads to the TCP target port of each workload", "[import][ingress]") {
+  const Converted result =
+      convert(backend_manifest("a",
+                               "{name: quic, containerPort: 81, protocol: UDP}, {name: http, "
+                               "containerPort: 81}, {name: admin, containerPort: 82}") +
+              backend_manifest("b", "{name: http, containerPort: 82}") +
+              backend_manifest("c", "{name: admin, containerPort: 82}") +
+              web_service_manifest("selector: {app: web}, ports: [{port: 80, targetPort: http}, "
+                                   "{port: 80, protocol: UDP, targetPort: 90}]") +
+              ingress_manifest("/"));
+  CHECK(result.file("a").service.expose.value().port == "http");
+  CHECK(result.file("b").service.expose.value().port == "http");
+  CHECK_FALSE(result.file("c").service.expose);
+
+  const Converted same_name =
+      convert(backend_manifest("a", "{name: http, containerPort: 81}") +
+              web_service_manifest("selector: {app: web}, ports: [{name: http, port: 80}]") +
+              ingress_manifest("/"));
+  CHECK(same_name.file("a").service.expose.value().port == "port80");
 }
 
 }  // namespace cluster::importing

@@ -118,14 +118,14 @@ class IngressReader {
     }
     const auto target = known->second.ports.find(wanted);
     if (target == known->second.ports.end()) {
-      return service.refuse("port", "is " + wanted + ", which is no port of the Service");
+      return service.refuse("port", "is " + wanted + ", which is no TCP port of the Service");
     }
     if (std::string problem = problem_of(expose); !problem.empty()) {
       return service.fatal("name", "is not published: " + problem);
     }
-    for (const std::size_t index : known->second.workloads) {
+    for (const auto& [index, number] : target->second) {
       Workload& workload = objects_.workloads()[index];
-      expose.port = name_port(workload, target->second);
+      expose.port = name_port(workload, number);
       if (!merge_route(expose, workload.job.settings)) {
         service.fatal("name", "is already published at this host and path, with other settings");
       }
@@ -134,9 +134,15 @@ class IngressReader {
 
   // Returns the name that the port will have.
   static std::string name_port(Workload& workload, std::uint16_t number) {
-    const auto port = std::ranges::find(workload.ports, number, &PodPort::port);
+    // On the machine's network, both protocols of a port have the name of the first.
+    const auto port = std::ranges::find_if(workload.ports, [&](const PodPort& one) {
+      return one.port == number && (one.protocol == "tcp" || workload.is_on_host);
+    });
     if (port == workload.ports.end()) return {};
-    if (port->name.empty()) port->name = "port" + std::to_string(number);
+    const bool is_taken = std::any_of(workload.ports.begin(), port, [&](const PodPort& one) {
+      return variable_name(one.name) == variable_name(port->name);
+    });
+    if (port->name.empty() || is_taken) port->name = "port" + std::to_string(number);
     return variable_name(port->name);
   }
 

@@ -5,16 +5,14 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <vector>
 
 #include "adapters/import/kubernetes/kubernetes_objects.hpp"
 
 namespace cluster::importing::kubernetes {
 
 struct KnownService {
-  std::vector<std::size_t> workloads{};
-  std::map<std::string, std::uint16_t>
-      ports{};  // Has the pods' ports by the Service's name or number.
+  // Maps the name or number of each TCP port to the workloads and their target ports.
+  std::map<std::string, std::map<std::size_t, std::uint16_t>> ports{};
 };
 using KnownServices = std::map<std::string, KnownService>;  // By "NAMESPACE/NAME".
 

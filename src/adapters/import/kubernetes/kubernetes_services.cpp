@@ -1,10 +1,12 @@
 #include "adapters/import/kubernetes/kubernetes_services.hpp"
 
 #include <algorithm>
+#include <initializer_list>
 #include <map>
 #include <string_view>
 
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {
@@ -19,7 +21,7 @@ std::uint16_t target_port_of(FieldReader<service_port_fields>& in, const Service
   const auto number =
       static_cast<std::uint16_t>(is_name ? 0 : in.whole("targetPort", port.port, service_port_max));
   const auto known = std::ranges::find_if(workload.ports, [&](const PodPort& one) {
-    return is_name ? one.name == target : one.port == number && one.protocol == port.protocol;
+    return (is_name ? one.name == target : one.port == number) && one.protocol == port.protocol;
   });
   if (known != workload.ports.end()) return known->port;
   if (is_name) in.refuse("targetPort", "names no port of the pods");
@@ -34,6 +36,65 @@ NetworkSettings& network_of(Workload& workload) {
 
 bool can_have_aliases(const Workload& workload) {
   return !workload.is_on_host && workload.job.job.kind == JobKind::service;
+}
+
+// True if the annotation makes a cloud's load balancer internal, or limits its clients.
+bool restricts_load_balancer(std::string_view key, const std::string& value) {
+  const auto is_one_of = [&](std::initializer_list<std::string_view> endings) {
+    return std::ranges::any_of(endings, [&](std::string_view one) { return key.ends_with(one); });
+  };
+  if (value.empty()) return false;
+  if (is_one_of({"load-balancer-internal", "internal-load-balancer",
+                 "load-balancer.oraclecloud.com/internal"}))
+    return value != "false";
+  if (is_one_of({"load-balancer-source-ranges", "azure-allowed-ip-ranges",
+                 "azure-allowed-service-tags", "load-balancer-security-groups",
+                 "load-balancer-security-group-prefix-lists"}))
+    return value != "0.0.0.0/0";
+  return is_one_of({"load-balancer-scheme", "load-balancer-type", "loadbalancer-address-type",
+                    "cloud-provider-ip-type"}) &&
+         (value == "internal" || value == "intranet" || value == "private");
+}
+
+// Reports the annotations that restrict a LoadBalancer, and returns whether it has any.
+bool report_balancer_restrictions(const Object& service) {
+  const Json metadata = service.value->value("metadata", Json());
+  if (!metadata.contains("annotations")) return false;
+  Findings ignored;
+  const Texts annotations = ObjectReader(metadata, "", ignored).map("annotations");
+  const std::string aws = "service.beta.kubernetes.io/aws-load-balancer-";
+  const bool has_scheme =
+      annotations.contains(aws + "scheme") || annotations.contains(aws + "internal");
+  bool is_restricted = false;
+  for (const auto& [key, value] : annotations) {
+    // These types select AWS's separate controller, whose default scheme is internal.
+    const bool is_internal =
+        key == aws + "type" && !has_scheme && (value == "external" || value == "nlb-ip");
+    if (!is_internal && !restricts_load_balancer(key, lower_case(value))) continue;
+    is_restricted = true;
+    service.findings->push_back(
+        fatal_finding(pointer(service.place + "/metadata/annotations", key),
+                      "restricts who can connect, so this Service is not published; make it a "
+                      "ClusterIP, or write network.publish with an internal address"));
+  }
+  return is_restricted;
+}
+
+// The name of a job wins over an alias. With several namespaces, pods look up the longer alias.
+void report_shadowed_service(const Object& service, const std::vector<std::size_t>& selected,
+                             Objects& objects) {
+  if (objects.has_namespaces()) return;
+  for (std::size_t i = 0; i < objects.workloads().size(); ++i) {
+    const Workload& other = objects.workloads()[i];
+    if (other.job_name != service.name || !other.is_converted ||
+        other.job.job.kind != JobKind::service || std::ranges::count(selected, i) > 0)
+      continue;
+    service.findings->push_back(fatal_finding(
+        service.place + "/metadata/name",
+        "is also the name of a " + other.object->kind +
+            ", which would get the connections meant for " + objects.name_of(selected.front()) +
+            "; rename the Service, or the " + other.object->kind + " if it has no data here yet"));
+  }
 }
 
 void report_names_in(const Json& value, const std::string& place, const Objects& objects,
@@ -81,7 +142,12 @@ void ServiceConverter::read(const Object& object) {
                                        "selects nothing that was converted"});
   }
   KnownService& known = known_[object.space + "/" + object.name];
-  known.workloads = selected;
+  report_shadowed_service(object, selected, objects_);
+  const bool has_ranges = spec.ObjectReader::has("loadBalancerSourceRanges") &&
+                          !object.value->at("spec").at("loadBalancerSourceRanges").empty();
+  const bool is_published =
+      type == "NodePort" ||
+      (type == "LoadBalancer" && !report_balancer_restrictions(object) && !has_ranges);
   std::map<std::size_t, std::vector<ServiceAliasPort>> ports;  // By workload.
   spec.each("ports", [&](const Json& item, const std::string& at) {
     FieldReader<service_port_fields> one(item, at, *object.findings);
@@ -94,11 +160,12 @@ void ServiceConverter::read(const Object& object) {
     for (const std::size_t index : selected) {
       port.target = target_port_of(one, port, workloads[index]);
       if (port.target == 0 || port.port == 0) continue;
-      known.ports[std::to_string(port.port)] = port.target;
-      if (!port.name.empty()) known.ports[port.name] = port.target;
+      if (port.protocol == "tcp") {
+        known.ports[std::to_string(port.port)][index] = port.target;
+        if (!port.name.empty()) known.ports[port.name][index] = port.target;
+      }
       ports[index].push_back(port);
-      if (!can_have_aliases(workloads[index]) || (type != "NodePort" && type != "LoadBalancer"))
-        continue;
+      if (!can_have_aliases(workloads[index]) || !is_published) continue;
       if (publisher.empty()) {
         publisher = workloads[index].job_name;
         publish(one, type, port, network_of(workloads[index]));
