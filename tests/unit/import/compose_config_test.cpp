@@ -131,4 +131,29 @@ TEST_CASE("files that Docker Compose rejects give no jobs", "[import][compose]")
   }
 }
 
+TEST_CASE("the default build context replaces no inherited one", "[import][compose]") {
+  const ApplicationSpec spec =
+      import_application(compose_request("include: [sub/i.yaml]", {{"sub/i.yaml", R"(services:
+  base: {build: app}
+  plain: {build: {target: x}}
+  worker: {extends: base, build: {target: x}}
+)"}})).spec;
+
+  REQUIRE(spec.jobs.size() == 3);
+  CHECK(spec.jobs[1].build.value().context == "/srv/My_Shop/sub");
+  CHECK(spec.jobs[2].build.value().context == "/srv/My_Shop/sub/app");
+}
+
+TEST_CASE("an override resets fields of a service that it also extends", "[import][compose]") {
+  const Converted result = convert(
+      compose_request("services: {a: {image: x, ports: ['80:80'], environment: [A=1, B=2]}}",
+                      {{"compose.override.yaml", R"(services:
+  base: {image: x, ports: ['81:81']}
+  a: {extends: base, ports: !reset [], environment: {A: !reset null}}
+)"}}));
+
+  CHECK(result.stage("a").settings.network.publish.empty());
+  CHECK(result.stage("a").command.environment == NamedTexts{{"B", "2"}});
+}
+
 }  // namespace cluster::importing

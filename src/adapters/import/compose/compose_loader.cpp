@@ -182,6 +182,12 @@ Json Loader::load(const std::vector<const Source*>& files, const Scope& scope) {
     model = merged(std::move(model), own, *source->document, "");
     merged_.push_back(source);
   }
+  if (!field_of(model, "services").is_object()) return model;
+  // The default comes last, so that it replaces no inherited context.
+  for (Json& service : model["services"]) {
+    if (field_of(service, "build").is_object())
+      service["build"].emplace("context", scope.directory);
+  }
   return model;
 }
 

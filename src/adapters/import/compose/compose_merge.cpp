@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <iterator>
 #include <map>
 #include <utility>
 #include <vector>
@@ -69,7 +70,6 @@ void expand_hosts(Json* hosts) {
 void canonicalize_build(Json& build, const std::string& directory) {
   expand_to_field(build, "context");
   if (!build.is_object()) return;
-  if (directory != ".") build.emplace("context", ".");
   rebase_path(mutable_field(build, "context"), directory);
   for (const char* name : {"args", "labels", "additional_contexts"})
     expand_to_object(mutable_field(build, name));
@@ -184,12 +184,17 @@ Json merged(Json base, const Json& own, const Document& document, const std::str
   if (own.is_null() && base.is_structured()) return base;
   if (!own.is_object()) return own;
   if (!base.is_object()) base = Json::object();
+  // Resolving `extends` has already removed the fields with this tag from `own`.
+  for (auto field = base.begin(); field != base.end();) {
+    const bool is_reset = document.tag_of(pointer(place, field.key())) == "!reset";
+    field = is_reset ? base.erase(field) : std::next(field);
+  }
   for (const auto& [name, value] : own.items()) {
     const std::string at = pointer(place, name);
     const std::string_view tag = document.tag_of(at);
     const bool is_command =
         (name == "command" || name == "entrypoint" || name == "test") && !value.is_object();
-    if (tag == "!reset" || tag == "!override" || is_command) base.erase(name);
+    if (tag == "!override" || is_command) base.erase(name);
     if (tag == "!reset") continue;
     Json& slot = base[name];
     slot = merged(std::exchange(slot, Json()), value, document, at);
