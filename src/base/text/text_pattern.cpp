@@ -3,6 +3,7 @@
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstddef>
 #include <optional>
 #include <string_view>
@@ -16,13 +17,29 @@ constexpr std::size_t expression_length_max = 1000;
 constexpr std::size_t expression_parts_max = 10'000;
 constexpr std::size_t translation_size_max = 1 << 20;
 
+// RE2 cannot tell the start of a word from its end. For expressions that do, each character of the
+// text is put between two letters if it belongs to a word, and between two newlines otherwise.
+// A word then starts at a boundary that starts a line, and ends at one that ends a line.
+std::string with_word_padding(const std::string& text) {
+  std::string padded;
+  for (const char c : text) {
+    const char pad = std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' ? 'w' : '\n';
+    padded += {pad, c, pad};
+  }
+  return padded;
+}
+
 // Translates POSIX' extended syntax, as glibc reads it, into that of RE2. They differ in escapes,
 // in backslashes within lists, and in repetitions such as "a{,3}" and "a+?".
 class PosixTranslator {
  public:
-  explicit PosixTranslator(std::string_view expression) : rest_(expression) {}
+  explicit PosixTranslator(std::string_view expression)
+      : rest_(expression),
+        needs_padding_(expression.find("\\<") != expression.npos ||
+                       expression.find("\\>") != expression.npos) {}
 
-  std::string translate() { return sequence(false).text; }
+  std::string translate() { return (needs_padding_ ? "^(?:...)*" : "") + sequence(false).text; }
+  bool needs_padding() const { return needs_padding_; }
   const std::string& problem() const { return problem_; }
 
  private:
@@ -35,7 +52,10 @@ class PosixTranslator {
   Piece sequence(bool is_group) {
     Piece all{.text = "(?:", .parts = 0};
     while (!rest_.empty() && !(is_group && rest_.front() == ')')) {
+      const bool opens_group = rest_.front() == '(';
       Piece piece = atom();
+      if (needs_padding_ && piece.is_repeatable && !opens_group)
+        piece.text = "(?:." + piece.text + ".)";
       while (piece.is_repeatable && rest_.find_first_of("*+?{") == 0) repeat(piece);
       all.text += piece.text;
       all.parts += piece.parts;
@@ -60,8 +80,8 @@ class PosixTranslator {
       case 'W': return {.text = "\\W"};
       case 's': return {.text = "[[:space:]]"};
       case 'S': return {.text = "[^[:space:]]"};
-      case '<':
-      case '>':
+      case '<': return {.text = "\\b(?m:^)", .is_repeatable = false};
+      case '>': return {.text = "\\b(?m:$)", .is_repeatable = false};
       case 'b': return {.text = "\\b", .is_repeatable = false};
       case 'B': return {.text = "\\B", .is_repeatable = false};
       case '`': return {.text = "^", .is_repeatable = false};
@@ -148,14 +168,17 @@ class PosixTranslator {
   }
 
   std::string_view rest_;
+  bool needs_padding_;
   std::string problem_;
 };
 
 }  // namespace
 
 struct TextPattern::Compiled {
-  Compiled(const std::string& text, const RE2::Options& options) : expression(text, options) {}
+  Compiled(const std::string& text, const RE2::Options& options, bool pads)
+      : expression(text, options), needs_padding(pads) {}
   RE2 expression;
+  bool needs_padding;
 };
 
 TextPattern::TextPattern(const std::string& expression) {
@@ -187,13 +210,15 @@ TextPattern::TextPattern(const std::string& expression) {
   options.set_encoding(RE2::Options::EncodingLatin1);
   options.set_dot_nl(true);
   options.set_log_errors(false);
-  compiled_ = std::make_shared<const Compiled>(translated, options);
+  compiled_ = std::make_shared<const Compiled>(translated, options, translator.needs_padding());
   problem_ = compiled_->expression.error();
 }
 
 bool TextPattern::matches(const std::string& text) const {
-  return problem_.empty() &&
-         compiled_->expression.Match(text, 0, text.size(), RE2::UNANCHORED, nullptr, 0);
+  if (!problem_.empty()) return false;
+  const std::string padded = compiled_->needs_padding ? with_word_padding(text) : std::string();
+  const std::string& input = compiled_->needs_padding ? padded : text;
+  return compiled_->expression.Match(input, 0, input.size(), RE2::UNANCHORED, nullptr, 0);
 }
 
 }  // namespace cluster

@@ -85,5 +85,27 @@ TEST_CASE("placement patterns mean what they mean in POSIX", "[pattern]") {
   CHECK(TextPattern("a{1,9000}").matches(std::string(1500, 'a')));
 }
 
+TEST_CASE("placement patterns tell the start of a word from its end", "[pattern]") {
+  CHECK(TextPattern(R"(eu-\<west\>)").matches("eu-west"));
+  CHECK_FALSE(TextPattern(R"(eu\<.*)").matches("eu-west"));
+  CHECK_FALSE(TextPattern(R"(.*\>west)").matches("eu-west"));
+  CHECK_FALSE(TextPattern(R"(x)|\<w|(x)").matches("a"));
+  CHECK(TextPattern(R"(\<a{1,9000}\>)").matches(std::string(100, 'a')));
+  std::mt19937 random(3);
+  for (int i = 0; i < 2000; ++i) {
+    const std::string expression = random_words(
+        random, {"\\<", "\\>", "\\b", "a", "-", ".", ".*", "\\w+", "[^a]?", "|", "(a|-)", "a{2}"},
+        5);
+    CAPTURE(expression);
+    regex_t posix;
+    REQUIRE(::regcomp(&posix, ("^(" + expression + ")$").c_str(), REG_EXTENDED | REG_NOSUB) == 0);
+    const TextPattern pattern(expression);
+    for (const char* text : {"", "a", "-", "aa", "a-", "-a", "a-a", "_1", "a\xe4"}) {
+      if (pattern.matches(text) != (::regexec(&posix, text, 0, nullptr, 0) == 0)) FAIL_CHECK(text);
+    }
+    ::regfree(&posix);
+  }
+}
+
 }  // namespace
 }  // namespace cluster
