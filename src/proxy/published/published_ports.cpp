@@ -172,7 +172,10 @@ void remove_published_ports(const std::string& agent_directory) {
   const agentlib::OwnedFile lock = open_ports_lock(*cluster);
   if (!try_ports_lock(lock)) return;
   remove_packet_table(directory, ports_table(*cluster));
-  if (lock && !runs_haproxy(directory_in_lock(lock))) ::unlink(ports_lock_path(*cluster).c_str());
+  // This agent may have taken over, or restarted, the HAProxy of one that has left before it.
+  if (const std::string adopted = directory_in_lock(lock); !adopted.empty())
+    Haproxy(adopted).stop();
+  if (lock) ::unlink(ports_lock_path(*cluster).c_str());
 }
 
 }  // namespace cluster::proxy
