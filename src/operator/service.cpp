@@ -8,6 +8,7 @@
 #include "base/metrics/metrics.hpp"
 #include "operator/access.hpp"
 #include "operator/authority_checks.hpp"
+#include "operator/port_admission.hpp"
 #include "operator/queries/state_metrics.hpp"
 #include "operator/queries/visible_counts.hpp"
 #include "operator/requests/requests.hpp"
@@ -57,6 +58,15 @@ std::vector<std::string> missing_keys_of(const ClusterState& state, SecretBox* b
       missing.push_back(sealed.key);
   }
   return missing;
+}
+
+std::vector<Endpoint> master_listeners(Service& service, const std::vector<Peer>& members) {
+  std::vector<Endpoint> endpoints;
+  for (const Peer& member : members) {
+    endpoints.push_back(member.endpoint);
+    if (const auto http = parse_endpoint(service.http_of(member.id))) endpoints.push_back(*http);
+  }
+  return endpoints;
 }
 
 }  // namespace
@@ -136,6 +146,12 @@ void Service::handle(Request request, Reply reply) {
         if (!admitted) return refuse(request, admitted.error(), reply);
         if (auto fits = check_own_certificates(host_, request.body); !fits)
           return reply(wire::Failure{fits.error()});
+        const auto ports = check_published_ports(request, parts_.registry.state(), [this] {
+          return master_listeners(*this, parts_.master.members());
+        });
+        if (!ports && ports.error().code == Errc::permission)
+          return refuse(request, ports.error(), reply);
+        if (!ports) return reply(wire::Failure{ports.error()});
         if (images_.is_needed(request.body)) {
           request.caller = sender;  // The request is admitted again after the wait.
           return images_.resolve(request.body, *core,
