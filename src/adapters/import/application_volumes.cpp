@@ -28,8 +28,15 @@ void add_database_volume(const std::string& service, StageSpec& stage) {
   for (const auto& [name, directory] : directories) {
     if (name != image || stage.instances != 1) continue;
     const std::string target(directory);
+    std::string data = target;
+    if (target.ends_with("postgresql")) {
+      const auto chosen = stage.command.environment.find("PGDATA");
+      data = chosen == stage.command.environment.end() ? target + "/data" : chosen->second;
+    }
+    // A mount below the data directory, such as a configuration file, does not keep the data.
     const bool is_mounted = std::ranges::any_of(settings.volumes, [&](const VolumeMount& one) {
-      return (one.target + "/").starts_with(target + "/") || target.starts_with(one.target + "/");
+      const std::string inside = one.target.ends_with('/') ? one.target : one.target + "/";
+      return (data + "/").starts_with(inside) || (target + "/").starts_with(inside);
     });
     if (!is_mounted)
       settings.volumes.push_back({.kind = VolumeKind::persistent,
