@@ -11,6 +11,7 @@
 #include "agentlib/guard/guard_setup.hpp"
 #include "agentlib/limits/machine_watch.hpp"
 #include "agentlib/network/network_setup.hpp"
+#include "agentlib/preparation/host_mounts.hpp"
 #include "base/random.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
@@ -269,10 +270,10 @@ AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
   support.files = {.images = {.registry = options.registry,
                               .auth_file = options.registry_auth_file,
                               .insecure_registries = options.insecure_registries,
-                              .host_paths = options.host_paths,
+                              .host_paths = unmarked_host_paths(options.host_paths),
                               .bytes_max = options.image_bytes_max,
                               .cached_on_auth_error = options.cached_images_on_auth_error},
-                   .downloads = {.host_paths = options.host_paths,
+                   .downloads = {.host_paths = unmarked_host_paths(options.host_paths),
                                  .bytes_max = options.download_bytes_max,
                                  .schemes = options.download_schemes},
                    .volumes = {.host_paths = options.host_paths, .has_mounts = has_mounts},

@@ -44,22 +44,26 @@ bool is_data_mount(const LocalMountUse& use) {
 
 // `shown` is the relative path. Returns what the user has to know.
 Result<std::string> replace_mounts_of(const std::string& path, const std::string& shown,
-                                      const std::vector<LocalMountUse>& uses) {
+                                      const std::vector<LocalMountUse>& uses, bool was_volume) {
   std::error_code ignored;
   const auto status = std::filesystem::status(path, ignored);
   const bool is_missing = status.type() == std::filesystem::file_type::not_found;
   const bool is_file = std::filesystem::is_regular_file(status);
-  if (is_missing ? !uses.front().mount->create
+  if (is_missing ? !was_volume && !uses.front().mount->create
                  : !is_file && !std::filesystem::is_directory(status)) {
     return Error{Errc::not_found, uses.front().job->name + " mounts " + path +
                                       ", which is neither a file nor a directory"};
+  }
+  if (was_volume && is_file) {
+    return Error{Errc::conflict, shown + " is a file now, but was deployed as a volume; rename it"};
   }
   const bool is_written =
       std::ranges::any_of(uses, [](const LocalMountUse& use) { return !use.mount->read_only; });
   const bool has_files = is_file || has_own_files(path);
   const bool is_volume =
-      is_written && !is_file &&
-      (!has_files || has_name_of_data(shown) || std::ranges::any_of(uses, is_data_mount));
+      was_volume ||
+      (is_written && !is_file &&
+       (!has_files || has_name_of_data(shown) || std::ranges::any_of(uses, is_data_mount)));
   const std::string name = volume_named_after(shown);
   for (const auto& [job, settings, mount] : uses) {
     *mount = {.kind = is_volume ? VolumeKind::persistent : VolumeKind::sandbox,
@@ -74,9 +78,9 @@ Result<std::string> replace_mounts_of(const std::string& path, const std::string
     }
   }
   if (is_volume) {
-    return shown + " becomes the volume " + name +
-           (has_files ? ", without its local files; copy them with `cluster cp`, or mount it "
-                        "read-only to upload it"
+    return shown + (was_volume ? " stays" : " becomes") + " the volume " + name +
+           (has_files ? ", without its local files; copy them with `cluster cp`, or rename it "
+                        "and mount it read-only to upload it"
                       : "");
   }
   return shown + " is uploaded" +
@@ -87,7 +91,8 @@ Result<std::string> replace_mounts_of(const std::string& path, const std::string
 
 Result<std::vector<std::string>> replace_local_mounts(const std::vector<JobSpec*>& jobs,
                                                       const std::string& directory,
-                                                      const std::vector<std::string>& paths) {
+                                                      const std::vector<std::string>& paths,
+                                                      std::set<std::string>& volume_paths) {
   std::map<std::string, std::vector<LocalMountUse>> uses;
   for (JobSpec* job : jobs) {
     for (StageSpec& stage : job->stages) {
@@ -101,17 +106,25 @@ Result<std::vector<std::string>> replace_local_mounts(const std::vector<JobSpec*
   std::vector<std::string> notes;
   std::vector<std::string> volumes;
   for (const auto& [path, its] : uses) {
-    std::string shown = std::filesystem::path(path).lexically_relative(directory).string();
-    if (shown.empty()) shown = path;
-    if (shown != "." && !shown.starts_with("..") && !shown.starts_with('/')) shown.insert(0, "./");
-    auto note = replace_mounts_of(path, shown, its);
+    const std::string shown = relative_mount_path(path, directory);
+    auto note = replace_mounts_of(path, shown, its, volume_paths.contains(shown));
     if (!note) return std::move(note).error();
     if (agentlib::is_within_paths(path, volumes))
       *note += "; it is separate from the volume of its parent directory";
-    if (its.front().mount->kind == VolumeKind::persistent) volumes.push_back(path);
+    if (its.front().mount->kind == VolumeKind::persistent) {
+      volumes.push_back(path);
+      volume_paths.insert(shown);
+    }
     notes.push_back(*std::move(note));
   }
   return notes;
+}
+
+std::string relative_mount_path(const std::string& path, const std::string& directory) {
+  std::string shown = std::filesystem::path(path).lexically_relative(directory).string();
+  if (shown.empty()) shown = path;
+  if (shown != "." && !shown.starts_with("..") && !shown.starts_with('/')) shown.insert(0, "./");
+  return shown;
 }
 
 std::vector<std::string> sibling_directories(const std::string& directory) {

@@ -1,6 +1,7 @@
 """Mounts and built images of applications on a real cluster, in a network namespace of its own."""
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -34,7 +35,7 @@ class MountsTest(ClusterTest):
         cls.write("image/seed", "seed")
         (base / "image/root/bin").mkdir(parents=True)
         shutil.copy(shutil.which("busybox"), base / "image/root/bin")
-        for name in ("sh", "sleep", "cat", "chown", "stat"):
+        for name in ("sh", "sleep", "cat", "chown", "stat", "ln"):
             (base / "image/root/bin" / name).symlink_to("busybox")
         for grant in ("local admin", "ann developer --role a", "bob viewer"):
             cls.cluster("rights", "grant", *grant.split(), check=True)
@@ -57,6 +58,12 @@ class MountsTest(ClusterTest):
     def inside(self, service, script):
         task, = (one for one in self.tasks(service.split("~")[0]) if one.startswith(service + "."))
         return self.ok("exec", task, "--", "sh", "-c", script)
+
+    def make_remote(self, agents="*"):
+        """Keeps the client from recognising these agents as those of its machine, until the cleanup."""
+        for marker in Path(self.cluster.directory).glob(f"{agents}/host-paths/_agent"):
+            self.addCleanup(marker.write_text, marker.read_text())
+            marker.write_text("another")
 
     def holders(self, image):
         name = image.removeprefix("cluster://").replace("sha256:", "")
@@ -98,10 +105,7 @@ volumes: {{common: }}
 
     @unittest.skipIf(os.environ.get("CLUSTER_HAS_ADAPTERS") == "0", "needs the importers")
     def test_a_remote_cluster_gets_uploads_and_volumes(self):
-        # Without this file, the client does not recognise the agent as one of its machine.
-        marker = Path(self.cluster.directory, "agent-1/host-paths/_agent")
-        self.addCleanup(marker.write_text, marker.read_text())
-        marker.unlink()
+        self.make_remote()
         self.write("far/app.conf", "one")
         self.write("far/html/index", "page")
         self.write("far/compose.yaml", f"""
@@ -115,10 +119,59 @@ services:
         before = self.tasks("far")
         self.deploy("far")
         self.assertEqual(self.tasks("far"), before)
+        self.assertFalse((self.base / "far/state").exists())
+        self.write("far/state/stray", "")
         self.write("far/app.conf", "two")
         self.deploy("far")
         self.assertEqual(self.inside("far~web", "cat /state/x /etc/app.conf /html/index"), "onetwopage")
-        self.assertFalse((self.base / "far/state").exists())
+
+        self.doCleanups()
+        volume = re.search(r"in the volume (\S+), but the cluster is local", self.deploy("far", check=False))[1]
+        self.write("far/compose.yaml",
+                   f'services:\n  web: {{{COMMON}, volumes: ["{volume}:/state"]}}\nvolumes:\n  {volume}:\n')
+        self.deploy("far")
+        self.assertEqual(self.inside("far~web", "cat /state/x"), "one")
+
+    @unittest.skipIf(os.environ.get("CLUSTER_HAS_ADAPTERS") == "0", "needs the importers")
+    def test_a_bind_mount_never_becomes_a_volume_and_no_symlink_widens_it(self):
+        def mount(project, path, check=False):
+            self.write(f"{project}/compose.yaml", f'services:\n  web: {{{COMMON}, volumes: ["{path}:/data"]}}\n')
+            return self.deploy(project, check)
+
+        mount("near", "./data", check=True)
+        self.make_remote("agent-1")
+        self.assertIn("because agent agent-1 is not local", mount("fresh", "./data"))
+        self.make_remote()
+        self.assertIn("cannot be a bind mount", mount("near", "./data"))
+        Path(self.cluster.directory, "agent-1/host-paths/_agent").unlink()
+        self.assertIn("because you cannot read", mount("fresh", "./data"))
+        self.doCleanups()
+
+        self.inside("near~web", "ln -s ../../image /data/link")
+        self.assertIn("symlink", mount("near", "./data/link"))
+        self.assertIn("symlink", mount("fresh", "../near/data/link"))
+        self.ok("projects", "remove", "near")
+        self.assertIn("symlink", mount("near", "./data/link"))
+
+    def test_map_ids_needs_the_mark_of_the_operator(self):
+        for name in ("plain", "marked"):
+            self.write(f"{name}/private", "text")
+            (self.base / name / "private").chmod(0o600)
+        image = json.loads(self.ok("build", "ids", "image", "--json"))["image"]
+        self.cluster.kill("agent-2")
+        agent = self.cluster.start("agent-2", "--host-path", f"{self.base}/plain",
+                                   "--host-path", f"{self.base}/marked:map-ids")
+        for step in (self.cluster.up, agent.wait, agent.kill):
+            self.addCleanup(step)
+
+        def read(name, **more):
+            volumes = [{"source": f"{self.base}/{name}", "target": "/m", "map_ids": True} | more]
+            return self.cluster("run", "--image", image, "--set", 'placement=["hostname is agent-2"]',
+                                "--set", f"volumes={json.dumps(volumes)}", "--", "cat", "/m/private")
+
+        self.assertEqual(read("marked").stdout.strip(), "text")
+        self.assertIn(f"--host-path {self.base}/plain:map-ids", read("plain").stderr)
+        self.assertIn("Permission denied", read("plain", read_only=True).stderr)
 
     def test_an_image_reaches_an_agent_that_was_away_after_a_replica_is_lost(self):
         ann, bob = ({**os.environ, "CLUSTER_TOKEN": self.ok("tokens", "make", name)} for name in ("ann", "bob"))

@@ -38,7 +38,8 @@ void add_agent_files(CliCommand command, AgentSettings& options) {
       .under(group);
   command
       .option("--host-path", options.host_paths,
-              "A directory or file of this machine that tasks may use; may be repeated")
+              "A directory or file of this machine that tasks may use, with PATH:map-ids also as "
+              "root; may be repeated")
       .under(group);
   command
       .option("--csi-plugin", options.csi_plugins,

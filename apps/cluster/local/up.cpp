@@ -24,6 +24,11 @@
 namespace cluster::app {
 namespace {
 
+// Bind mounts on a local cluster work as they do in Docker.
+std::string host_path_setting(const std::string& path) {
+  return std::filesystem::absolute(path).string() + (path.ends_with(":map-ids") ? "" : ":map-ids");
+}
+
 struct UpOptions {
   std::string directory;
   std::uint32_t masters = 3;
@@ -138,7 +143,7 @@ Result<LocalCluster> new_cluster(const UpOptions& options, const std::string& di
         {"--resources", resources_of(options, number, directory, first_port), "--no-cpu-quota",
          "--http", to_string(Endpoint{.host = "127.0.0.1", .port = *http}), "--http-optional"});
     for (const std::string& path : options.host_paths) {
-      agent->settings.insert(agent->settings.end(), {"--host-path", fs::absolute(path).string()});
+      agent->settings.insert(agent->settings.end(), {"--host-path", host_path_setting(path)});
     }
     cluster.agents.push_back(*std::move(agent));
   }
@@ -227,7 +232,7 @@ void add_host_paths(LocalCluster& cluster, const std::vector<std::string>& paths
   for (LocalDaemon& agent : cluster.agents) {
     const std::size_t before = agent.settings.size();
     for (const std::string& given : paths) {
-      const std::string path = fs::absolute(given).string();
+      const std::string path = host_path_setting(given);
       if (std::ranges::count(agent.settings, path) == 0)
         agent.settings.insert(agent.settings.end(), {"--host-path", path});
     }
@@ -362,8 +367,8 @@ void add_up(CliCommand program) {
                 "equal share",
                 Scalar::thousandths(1));
   command.option("--host-path", options->host_paths,
-                 "A directory or file of this machine that tasks may use; may be repeated, and "
-                 "added to an existing cluster");
+                 "A directory or file of this machine that tasks may use, also as root; may be "
+                 "repeated, and added to an existing cluster");
   command.number("--http-port", options->http_port,
                  "Where the first master serves frameworks and tools of "
                  "Apache Mesos; default: 5050, if it is free",

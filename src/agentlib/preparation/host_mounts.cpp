@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <set>
 #include <sstream>
+#include <string_view>
 
 #include "agentlib/files/host_file.hpp"
 #include "agentlib/files/owned_file.hpp"
@@ -19,6 +20,7 @@ namespace cluster::agentlib {
 namespace {
 
 constexpr const char* grants_marker = "_agent";
+constexpr std::string_view map_ids_mark = ":map-ids";
 
 std::string grants_directory(const std::string& directory) { return directory + "/host-paths/"; }
 
@@ -36,14 +38,6 @@ Result<void> create_host_directory(const std::filesystem::path& path) {
   return Error{Errc::permission, system_error("create " + path.string(), errno).context};
 }
 
-// Tasks can create symlinks within granted directories, so such a path must not be resolved.
-bool passes_through(const std::filesystem::path& path, const std::vector<std::string>& granted) {
-  for (auto above = path.parent_path(); above.has_relative_path(); above = above.parent_path()) {
-    if (is_within_paths(real_host_path(above.string()), granted)) return true;
-  }
-  return false;
-}
-
 }  // namespace
 
 void mark_agent_directory(const std::string& directory, const AgentId& agent) {
@@ -55,6 +49,24 @@ void mark_agent_directory(const std::string& directory, const AgentId& agent) {
 bool may_grant_host_paths(const std::string& directory, const AgentId& agent) {
   return read_file(grants_directory(directory) + grants_marker, agent.value().size()) ==
          agent.value();
+}
+
+bool is_on_other_machine(const std::string& directory, const AgentId& agent) {
+  constexpr std::size_t marker_size_max = 4096;
+  if (const auto id = read_file(grants_directory(directory) + grants_marker, marker_size_max))
+    return *id != agent.value();
+  return ::access(directory.c_str(), F_OK) != 0 && errno != EACCES;
+}
+
+std::optional<std::string> grantable_path(const std::string& path, const std::string& application) {
+  std::filesystem::path shared = std::filesystem::path("/") / application;
+  while (shared.has_relative_path() && !is_within_paths(path, {shared.string()}))
+    shared = shared.parent_path();
+  const auto expected =
+      real_host_path(shared.string()) / std::filesystem::path(path).lexically_relative(shared);
+  std::string real = real_host_path(path);
+  if (expected.lexically_normal().lexically_relative(real) != ".") return std::nullopt;
+  return real;
 }
 
 std::vector<std::string> granted_host_paths(const std::string& directory,
@@ -73,9 +85,7 @@ Result<void> grant_host_paths(const std::string& directory, const HostPathUser& 
                               const std::vector<std::string>& paths) {
   const std::vector<std::string> before = granted_host_paths(directory, user);
   std::set<std::string> all(before.begin(), before.end());
-  for (const std::string& path : paths) {
-    if (!passes_through(path, {all.begin(), all.end()})) all.insert(real_host_path(path));
-  }
+  all.insert(paths.begin(), paths.end());
   if (std::ranges::equal(all, before)) return {};
   std::string text = user.role + "\n";
   for (const std::string& path : all) {
@@ -113,12 +123,31 @@ bool is_time_zone_mount(const VolumeMount& mount) {
   return mount.map_ids && (mount.source == "/etc/localtime" || mount.source == "/etc/timezone");
 }
 
+std::vector<std::string> unmarked_host_paths(std::vector<std::string> host_paths) {
+  for (std::string& path : host_paths) {
+    if (path.ends_with(map_ids_mark)) path.resize(path.size() - map_ids_mark.size());
+  }
+  return host_paths;
+}
+
+bool may_map_ids(const std::string& path, const std::vector<std::string>& host_paths,
+                 const std::string& directory, const HostPathUser& user) {
+  std::vector<std::string> allowed;
+  if (is_project_name(user.project)) allowed = granted_host_paths(directory, user);
+  for (const std::string& one : host_paths) {
+    if (one.ends_with(map_ids_mark))
+      allowed.push_back(real_host_path(one.substr(0, one.size() - map_ids_mark.size())));
+  }
+  return is_within_paths(path, allowed);
+}
+
 Result<std::string> find_host_mount(const VolumeMount& mount,
                                     const std::vector<std::string>& host_paths,
                                     const std::string& directory, const HostPathUser& user) {
   std::vector<std::string> allowed;
   if (is_project_name(user.project)) allowed = granted_host_paths(directory, user);
-  for (const std::string& path : host_paths) allowed.push_back(real_host_path(path));
+  for (const std::string& path : unmarked_host_paths(host_paths))
+    allowed.push_back(real_host_path(path));
   const std::string wanted = real_host_path(mount.source);
   if (mount.create && is_within_paths(wanted, allowed) && ::access(wanted.c_str(), F_OK) != 0) {
     if (auto created = create_host_directory(wanted); !created) return created.error();

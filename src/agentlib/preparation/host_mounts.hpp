@@ -8,6 +8,7 @@
 // replacing a directory with a symlink.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,7 +26,12 @@ struct HostPathUser {
 void mark_agent_directory(const std::string& directory, const AgentId&);
 // True if it belongs to this agent, and this process may grant paths there.
 bool may_grant_host_paths(const std::string& directory, const AgentId&);
+// True if this machine has no such directory, or if it belongs to another agent.
+bool is_on_other_machine(const std::string& directory, const AgentId&);
 
+// Returns the real path, unless it has a symlink after the part that it shares with the
+// application's directory. A task may have created such a symlink under an earlier grant.
+std::optional<std::string> grantable_path(const std::string& path, const std::string& application);
 std::vector<std::string> granted_host_paths(const std::string& directory, const HostPathUser& user);
 Result<void> grant_host_paths(const std::string& directory, const HostPathUser& user,
                               const std::vector<std::string>& paths);
@@ -36,6 +42,12 @@ std::string real_host_path(const std::string& path);
 bool is_within_paths(const std::string& path, const std::vector<std::string>& directories);
 // True for the machine's time zone, which every such mount may read.
 bool is_time_zone_mount(const VolumeMount&);
+
+// Returns the paths without the suffix ":map-ids", by which the operator allows `map_ids` there.
+std::vector<std::string> unmarked_host_paths(std::vector<std::string> host_paths);
+// True if the real path is within a marked host path or a grant.
+bool may_map_ids(const std::string& path, const std::vector<std::string>& host_paths,
+                 const std::string& directory, const HostPathUser& user);
 
 // Returns the source of a `host` mount without symlinks, after creating it if the mount says so.
 Result<std::string> find_host_mount(const VolumeMount&, const std::vector<std::string>& host_paths,

@@ -141,14 +141,27 @@ class VolumePreparation {
       mount.source = real_host_path(volume.source);
       mount.read_only = mount.is_optional = true;
     } else {
-      // Without root or an image, the task has the machine's ids anyway.
-      mount.maps_ids = volume.map_ids && image_ != nullptr && ::geteuid() == 0;
       auto source = find_source(volume);
       if (!source) return std::move(source).error();
       mount.source = *std::move(source);
+      // Without root or an image, the task has the machine's ids anyway.
+      if (volume.map_ids && image_ != nullptr && ::geteuid() == 0) {
+        mount.maps_ids = may_map_ids(mount.source, options_.host_paths, agent_directory(), user());
+        if (!mount.maps_ids && !volume.read_only) {
+          return Error{Errc::permission,
+                       "map_ids lets the task write as the machine's root; the agent's operator "
+                       "allows that with `--host-path " +
+                           mount.source + ":map-ids`"};
+        }
+      }
     }
     return show(std::move(mount));
   }
+
+  std::string agent_directory() const {
+    return std::filesystem::path(options_.directory).parent_path().string();
+  }
+  HostPathUser user() const { return {.project = task_.settings.project, .role = task_.job_role}; }
 
   // Makes it available at its target.
   Result<void> show(MountPlan mount) {
@@ -162,9 +175,7 @@ class VolumePreparation {
   Result<std::string> find_source(const VolumeMount& volume) {
     switch (volume.kind) {
       case VolumeKind::host:
-        return find_host_mount(volume, options_.host_paths,
-                               std::filesystem::path(options_.directory).parent_path().string(),
-                               {.project = task_.settings.project, .role = task_.job_role});
+        return find_host_mount(volume, options_.host_paths, agent_directory(), user());
       case VolumeKind::persistent:
         return is_external(volume) ? find_external(volume) : find_healthy(volume);
       default: break;

@@ -5,6 +5,7 @@
 // new. Call these functions inside `Call::blocking`, and never on behalf of somebody else.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -21,8 +22,12 @@ struct LocalMounts {
 
 // A local cluster lets the project mount the application's own paths. For another one, the mounts
 // become uploads and volumes. Returns sentences for the user.
-Result<std::vector<std::string>> resolve_local_mounts(const Call&, const std::vector<JobSpec*>&,
-                                                      const LocalMounts&);
+//
+// The project's notes record where each path has its data, and the caller must store them. Fails if
+// that place would change.
+Result<std::vector<std::string>> resolve_local_mounts(
+    const Call&, const std::vector<JobSpec*>&, const LocalMounts&,
+    std::map<std::string, std::string>& project_notes);
 
 void revoke_local_mounts(const Call&, const std::string& project);
 
