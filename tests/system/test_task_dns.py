@@ -2,6 +2,7 @@
 """DNS for tasks, published ports and tracked flows: on three machines, and with three agents on one."""
 import os
 import pathlib
+import re
 import socket
 import socketserver
 import subprocess
@@ -9,8 +10,8 @@ import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import kill_all, processes_of, program, until
-from machines import on
+from harness import SLOWNESS, kill_all, processes_of, program, until
+from machines import USER, on
 from namespaces import address, command, run_in_namespaces
 from service_probes import MachinesTest, placed
 
@@ -49,6 +50,7 @@ def ask(host, port=None, source=None):
     except socket.gaierror: return 'unknown'
     except ConnectionError: return 'refused'
     except TimeoutError: return 'silence'
+    except OSError: return 'unreachable'
 print(*(ask(*place.split(':')) for place in sys.argv[1:]))
 """
 ASKER = ["/usr/bin/python3", "-c", ASK]
@@ -104,13 +106,16 @@ class TaskDnsTest(MachinesTest):
             target.touch()
         command("mount", "--bind", "/run/resolv.conf", "/etc/resolv.conf")
         super().setUpClass()
+        # The rootless agent is killed, and leaves its lock.
+        lock = pathlib.Path(f"/tmp/cluster-ports-{0x5409}-{USER}-{os.stat('/run/netns/h3').st_ino}")
+        cls.addClassCleanup(lock.unlink, missing_ok=True)
         for kind in (socketserver.UDPServer, socketserver.TCPServer):
             threading.Thread(target=kind((HERE, 53), Upstream).serve_forever, daemon=True).start()
         for project in ("shop", "blog"):
             cls.cluster("projects", "create", project, check=True)
         aliases = 'aliases = ["sql", { name = "front", ports = [{ port = 8000, target = 8080 }] }]'
         cls.deploy(service("db", 2, "shop", aliases, more='project = "shop"'),
-                   service("app", 1, "app", port=53, more='project = "shop"'),
+                   service("app", 1, "app", port=53, more='project = "shop"\nordered = true'),
                    service("db", 3, "blog", aliases, more='project = "blog"'),
                    service("app", 3, "app", more='project = "blog"'),
                    service("client", 1, "client"))
@@ -132,7 +137,7 @@ class TaskDnsTest(MachinesTest):
                       f"db.{project}.svc.cluster.local:8080"]
             until(lambda: words(self.inside(f"{project}~app", *places)) == [project] * 5, 20, f"{project} answers")
         own = self.cluster.instances("shop~app")[0]["address"]
-        self.assertEqual(self.inside("shop~app", "db:8080", "db:8080:4000"), [f"shop@{own}"] * 2)
+        self.assertEqual(self.inside("shop~app", "db:8080", "db:8080:4000", "app-0.app"), [f"shop@{own}"] * 2 + [own])
         self.assertEqual(words(self.inside("shop~db", "app:53", "db:8080")), ["app", "shop"])
         self.assertEqual(self.inside("client", "db", "db.shop:8080"), ["unknown", "refused"])
 
@@ -164,7 +169,7 @@ class TaskDnsTest(MachinesTest):
 
     def test_addresses_ports_and_udp_flows_survive_a_new_version(self):
         publish = f'publish = ["3000:8080", "3000:8080/udp", "127.0.0.1:8088:8080", "{address(2)}:8089:8080"]'
-        self.deploy(service("web", 2, "one", publish))
+        self.deploy(service("web", 2, "one", publish, more=f'stop_delay = "{1 + SLOWNESS}s"'))
         virtual, = self.inside("client", "web")
 
         def answers():
@@ -238,13 +243,14 @@ class TaskDnsTest(MachinesTest):
                   20, "the task fails")
         until(lambda: words(outside(0, "127.0.0.1:3200") + outside(1, f"{HERE}:3200")) == ["one"] * 2, 30, "it is open")
 
-        # The port moves to another address, and then the agent that holds it dies.
-        for word in ("two", "three"):
-            text = service("web", 0, word, 'publish = ["127.0.0.1:3200:8080"]')
-            local("deploy", self.cluster.file(text), check=True)
-            until(lambda: words(outside(0, "127.0.0.1:3200")) == [word], 30, f"version {word} answers")
-            self.assertEqual(outside(1, f"{HERE}:3200"), ["refused"])
-            kill_all([pid for pid in processes_of(directory) if holds_ports(pid)])
+        # Another agent takes over, and moves the port to one address.
+        holder, = filter(holds_ports, processes_of(directory))
+        name = re.search(r"agent-\d", pathlib.Path(f"/proc/{holder}/cmdline").read_text("utf-8"))[0]
+        kill_all([holder])
+        text = service("web", 0, "two", 'publish = ["127.0.0.1:3200:8080"]', more=f'placement = ["hostname unlike {name}"]')
+        local("deploy", self.cluster.file(text), check=True)
+        until(lambda: words(outside(0, "127.0.0.1:3200")) == ["two"], 30, "the second version answers")
+        self.assertEqual(outside(1, f"{HERE}:3200"), ["refused"])
         local("down", check=True)
         socket.create_server(("", 3200)).close()
 

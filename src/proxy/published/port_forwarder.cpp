@@ -68,6 +68,11 @@ const PublishedRoute* find_overlap(const std::vector<PublishedRoute>& routes,
   return found == routes.end() ? nullptr : &*found;
 }
 
+bool has_listener_at(const std::set<std::string>& places, const PublishedPort& port) {
+  const std::string suffix = ":" + std::to_string(port.port);
+  return std::ranges::any_of(places, [&](const std::string& one) { return one.ends_with(suffix); });
+}
+
 }  // namespace
 
 PortForwarder::PortForwarder(const std::string& directory, std::string table, Logger logger)
@@ -104,6 +109,7 @@ std::vector<std::string> PortForwarder::apply(const std::vector<PublishedRoute>&
     }
     if (problem.empty()) open_.push_back(route);
   }
+  const std::set<std::string> before = listening_;
   if (const auto done = tell_haproxy(listeners); !done) {
     for (std::size_t i = 0; i < routes.size(); ++i) {
       const PublishedPort& port = routes[i].port;
@@ -111,6 +117,12 @@ std::vector<std::string> PortForwarder::apply(const std::vector<PublishedRoute>&
       if (is_open || port.protocol != "tcp" || std::erase(open_, routes[i]) == 0) continue;
       problems[i] = done.error().context;
     }
+  }
+  // A port that moves from one address to all can be tested only after HAProxy has released it.
+  for (std::size_t i = 0; i < routes.size(); ++i) {
+    const PublishedPort& port = routes[i].port;
+    if (!problems[i].empty() && has_listener_at(before, port) && !has_listener_at(listening_, port))
+      return apply(routes);
   }
   if (is_root_) tell_kernel();
   return problems;
@@ -145,12 +157,9 @@ std::string PortForwarder::open_tcp(const PublishedRoute& route,
   const std::string suffix = ":" + std::to_string(port.port);
   const std::size_t before = listeners.size();
   for (const std::string& address : port.address.empty() ? addresses : std::vector{port.address}) {
-    // In a reload, HAProxy releases its own listeners that are in the way.
+    // No other program can listen where HAProxy does.
     const bool is_own =
-        listening_.contains(address + suffix) || listening_.contains(any_ipv4 + suffix) ||
-        (address == any_ipv4 && std::ranges::any_of(listening_, [&](const std::string& place) {
-           return place.ends_with(suffix);
-         }));
+        listening_.contains(address + suffix) || listening_.contains(any_ipv4 + suffix);
     if (const int error = is_own ? 0 : why_not_free(address, port.port)) {
       listeners.resize(before);
       return listen_problem(error, port.port);
