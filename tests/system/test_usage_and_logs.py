@@ -69,6 +69,13 @@ class UsageAndLogsTest(ClusterTest):
         self.assertIn("timeout", partial.stdout)
         self.assertIn("agent-2) is left out", partial.stderr)
 
+    def test_one_running_instance_prints_its_raw_output_also_after_a_restart(self):
+        self.deploy("solo", "echo noise >&2; echo try $CLUSTER_ATTEMPT")
+        until(lambda: self.lines("solo", "-g", "try"), 30, "it runs")
+        self.cluster("kill", "solo.1.main.0.1", check=True)
+        until(lambda: self.lines("solo", "--since", "1h", "-g", "try") == ["try 1", "try 2"], 30, "it runs again")
+        self.assertEqual(self.cluster("logs", "solo", "--since", "1h").stdout, "try 2\n")
+
     def test_following_and_usage_continue_after_the_agent_restarts(self):
         pipe = pathlib.Path(self.cluster.base, "pipe")
         os.mkfifo(pipe)

@@ -85,7 +85,7 @@ bool has_old_agent(const Client& client, const std::vector<TaskInfo>& tasks) {
          });
 }
 
-// True if the lines are filtered, or come from several instances of a service.
+// True if the lines are filtered, or come from several running instances of a service.
 bool needs_search(const Client& client, const ReadLogsOptions& options) {
   if (options.task.empty() || !options.pattern.empty() || options.until > Duration() ||
       options.json)
@@ -97,16 +97,8 @@ bool needs_search(const Client& client, const ReadLogsOptions& options) {
   if (!services || std::ranges::none_of(*services, is_named)) return false;
   const auto tasks = client.tasks({.job = options.task}).get();
   if (!tasks) return false;
-  const bool has_since = options.since > Duration();
-  const WallTime since = time_ago(options.since);
-  std::size_t count = 0;
-  for (const TaskInfo& task : *tasks) {
-    if (task.agent.empty()) continue;
-    if (!is_terminal(task.state) || (has_since && task.updated_at >= since)) ++count;
-    // The masters may have forgotten the task that this one has replaced.
-    if (has_since && task.launched_at >= since && (task.attempt > 1 || !task.job.ends_with(".1")))
-      ++count;
-  }
+  const auto count = std::ranges::count_if(
+      *tasks, [](const TaskInfo& task) { return !task.agent.empty() && !is_terminal(task.state); });
   return count > 1 && !has_old_agent(client, *tasks);
 }
 
