@@ -90,6 +90,7 @@ class UpgradeTest(unittest.TestCase):
             masters.start(member, PREVIOUS)
         masters.json("status", "--wait", f"{60 * SLOWNESS:.0f}s")
         until(lambda: masters.format_of(1) == FORMAT[PREVIOUS], 120, "all have their format")
+        self.assertIn("can't hold this yet", masters.ask("build", "web", masters.base, patience=1).stderr)
         submitter = Submitter(masters.submit)
         submitter.start()
         self.addCleanup(submitter.join)

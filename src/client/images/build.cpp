@@ -7,11 +7,27 @@
 #include "client/volumes/on_thread.hpp"
 #include "cluster/project_names.hpp"
 #include "model/built_images.hpp"
+#include "registry/state/format.hpp"
 #include "transfers/buildah.hpp"
 #include "wire/image_messages.hpp"
+#include "wire/member_messages.hpp"
 
 namespace cluster::calls {
 namespace {
+
+// Older masters close the connection on `LocateImages`. New ones raise the format in their first
+// seconds.
+Result<void> await_image_format(const Call& call) {
+  const Time deadline = call.host().now() + call.timeout() / 2;
+  for (;;) {
+    const auto status = call.ask<wire::MasterStatus>(wire::GetStatus()).get();
+    if (!status) return status.error();
+    if (status->format >= registry::format_of_projects) return {};
+    if (status->format == 0 || call.host().now() >= deadline)
+      return Error{Errc::unsupported, wire::format_is_too_old};
+    if (auto slept = call.sleep(std::chrono::milliseconds(500)).get(); !slept) return slept;
+  }
+}
 
 // Waits a while for agents, because they reconnect after a failover.
 Result<std::vector<wire::ImagePeer>> find_image_peers(const Call& call,
@@ -69,6 +85,7 @@ Result<BuiltImage> build_image(const Call& call, const ImageBuild& build,
   }
   // A missing permission should not show only after a long build.
   if (options.store) {
+    if (const auto ready = await_image_format(call); !ready) return failure("store", ready.error());
     if (const auto peers = find_image_peers(call, image); !peers)
       return failure("store", peers.error());
   }
