@@ -16,6 +16,18 @@ func (c *Client) Submit(
 	return invoke[JobHandle](ctx, c, "submit", given)
 }
 
+// BuildImage builds an image on this machine with buildah, and stores it on three agents, from
+// which the others get it. While buildah keeps its cache, an unchanged context yields the same
+// image.
+func (c *Client) BuildImage(
+	ctx context.Context,
+	build ImageBuild,
+	options ...ImageBuildOptions,
+) (BuiltImage, error) {
+	given := withOptions(arguments{"build": build}, options)
+	return invoke[BuiltImage](ctx, c, "build_image", given)
+}
+
 // Jobs lists the jobs that the masters store, the oldest first.
 func (c *Client) Jobs(ctx context.Context) ([]JobInfo, error) {
 	given := arguments{}

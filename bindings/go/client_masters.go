@@ -117,6 +117,26 @@ func (c *Client) Events(
 	return openStream[StateChanges](ctx, c, "events", given)
 }
 
+// EventHistory lists past deployments, failures, preemptions, drains, absences of agents and
+// elections.
+func (c *Client) EventHistory(
+	ctx context.Context,
+	options ...EventHistoryOptions,
+) (EventHistory, error) {
+	given := withOptions(arguments{}, options)
+	return invoke[EventHistory](ctx, c, "event_history", given)
+}
+
+// WatchEventHistory yields that list, and then the events that are new or have repeated, without
+// end.
+func (c *Client) WatchEventHistory(
+	ctx context.Context,
+	options ...EventHistoryOptions,
+) (*Stream[EventHistory], error) {
+	given := withOptions(arguments{}, options)
+	return openStream[EventHistory](ctx, c, "watch_event_history", given)
+}
+
 // Diagnose finds problems and says how to fix them, the most urgent first. An outage is a finding,
 // not an error.
 func (c *Client) Diagnose(ctx context.Context, options ...DiagnoseOptions) ([]Finding, error) {

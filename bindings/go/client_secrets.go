@@ -57,7 +57,8 @@ func (c *Client) Grants(ctx context.Context) ([]GrantRecord, error) {
 }
 
 // Grant adds rights to those that the principal has in this scope. The first grant turns
-// permissions on, and must make the caller "admin".
+// permissions on, and must make the caller "admin". A client's project limits the scope to that
+// project.
 func (c *Client) Grant(
 	ctx context.Context,
 	principal string,

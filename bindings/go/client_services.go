@@ -36,6 +36,19 @@ func (c *Client) WatchDeployment(
 	return openStream[DeploymentProgress](ctx, c, "watch_deployment", given)
 }
 
+// DeployApplication creates the project, stores the secrets, and deploys the jobs in the order of
+// their dependencies, while the stream is read. It changes only what differs, so an interrupted
+// call can be repeated. If a job fails, the others continue, and the stream finally fails with
+// `failed`.
+func (c *Client) DeployApplication(
+	ctx context.Context,
+	application ApplicationSpec,
+	options ...ApplicationOptions,
+) (*Stream[ApplicationEvent], error) {
+	given := withOptions(arguments{"application": application}, options)
+	return openStream[ApplicationEvent](ctx, c, "deploy_application", given)
+}
+
 // Services lists the services by name.
 func (c *Client) Services(ctx context.Context) ([]ServiceInfo, error) {
 	given := arguments{}
@@ -53,6 +66,16 @@ func (c *Client) Service(ctx context.Context, name string) (ServiceInfo, error) 
 func (c *Client) ServiceSpec(ctx context.Context, name string) (JobSpec, error) {
 	given := arguments{"name": name}
 	return invoke[JobSpec](ctx, c, "service_spec", given)
+}
+
+// DiffVersions lists the fields that differ between two versions of a service.
+func (c *Client) DiffVersions(
+	ctx context.Context,
+	name string,
+	options ...VersionDiffOptions,
+) (VersionDiff, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[VersionDiff](ctx, c, "diff_versions", given)
 }
 
 // Scale sets the number of instances. `force` lets an ordered service lose its majority at once.
@@ -152,6 +175,15 @@ func (c *Client) WatchInstances(
 ) (*Stream[[]InstanceInfo], error) {
 	given := withOptions(arguments{}, options)
 	return openStream[[]InstanceInfo](ctx, c, "watch_instances", given)
+}
+
+// Routes lists the hosts, paths and TCP ports at which ingresses publish services.
+func (c *Client) Routes(
+	ctx context.Context,
+	options ...IngressRoutesOptions,
+) ([]IngressRouteInfo, error) {
+	given := withOptions(arguments{}, options)
+	return invoke[[]IngressRouteInfo](ctx, c, "routes", given)
 }
 
 // Scaling yields the scaling rules of a service with their latest values and decisions.

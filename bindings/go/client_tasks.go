@@ -41,6 +41,16 @@ func (c *Client) Usage(ctx context.Context, options ...UsageOptions) (UsageRepor
 	return invoke[UsageReport](ctx, c, "usage", given)
 }
 
+// UsageHistory yields what tasks have used and reserved over time, for up to a week. Agents that do
+// not respond within 3 seconds are left out and named.
+func (c *Client) UsageHistory(
+	ctx context.Context,
+	options ...UsageHistoryOptions,
+) (UsageHistory, error) {
+	given := withOptions(arguments{}, options)
+	return invoke[UsageHistory](ctx, c, "usage_history", given)
+}
+
 // Logs reads the output of a task, of all tasks of a job or service, or of a schedule's latest run.
 // With `follow` it waits for the first run, and continues after failovers, retries and deployments.
 // If output of a last attempt cannot be read, it delivers the rest and then fails.
@@ -51,6 +61,16 @@ func (c *Client) Logs(
 ) (*Stream[LogEvent], error) {
 	given := withOptions(arguments{"name": name}, options)
 	return openStream[LogEvent](ctx, c, "logs", given)
+}
+
+// SearchLogs searches the output of running and ended tasks on their agents, and merges the lines
+// by time. Agents that do not respond within 3 seconds are left out and named.
+func (c *Client) SearchLogs(
+	ctx context.Context,
+	options ...LogSearchOptions,
+) (*Stream[LogBatch], error) {
+	given := withOptions(arguments{}, options)
+	return openStream[LogBatch](ctx, c, "search_logs", given)
 }
 
 // Exec runs a command in a running task, and waits for its end. A nonzero exit code is no error,

@@ -114,7 +114,7 @@ func (c *Client) SnapshotVolumes(
 	return invoke[VolumeResult](ctx, c, "snapshot_volumes", given)
 }
 
-// CopyVolume copies a volume to another name or agent.
+// CopyVolume copies a volume to another name or agent. A plain name means the volume's own project.
 func (c *Client) CopyVolume(
 	ctx context.Context,
 	volume string,
@@ -136,6 +136,23 @@ func (c *Client) BackUpVolumes(
 ) (VolumeResult, error) {
 	given := withOptions(arguments{"name": name, "place": place}, options)
 	return invoke[VolumeResult](ctx, c, "back_up_volumes", given)
+}
+
+// VolumeBackups lists the latest files that `back_up_volumes` has written, the newest first. The
+// masters record them, but cannot check that they still exist.
+func (c *Client) VolumeBackups(
+	ctx context.Context,
+	options ...VolumeBackupListOptions,
+) ([]VolumeBackupInfo, error) {
+	given := withOptions(arguments{}, options)
+	return invoke[[]VolumeBackupInfo](ctx, c, "volume_backups", given)
+}
+
+// ForgetVolumeBackup removes one of the `volume_backups` from that list. Its file stays.
+func (c *Client) ForgetVolumeBackup(ctx context.Context, name string, place string) error {
+	given := arguments{"name": name, "place": place}
+	_, err := invoke[any](ctx, c, "forget_volume_backup", given)
+	return err
 }
 
 // RestoreVolumes restores a backup of `back_up_volumes`; "-" is the standard input. All files are

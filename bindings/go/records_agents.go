@@ -56,6 +56,8 @@ type AgentInfo struct {
 	Certificate *CertificateExpiry `json:"certificate"`
 	// For `ChangeOptions`. Only equality has a meaning.
 	Revision uint64 `json:"revision"`
+	// Its part of the task network: "10.112.7.0/24". Empty: it has none.
+	Subnet string `json:"subnet"`
 }
 
 // Says what still depends on an agent, as far as the caller may see it.

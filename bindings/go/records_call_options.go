@@ -2,6 +2,24 @@
 
 package cluster
 
+// CreateProjectOption is ProjectOptions or ChangeOptions.
+type CreateProjectOption interface {
+	isCreateProjectOption()
+}
+
+func (ProjectOptions) isCreateProjectOption() {}
+
+func (ChangeOptions) isCreateProjectOption() {}
+
+// RemoveProjectOption is RemoveProjectOptions or ChangeOptions.
+type RemoveProjectOption interface {
+	isRemoveProjectOption()
+}
+
+func (RemoveProjectOptions) isRemoveProjectOption() {}
+
+func (ChangeOptions) isRemoveProjectOption() {}
+
 // RetryJobOption is StageOptions or ChangeOptions.
 type RetryJobOption interface {
 	isRetryJobOption()

@@ -112,6 +112,11 @@ type JobSpec struct {
 	UploadDirectory string `json:"upload_directory"`
 	// These name likely mistakes in a valid job file. Each begins with "FILE:LINE:COLUMN: ".
 	Warnings []string `json:"warnings"`
+	// The project of the job and of all plain names in it. Default: that of the client.
+	Project string `json:"project"`
+	// In a project, only the stages with these names keep the network mode `host`. For the others it
+	// means the project's network. A job file lists those for which it sets `host` explicitly.
+	HostNetworkStages []string `json:"host_network_stages"`
 }
 
 type JobState string

@@ -13,9 +13,22 @@ type PlannedStep struct {
 	Why  string `json:"why"`
 }
 
+// A field of a job file that differs. Values look like JSON, but long ones are cut around their
+// first difference. An empty value means that the field is not set.
+type SpecChange struct {
+	// "env.MODE"
+	Field  string `json:"field"`
+	Before string `json:"before"`
+	After  string `json:"after"`
+	// The values read "(hidden)", because they may be credentials or the caller may not see them.
+	IsHidden bool `json:"is_hidden"`
+}
+
 type ChangePlan struct {
 	Summary string        `json:"summary"`
 	Steps   []PlannedStep `json:"steps"`
+	// How the spec differs from the service or schedule that it would replace.
+	Changes []SpecChange `json:"changes"`
 }
 
 type PlanOptions struct {
@@ -37,4 +50,18 @@ type Explanation struct {
 type WhyOptions struct {
 	// Explains instead whether this service, job or task reaches the service.
 	From string `json:"from"`
+}
+
+type VersionDiff struct {
+	// 0: there is no earlier version, so all fields are new.
+	From    int          `json:"from"`
+	To      int          `json:"to"`
+	Changes []SpecChange `json:"changes"`
+}
+
+type VersionDiffOptions struct {
+	// Default: the version that `to` has replaced.
+	From int `json:"from"`
+	// Default: the version that was deployed last.
+	To int `json:"to"`
 }

@@ -106,7 +106,21 @@ type ScalingSettings struct {
 	UpAfter time.Duration `json:"up_after"`
 }
 
-// Where people outside the cluster reach a service: docs/ingress.md.
+// The protocol between the ingress and the instances of a service.
+type IngressProtocol string
+
+const (
+	// HTTP/1.1.
+	IngressProtocolHTTP IngressProtocol = "http"
+	// HTTP/1.1 over TLS.
+	IngressProtocolHTTPS IngressProtocol = "https"
+	// HTTP/2 without TLS (h2c).
+	IngressProtocolGrpc IngressProtocol = "grpc"
+	// HTTP/2 over TLS.
+	IngressProtocolGrpcs IngressProtocol = "grpcs"
+)
+
+// A route by which the ingress sends external traffic to a service: docs/ingress.md.
 type ExposeSettings struct {
 	// "shop.example.org", "*.example.org"; empty: every name.
 	Hosts []string `json:"hosts"`
@@ -128,6 +142,18 @@ type ExposeSettings struct {
 	HTTPSOnly *bool `json:"https_only"`
 	// The hashes of passwords by user; empty: everybody.
 	Auth map[string]string `json:"auth"`
+	// Empty: "http".
+	Protocol IngressProtocol `json:"protocol"`
+	// The CA certificates, in PEM, that verify instances with TLS. Empty: they are not verified.
+	TLSCa string `json:"tls_ca"`
+	// The name in the instances' certificates. Default: the request's host.
+	TLSName string `json:"tls_name"`
+	// Only ingresses of these groups serve it. Empty: "default".
+	Groups []string `json:"groups"`
+	// The allowed clients: "10.0.0.0/8". Empty: all.
+	AllowAddresses []string `json:"allow_addresses"`
+	// These may use its hosts too: "role:web", "project:shop".
+	ShareWith []string `json:"share_with"`
 }
 
 // How a service is run beyond what its tasks do. The names of the fields are also the keys in job
@@ -152,4 +178,6 @@ type ServiceSettings struct {
 	ParallelStart bool `json:"parallel_start"`
 	// False: each new instance gets what the tags mean at that time. Nil: true.
 	PinImages *bool `json:"pin_images"`
+	// The routes after `expose`. A job file writes all of them as `[[expose]]`.
+	MoreRoutes []ExposeSettings `json:"more_routes"`
 }

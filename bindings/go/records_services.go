@@ -66,6 +66,8 @@ type ServiceInfo struct {
 	Exposed []string `json:"exposed"`
 	// It is being removed.
 	IsStopping bool `json:"is_stopping"`
+	// So many tasks of the serving and the latest version have failed, or were lost or preempted.
+	Restarts uint64 `json:"restarts"`
 }
 
 type DeploymentProgress struct {

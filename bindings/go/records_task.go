@@ -37,6 +37,13 @@ func (TaskState) words() []string {
 	}
 }
 
+// The resources that a task has used in its whole run, including restarts in place.
+type TaskTotals struct {
+	// Cached files are not counted. Without cgroups, it is the peak of the largest process.
+	MemoryPeakBytes uint64        `json:"memory_peak_bytes"`
+	CPUTime         time.Duration `json:"cpu_time"`
+}
+
 // Identifies the part of a job that a task runs. Only tasks of jobs have one.
 type JobRef struct {
 	Job string `json:"job"`
@@ -65,4 +72,7 @@ type TaskSpec struct {
 	// For the executor that runs the task (TaskSettings::executor), or for the program that submitted
 	// it. The cluster only stores it.
 	Data []byte `json:"data"`
+	// The job scheduler sets this to the role that owns the task's job, or to "*". It decides who may
+	// see the task's stored usage and output.
+	JobRole string `json:"job_role"`
 }

@@ -35,6 +35,8 @@ const (
 	NetworkModeBridge NetworkMode = "bridge"
 	// The CNI network that `NetworkSettings::name` names.
 	NetworkModeCNI NetworkMode = "cni"
+	// An address of its own, which its project reaches from all machines.
+	NetworkModeCluster NetworkMode = "cluster"
 )
 
 // Makes a port of the task reachable at a port of its machine.
@@ -47,6 +49,38 @@ type PortMapping struct {
 	Protocol *string `json:"protocol"`
 	// Clients use this port at the address of the task's service. 0: `port`.
 	ServicePort int `json:"service_port"`
+}
+
+// A port that clients use with an alias.
+type ServiceAliasPort struct {
+	Port int `json:"port"`
+	// The port that the task listens on. 0: `port`.
+	Target int `json:"target"`
+	// Or "udp". Nil: "tcp".
+	Protocol *string `json:"protocol"`
+	// For SRV queries; optional.
+	Name string `json:"name"`
+}
+
+// Another DNS name of a service in its project, like a Service of Kubernetes.
+type ServiceAlias struct {
+	Name string `json:"name"`
+	// All other ports are those of the service's own name.
+	Ports []ServiceAliasPort `json:"ports"`
+	// The name resolves to the instances instead of a virtual IP address.
+	Headless bool `json:"headless"`
+}
+
+// Opens a port of a service on the machines of all agents, like `ports` in a Compose file.
+type PublishedPort struct {
+	// An IPv4 address of a machine. Empty: all addresses.
+	Address string `json:"address"`
+	// The machine's port. 0: one from 20000 to 29999 that is derived from the service's name.
+	Port int `json:"port"`
+	// The port that the task listens on.
+	Target int `json:"target"`
+	// Or "udp". Nil: "tcp".
+	Protocol *string `json:"protocol"`
 }
 
 type NetworkSettings struct {
@@ -64,6 +98,19 @@ type NetworkSettings struct {
 	// Clients of the service are led to instances on their own machine if one is ready there, and
 	// otherwise to those whose agent has the same attribute `rack` or `zone`.
 	Near bool `json:"near"`
+	// Only for services.
+	Aliases []ServiceAlias `json:"aliases"`
+	// Only for services.
+	Publish []PublishedPort `json:"publish"`
+	// DNS search domains. Empty: those of the machine.
+	Search []string `json:"search"`
+	// While no instance is ready, the service's names and published ports route to running ones.
+	RouteUnready bool `json:"route_unready"`
+	// For the mode `cluster`: tasks of a project reach each other only if they share one of these.
+	// Empty: the segment "default".
+	Segments []string `json:"segments"`
+	// For the mode `cluster`: it cannot connect to addresses outside.
+	Internal bool `json:"internal"`
 }
 
 type VolumeKind string
@@ -110,6 +157,10 @@ type VolumeMount struct {
 	Shared bool `json:"shared"`
 	// For `persistent`.
 	CSI ExternalVolume `json:"csi"`
+	// For `host`: files have the same owners in the task's image as on the machine, as in Docker.
+	MapIDs bool `json:"map_ids"`
+	// For `host`: a missing source is created as a directory.
+	Create bool `json:"create"`
 }
 
 // A file that the agent puts into the sandbox before the task starts.
@@ -171,6 +222,8 @@ type HealthCheck struct {
 	Timeout *time.Duration `json:"timeout"`
 	// Consecutive failures after which the task is unhealthy. Nil: 3.
 	FailuresMax *int `json:"failures_max"`
+	// Replaces `interval` within `grace`, until the check has passed once. 0: `interval`.
+	StartInterval time.Duration `json:"start_interval"`
 }
 
 // Restarts in place: the agent starts the command again in the same sandbox, and the task stays the
@@ -195,6 +248,8 @@ type SecretUse struct {
 	Variable string `json:"variable"`
 	// The path at which the task finds the value; empty: none.
 	File string `json:"file"`
+	// The file's permissions, in octal: "0444". Empty: "0400".
+	Mode string `json:"mode"`
 }
 
 // A configuration file that the agent makes from a template, and makes again when the instances of
@@ -446,7 +501,14 @@ type TaskSettings struct {
 	// Only for tasks of jobs.
 	Uploads     []Upload       `json:"uploads"`
 	ResultsFrom []StageResults `json:"results_from"`
+	// All tasks of the project with this group name run on one agent, and stay there, so that they can
+	// share persistent volumes. Only the job scheduler uses it.
+	Colocate string `json:"colocate"`
 	// Settings that only newer versions know, by name, with their values as JSON. This version passes
 	// them on, and never runs a task that has one.
 	Newer map[string]string `json:"newer"`
+	// The client sets it from `JobSpec::project`. Empty: the default project. Only for tasks of jobs.
+	Project string `json:"project"`
+	// The task may use idle processors beyond its `cpus`.
+	CPUBurst bool `json:"cpu_burst"`
 }

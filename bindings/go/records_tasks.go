@@ -39,6 +39,8 @@ type TaskInfo struct {
 	UpdatedAt     time.Time `json:"updated_at"`
 	// Its result, or the data of its executor. Lists may omit it.
 	Data []byte `json:"data"`
+	// None: no process has ended, or it was not measured.
+	Totals *TaskTotals `json:"totals"`
 }
 
 type TaskListOptions struct {

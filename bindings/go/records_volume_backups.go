@@ -2,6 +2,10 @@
 
 package cluster
 
+import (
+	"time"
+)
+
 type BackupFile struct {
 	// That of the volume, or of the instance whose command has printed it.
 	Name string `json:"name"`
@@ -47,6 +51,30 @@ type VolumeBackupOptions struct {
 	// Then removes all but this many backups from the directory. 0: none.
 	Keep  int    `json:"keep"`
 	Agent string `json:"agent"`
+}
+
+// The masters' record of one backup file.
+type VolumeBackupInfo struct {
+	// The volume, or the instance for a dump.
+	Name string `json:"name"`
+	// Empty: the volume has none.
+	Service string `json:"service"`
+	// The absolute path on `machine`, or the address in S3.
+	Place string `json:"place"`
+	// The host name of the client that wrote it. Empty for S3.
+	Machine string `json:"machine"`
+	Size    uint64 `json:"size"`
+	// It is the output of a command, not an archive.
+	IsDump    bool      `json:"is_dump"`
+	CreatedAt time.Time `json:"created_at"`
+	CreatedBy string    `json:"created_by"`
+	// The role that had the volume or service.
+	Role string `json:"role"`
+}
+
+type VolumeBackupListOptions struct {
+	// A volume, an instance or a service. Default: all.
+	Name string `json:"name"`
 }
 
 type VolumeRestoreOptions struct {

@@ -49,6 +49,8 @@ type VolumeInfo struct {
 	Generation uint64 `json:"generation"`
 	// Another agent has a newer generation.
 	IsStale bool `json:"is_stale"`
+	// The volume on the same agent whose name this one extends.
+	SnapshotOf string `json:"snapshot_of"`
 }
 
 type VolumeList struct {

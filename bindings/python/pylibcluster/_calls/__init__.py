@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, overload
 from pylibcluster import api
 from pylibcluster._records import Seconds
+from pylibcluster._calls.projects import ProjectsCalls
 from pylibcluster._calls.jobs import JobsCalls
 from pylibcluster._calls.services import ServicesCalls
 from pylibcluster._calls.tasks import TasksCalls
@@ -16,6 +17,7 @@ from pylibcluster._calls.masters import MastersCalls
 
 
 class Calls(
+    ProjectsCalls,
     JobsCalls,
     ServicesCalls,
     TasksCalls,

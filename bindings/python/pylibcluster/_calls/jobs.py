@@ -34,6 +34,24 @@ class JobsCalls(Caller):
             "force": force,
         })
 
+    async def build_image(
+        self,
+        build: api.ImageBuild,
+        *,
+        store: bool = True,
+        timeout: Seconds | None = None,
+    ) -> api.BuiltImage:
+        """Builds an image on this machine with buildah, and stores it on three agents, from which
+        the others get it. While buildah keeps its cache, an unchanged context yields the same
+        image.
+
+        `store`: False: only builds, and sends nothing to the cluster.
+        """
+        return await self._call(api.BuiltImage, "build_image", timeout, {
+            "build": build,
+            "store": store,
+        })
+
     async def jobs(self, *, timeout: Seconds | None = None) -> list[api.JobInfo]:
         """Lists the jobs that the masters store, the oldest first."""
         return await self._call(list[api.JobInfo], "jobs", timeout, {})

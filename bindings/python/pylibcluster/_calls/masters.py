@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from datetime import datetime
 from pylibcluster import api
 from pylibcluster._connection import Caller, Stream
 from pylibcluster._records import Seconds
@@ -189,6 +190,80 @@ class MastersCalls(Caller):
         `follow`: False: the stream ends when it has reached the present state.
         """
         return self._stream(api.EventBatch, "events", timeout, {"cursor": cursor, "follow": follow})
+
+    async def event_history(
+        self,
+        *,
+        since: datetime | None = None,
+        until: datetime | None = None,
+        service: str = "",
+        job: str = "",
+        agent: str = "",
+        kind: str = "",
+        severity: api.EventSeverity = api.EventSeverity.INFO,
+        limit: int = 1000,
+        after: int = 0,
+        timeout: Seconds | None = None,
+    ) -> api.EventHistory:
+        """Lists past deployments, failures, preemptions, drains, absences of agents and elections.
+
+        `since`: Only events that occurred or repeated at this time or later.
+        `until`: Only events that first occurred before this time.
+        `job`: The id or name of a job, or a schedule.
+        `agent`: Its id, host name or HOST:PORT.
+        `kind`: A kind, or the first word of several: "deployment".
+        `severity`: Only events that are at least this severe.
+        `limit`: Only the latest events that match.
+        `after`: Only events that are new or have repeated since this `position`.
+        """
+        return await self._call(api.EventHistory, "event_history", timeout, {
+            "since": since,
+            "until": until,
+            "service": service,
+            "job": job,
+            "agent": agent,
+            "kind": kind,
+            "severity": severity,
+            "limit": limit,
+            "after": after,
+        })
+
+    def watch_event_history(
+        self,
+        *,
+        since: datetime | None = None,
+        until: datetime | None = None,
+        service: str = "",
+        job: str = "",
+        agent: str = "",
+        kind: str = "",
+        severity: api.EventSeverity = api.EventSeverity.INFO,
+        limit: int = 1000,
+        after: int = 0,
+        timeout: Seconds | None = None,
+    ) -> Stream[api.EventHistory]:
+        """Yields that list, and then the events that are new or have repeated, without end.
+
+        `since`: Only events that occurred or repeated at this time or later.
+        `until`: Only events that first occurred before this time.
+        `job`: The id or name of a job, or a schedule.
+        `agent`: Its id, host name or HOST:PORT.
+        `kind`: A kind, or the first word of several: "deployment".
+        `severity`: Only events that are at least this severe.
+        `limit`: Only the latest events that match.
+        `after`: Only events that are new or have repeated since this `position`.
+        """
+        return self._stream(api.EventHistory, "watch_event_history", timeout, {
+            "since": since,
+            "until": until,
+            "service": service,
+            "job": job,
+            "agent": agent,
+            "kind": kind,
+            "severity": severity,
+            "limit": limit,
+            "after": after,
+        })
 
     async def diagnose(
         self,

@@ -96,7 +96,8 @@ class SecretsCalls(Caller):
         timeout: Seconds | None = None,
     ) -> api.GrantRecord:
         """Adds rights to those that the principal has in this scope. The first grant turns
-        permissions on, and must make the caller "admin".
+        permissions on, and must make the caller "admin". A client's project limits the scope to
+        that project.
 
         `role`: Only this role and its subroles. It may end in "*".
         `job`: Only this job or framework. It may end in "*".

@@ -59,6 +59,32 @@ class ServicesCalls(Caller):
             "deployment": deployment,
         })
 
+    def deploy_application(
+        self,
+        application: api.ApplicationSpec,
+        *,
+        remove_orphans: bool = False,
+        adopt: bool = False,
+        force: bool = False,
+        timeout: Seconds | None = None,
+    ) -> Stream[api.ApplicationEvent]:
+        """Creates the project, stores the secrets, and deploys the jobs in the order of their
+        dependencies, while the stream is read. It changes only what differs, so an interrupted call
+        can be repeated. If a job fails, the others continue, and the stream finally fails with
+        `failed`.
+
+        `remove_orphans`: Removes the jobs that an earlier call has deployed and that the spec
+        lacks. Default: a warning.
+        `adopt`: Accepts a project of another `origin`.
+        `force`: As for `Client::deploy`.
+        """
+        return self._stream(api.ApplicationEvent, "deploy_application", timeout, {
+            "application": application,
+            "remove_orphans": remove_orphans,
+            "adopt": adopt,
+            "force": force,
+        })
+
     async def services(self, *, timeout: Seconds | None = None) -> list[api.ServiceInfo]:
         """Lists the services by name."""
         return await self._call(list[api.ServiceInfo], "services", timeout, {})
@@ -72,6 +98,25 @@ class ServicesCalls(Caller):
         of instances, so that it can be changed and deployed.
         """
         return await self._call(api.JobSpec, "service_spec", timeout, {"name": name})
+
+    async def diff_versions(
+        self,
+        name: str,
+        *,
+        from_: int = 0,
+        to: int = 0,
+        timeout: Seconds | None = None,
+    ) -> api.VersionDiff:
+        """Lists the fields that differ between two versions of a service.
+
+        `from_`: Default: the version that `to` has replaced.
+        `to`: Default: the version that was deployed last.
+        """
+        return await self._call(api.VersionDiff, "diff_versions", timeout, {
+            "name": name,
+            "from": from_,
+            "to": to,
+        })
 
     async def scale(
         self,
@@ -295,6 +340,18 @@ class ServicesCalls(Caller):
         return self._stream(list[api.InstanceInfo], "watch_instances", timeout, {
             "service": service,
         })
+
+    async def routes(
+        self,
+        *,
+        service: str = "",
+        timeout: Seconds | None = None,
+    ) -> list[api.IngressRouteInfo]:
+        """Lists the hosts, paths and TCP ports at which ingresses publish services.
+
+        `service`: Default: all services.
+        """
+        return await self._call(list[api.IngressRouteInfo], "routes", timeout, {"service": service})
 
     async def scaling(self, name: str, *, timeout: Seconds | None = None) -> api.ScalingInfo:
         """Yields the scaling rules of a service with their latest values and decisions."""

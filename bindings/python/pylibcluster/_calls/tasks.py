@@ -76,6 +76,35 @@ class TasksCalls(Caller):
         """
         return await self._call(api.UsageReport, "usage", timeout, {"job": job})
 
+    async def usage_history(
+        self,
+        *,
+        job: str = "",
+        agent: str = "",
+        since: datetime | None = None,
+        until: datetime | None = None,
+        step: Seconds = 0,
+        timeout: Seconds | None = None,
+    ) -> api.UsageHistory:
+        """Yields what tasks have used and reserved over time, for up to a week. Agents that do not
+        respond within 3 seconds are left out and named.
+
+        `job`: A service, job or schedule. Default: all tasks of the client's project, or of all
+        projects.
+        `agent`: Default: all agents.
+        `since`: Default: an hour before `until`.
+        `until`: Default: now.
+        `step`: It is rounded up to a multiple of the stored steps. Default: one that gives about
+        360 points.
+        """
+        return await self._call(api.UsageHistory, "usage_history", timeout, {
+            "job": job,
+            "agent": agent,
+            "since": since,
+            "until": until,
+            "step": step,
+        })
+
     def logs(
         self,
         name: str,
@@ -121,6 +150,48 @@ class TasksCalls(Caller):
             "stage": stage,
             "container": container,
             "agent_timeout": agent_timeout,
+        })
+
+    def search_logs(
+        self,
+        *,
+        name: str = "",
+        pattern: str = "",
+        ignore_case: bool = False,
+        since: datetime | None = None,
+        until: datetime | None = None,
+        tail: int | None = None,
+        follow: bool = False,
+        standard_output: bool = True,
+        standard_error: bool = True,
+        container: str = "",
+        timeout: Seconds | None = None,
+    ) -> Stream[api.LogBatch]:
+        """Searches the output of running and ended tasks on their agents, and merges the lines by
+        time. Agents that do not respond within 3 seconds are left out and named.
+
+        `name`: A service, job, schedule or task. Default: all tasks of the client's project, or of
+        all projects.
+        `pattern`: A regular expression in RE2's syntax. Default: all lines.
+        `since`: Omits what was written earlier.
+        `until`: Omits what was written later. It cannot be combined with `follow`.
+        `tail`: Begins with this many of the latest matching lines, of all tasks together. At most
+        100,000.
+        `follow`: Continues with new lines and new tasks, until the task or job has ended or the
+        service is removed.
+        `container`: One of the tasks' containers. Default: their own command.
+        """
+        return self._stream(api.LogBatch, "search_logs", timeout, {
+            "name": name,
+            "pattern": pattern,
+            "ignore_case": ignore_case,
+            "since": since,
+            "until": until,
+            "tail": tail,
+            "follow": follow,
+            "standard_output": standard_output,
+            "standard_error": standard_error,
+            "container": container,
         })
 
     async def exec(

@@ -228,7 +228,7 @@ class VolumesCalls(Caller):
         agent: str = "",
         timeout: Seconds | None = None,
     ) -> api.VolumeResult:
-        """Copies a volume to another name or agent.
+        """Copies a volume to another name or agent. A plain name means the volume's own project.
 
         `to`: The agent that gets the copy. Default: the same.
         `force`: Replaces a volume of that name, and ends the tasks that use it.
@@ -272,6 +272,31 @@ class VolumesCalls(Caller):
             "keep": keep,
             "agent": agent,
         })
+
+    async def volume_backups(
+        self,
+        *,
+        name: str = "",
+        timeout: Seconds | None = None,
+    ) -> list[api.VolumeBackupInfo]:
+        """Lists the latest files that `back_up_volumes` has written, the newest first. The masters
+        record them, but cannot check that they still exist.
+
+        `name`: A volume, an instance or a service. Default: all.
+        """
+        return await self._call(list[api.VolumeBackupInfo], "volume_backups", timeout, {
+            "name": name,
+        })
+
+    async def forget_volume_backup(
+        self,
+        name: str,
+        place: str,
+        *,
+        timeout: Seconds | None = None,
+    ) -> None:
+        """Removes one of the `volume_backups` from that list. Its file stays."""
+        await self._call(object, "forget_volume_backup", timeout, {"name": name, "place": place})
 
     async def restore_volumes(
         self,

@@ -21,7 +21,18 @@ from pylibcluster.api._agents import (
     DrainStatus,
     FrameworkInfo,
 )
-from pylibcluster.api._backup_schedule import BackupSchedule, BackupScheduleOptions
+from pylibcluster.api._images import BuiltImage, ImageBuild
+from pylibcluster.api._service_settings import (
+    DeploymentKind,
+    DeploymentSettings,
+    ExposeSettings,
+    IngressProtocol,
+    ScalingMetric,
+    ScalingRule,
+    ScalingSettings,
+    ScalingStep,
+    ServiceSettings,
+)
 from pylibcluster.api._task_settings import (
     CheckKind,
     CheckPurpose,
@@ -37,8 +48,11 @@ from pylibcluster.api._task_settings import (
     PlacementRule,
     PortMapping,
     ProcessLimit,
+    PublishedPort,
     RestartPolicy,
     SecretUse,
+    ServiceAlias,
+    ServiceAliasPort,
     StageCondition,
     StageFiles,
     StageResults,
@@ -50,7 +64,27 @@ from pylibcluster.api._task_settings import (
     VolumeKind,
     VolumeMount,
 )
-from pylibcluster.api._task import Command, JobRef, TaskExit, TaskSpec, TaskState
+from pylibcluster.api._task import Command, JobRef, TaskExit, TaskSpec, TaskState, TaskTotals
+from pylibcluster.api._job_spec import (
+    JobKind,
+    JobSettings,
+    JobSpec,
+    JobState,
+    MissedRuns,
+    RunOverlap,
+    ScheduleSettings,
+    StageSpec,
+)
+from pylibcluster.api._applications import (
+    ApplicationDependency,
+    ApplicationEvent,
+    ApplicationEventKind,
+    ApplicationJob,
+    ApplicationSpec,
+    DependencyCondition,
+)
+from pylibcluster.api._backup_schedule import BackupSchedule, BackupScheduleOptions
+from pylibcluster.api._event_history import EventHistory, EventSeverity, RecordedEvent
 from pylibcluster.api._exec import ExecEvent, ExecResult, ExecSession, TerminalSize
 from pylibcluster.api._files import FileInfo
 from pylibcluster.api._identities import (
@@ -63,26 +97,6 @@ from pylibcluster.api._identities import (
     RotationStage,
 )
 from pylibcluster.api._job_counts import JobCount
-from pylibcluster.api._service_settings import (
-    DeploymentKind,
-    DeploymentSettings,
-    ExposeSettings,
-    ScalingMetric,
-    ScalingRule,
-    ScalingSettings,
-    ScalingStep,
-    ServiceSettings,
-)
-from pylibcluster.api._job_spec import (
-    JobKind,
-    JobSettings,
-    JobSpec,
-    JobState,
-    MissedRuns,
-    RunOverlap,
-    ScheduleSettings,
-    StageSpec,
-)
 from pylibcluster.api._jobs import (
     JobFailure,
     JobHandle,
@@ -95,6 +109,17 @@ from pylibcluster.api._jobs import (
     StageOutcome,
     TaskResult,
 )
+from pylibcluster.api._usage import NetworkUsage, TaskPressure, TaskUsage
+from pylibcluster.api._tasks import (
+    AgentUsage,
+    LaunchPhase,
+    SkippedAgent,
+    TaskDescription,
+    TaskInfo,
+    TaskTransition,
+    UsageReport,
+)
+from pylibcluster.api._log_search import LogBatch, TaskLogLine
 from pylibcluster.api._login_link import LoginLink
 from pylibcluster.api._logs import LogEvent, LogEventKind
 from pylibcluster.api._members import MemberInfo, MemberRole
@@ -123,7 +148,8 @@ from pylibcluster.api._monitoring import (
     FindingSeverity,
     ProcessMetrics,
 )
-from pylibcluster.api._plans import ChangePlan, Explanation, PlannedStep
+from pylibcluster.api._plans import ChangePlan, Explanation, PlannedStep, SpecChange, VersionDiff
+from pylibcluster.api._projects import ProjectChange, ProjectInfo, ProjectState
 from pylibcluster.api._roles import (
     AgentReservation,
     AgentReservationSpec,
@@ -131,6 +157,7 @@ from pylibcluster.api._roles import (
     QuotaChange,
     RoleInfo,
 )
+from pylibcluster.api._routes import IngressRouteInfo
 from pylibcluster.api._service_history import (
     DeploymentState,
     DeploymentWait,
@@ -150,16 +177,7 @@ from pylibcluster.api._services import (
     InstancePortInfo,
     ServiceInfo,
 )
-from pylibcluster.api._usage import NetworkUsage, TaskPressure, TaskUsage
-from pylibcluster.api._tasks import (
-    AgentUsage,
-    LaunchPhase,
-    SkippedAgent,
-    TaskDescription,
-    TaskInfo,
-    TaskTransition,
-    UsageReport,
-)
+from pylibcluster.api._usage_history import UsageHistory, UsagePoint
 from pylibcluster.api._volumes import (
     VolumeInfo,
     VolumeList,
@@ -168,38 +186,44 @@ from pylibcluster.api._volumes import (
     VolumeRef,
     VolumeState,
 )
-from pylibcluster.api._volume_backups import BackupFile, VolumeResult
+from pylibcluster.api._volume_backups import BackupFile, VolumeBackupInfo, VolumeResult
 
 __all__ = [
     "AgentFeature", "AgentInfo", "AgentMode", "AgentPresence", "AgentProblem", "AgentReservation",
-    "AgentReservationSpec", "AgentReservationState", "AgentUsage", "AgentUse", "AuditEntry",
-    "AuthorityInfo", "AuthoritySettings", "BackupFile", "BackupSchedule", "BackupScheduleOptions",
-    "CallerInfo", "CertificateExpiry", "ChangePlan", "CheckKind", "CheckPurpose", "ClusterMetrics",
-    "ClusterStatus", "Command", "ConfigTemplate", "ContainerKind", "Demand", "Deployment",
+    "AgentReservationSpec", "AgentReservationState", "AgentUsage", "AgentUse",
+    "ApplicationDependency", "ApplicationEvent", "ApplicationEventKind", "ApplicationJob",
+    "ApplicationSpec", "AuditEntry", "AuthorityInfo", "AuthoritySettings", "BackupFile",
+    "BackupSchedule", "BackupScheduleOptions", "BuiltImage", "CallerInfo", "CertificateExpiry",
+    "ChangePlan", "CheckKind", "CheckPurpose", "ClusterMetrics", "ClusterStatus", "Command",
+    "ConfigTemplate", "ContainerKind", "Demand", "DependencyCondition", "Deployment",
     "DeploymentGoal", "DeploymentKind", "DeploymentOutcome", "DeploymentProgress",
     "DeploymentSettings", "DeploymentState", "DeploymentWait", "Download", "DrainStatus",
-    "EventBatch", "ExecEvent", "ExecResult", "ExecSession", "Explanation", "ExposeSettings",
-    "ExternalVolume", "FileInfo", "Finding", "FindingSeverity", "FrameworkInfo", "GrantRecord",
-    "HealthCheck", "Holder", "IdentityInfo", "IdentityKind", "InstanceInfo", "InstancePortInfo",
+    "EventBatch", "EventHistory", "EventSeverity", "ExecEvent", "ExecResult", "ExecSession",
+    "Explanation", "ExposeSettings", "ExternalVolume", "FileInfo", "Finding", "FindingSeverity",
+    "FrameworkInfo", "GrantRecord", "HealthCheck", "Holder", "IdentityInfo", "IdentityKind",
+    "ImageBuild", "IngressProtocol", "IngressRouteInfo", "InstanceInfo", "InstancePortInfo",
     "JobCount", "JobFailure", "JobHandle", "JobInfo", "JobKind", "JobRef", "JobResults",
     "JobSettings", "JobSpec", "JobState", "JobTaskInfo", "JobTaskState", "JoinTokenInfo",
-    "LaunchPhase", "Leadership", "LinuxNamespace", "LogEvent", "LogEventKind", "LogRange",
-    "LoginLink", "MaintenanceWindow", "MasterBackup", "MasterInfo", "MasterPeer", "MemberAddress",
-    "MemberChange", "MemberInfo", "MemberRole", "MembershipInfo", "Metric", "MetricKind",
-    "MissedRuns", "NetworkMode", "NetworkSettings", "NetworkUsage", "NewJoinToken", "NewMember",
-    "NewToken", "NodeState", "NodeStatus", "NodeStatusAgentPart", "NodeStatusOther",
+    "LaunchPhase", "Leadership", "LinuxNamespace", "LogBatch", "LogEvent", "LogEventKind",
+    "LogRange", "LoginLink", "MaintenanceWindow", "MasterBackup", "MasterInfo", "MasterPeer",
+    "MemberAddress", "MemberChange", "MemberInfo", "MemberRole", "MembershipInfo", "Metric",
+    "MetricKind", "MissedRuns", "NetworkMode", "NetworkSettings", "NetworkUsage", "NewJoinToken",
+    "NewMember", "NewToken", "NodeState", "NodeStatus", "NodeStatusAgentPart", "NodeStatusOther",
     "PermissionCheck", "PlacementOperator", "PlacementRule", "PlannedStep", "PortMapping",
-    "ProcessLimit", "ProcessMetrics", "QuotaChange", "Reservation", "Resources", "RestartPolicy",
+    "ProcessLimit", "ProcessMetrics", "ProjectChange", "ProjectInfo", "ProjectState",
+    "PublishedPort", "QuotaChange", "RecordedEvent", "Reservation", "Resources", "RestartPolicy",
     "RoleInfo", "RotationStage", "RowChange", "RunOverlap", "ScalingDecision", "ScalingInfo",
     "ScalingMetric", "ScalingRule", "ScalingRuleInfo", "ScalingSettings", "ScalingStep",
-    "ScheduleInfo", "ScheduleSettings", "Seconds", "SecretInfo", "SecretUse", "ServiceDeployment",
-    "ServiceInfo", "ServiceSettings", "ServiceVersion", "SkippedAgent", "StageCondition",
-    "StageDownload", "StageFiles", "StageInfo", "StageOutcome", "StageResults", "StageSpec",
-    "StandardInput", "TaskClass", "TaskContainer", "TaskDescription", "TaskExit", "TaskInfo",
-    "TaskPressure", "TaskResult", "TaskSettings", "TaskSpec", "TaskState", "TaskTransition",
-    "TaskUsage", "TerminalSize", "TokenInfo", "Upload", "UsageReport", "VersionCount", "VolumeInfo",
-    "VolumeKind", "VolumeList", "VolumeMount", "VolumeMoveInfo", "VolumeMoveState", "VolumeRef",
-    "VolumeResult", "VolumeState", "WaitingTasks"
+    "ScheduleInfo", "ScheduleSettings", "Seconds", "SecretInfo", "SecretUse", "ServiceAlias",
+    "ServiceAliasPort", "ServiceDeployment", "ServiceInfo", "ServiceSettings", "ServiceVersion",
+    "SkippedAgent", "SpecChange", "StageCondition", "StageDownload", "StageFiles", "StageInfo",
+    "StageOutcome", "StageResults", "StageSpec", "StandardInput", "TaskClass", "TaskContainer",
+    "TaskDescription", "TaskExit", "TaskInfo", "TaskLogLine", "TaskPressure", "TaskResult",
+    "TaskSettings", "TaskSpec", "TaskState", "TaskTotals", "TaskTransition", "TaskUsage",
+    "TerminalSize", "TokenInfo", "Upload", "UsageHistory", "UsagePoint", "UsageReport",
+    "VersionCount", "VersionDiff", "VolumeBackupInfo", "VolumeInfo", "VolumeKind", "VolumeList",
+    "VolumeMount", "VolumeMoveInfo", "VolumeMoveState", "VolumeRef", "VolumeResult", "VolumeState",
+    "WaitingTasks"
 ]
 
 show_fields({name: globals()[name] for name in __all__})

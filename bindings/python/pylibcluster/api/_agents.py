@@ -61,6 +61,8 @@ class AgentInfo:
     certificate: CertificateExpiry | None = None
     #: For `ChangeOptions`. Only equality has a meaning.
     revision: int = 0
+    #: Its part of the task network: "10.112.7.0/24". Empty: it has none.
+    subnet: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from pylibcluster._job_files import JobFile
 from pylibcluster._records import OpenEnum, Resources, Seconds
+from pylibcluster.api._service_settings import ServiceSettings
 from pylibcluster.api._task_settings import TaskSettings
 from pylibcluster.api._task import Command
-from pylibcluster.api._service_settings import ServiceSettings
 
 
 class JobKind(OpenEnum):
@@ -112,6 +112,11 @@ class JobSpec(JobFile):
     upload_directory: str = ""
     #: These name likely mistakes in a valid job file. Each begins with "FILE:LINE:COLUMN: ".
     warnings: list[str] = field(default_factory=list)
+    #: The project of the job and of all plain names in it. Default: that of the client.
+    project: str = ""
+    #: In a project, only the stages with these names keep the network mode `host`. For the others
+    #: it means the project's network. A job file lists those for which it sets `host` explicitly.
+    host_network_stages: list[str] = field(default_factory=list)
 
 
 class JobState(OpenEnum):

@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from pylibcluster._records import OpenEnum
 from pylibcluster.api._task import TaskExit
-from pylibcluster.api._job_counts import JobCount
 from pylibcluster.api._job_spec import JobKind, JobSpec, JobState
+from pylibcluster.api._job_counts import JobCount
 
 
 @dataclass(slots=True, kw_only=True)

@@ -18,9 +18,24 @@ class PlannedStep:
 
 
 @dataclass(slots=True, kw_only=True)
+class SpecChange:
+    """A field of a job file that differs. Values look like JSON, but long ones are cut around their
+    first difference. An empty value means that the field is not set.
+    """
+    #: "env.MODE"
+    field: str = ""
+    before: str = ""
+    after: str = ""
+    #: The values read "(hidden)", because they may be credentials or the caller may not see them.
+    is_hidden: bool = False
+
+
+@dataclass(slots=True, kw_only=True)
 class ChangePlan:
     summary: str = ""
     steps: list[PlannedStep] = field(default_factory=list)
+    #: How the spec differs from the service or schedule that it would replace.
+    changes: list[SpecChange] = field(default_factory=list)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -33,3 +48,11 @@ class Explanation:
     changes: list[str] = field(default_factory=list)
     #: Says how clients reach the service.
     reach: list[str] = field(default_factory=list)
+
+
+@dataclass(slots=True, kw_only=True)
+class VersionDiff:
+    #: 0: there is no earlier version, so all fields are new.
+    from_: int = 0
+    to: int = 0
+    changes: list[SpecChange] = field(default_factory=list)

@@ -102,9 +102,21 @@ class ScalingSettings:
     up_after: Seconds = 0
 
 
+class IngressProtocol(OpenEnum):
+    """The protocol between the ingress and the instances of a service."""
+    #: HTTP/1.1.
+    HTTP = "http"
+    #: HTTP/1.1 over TLS.
+    HTTPS = "https"
+    #: HTTP/2 without TLS (h2c).
+    GRPC = "grpc"
+    #: HTTP/2 over TLS.
+    GRPCS = "grpcs"
+
+
 @dataclass(slots=True, kw_only=True)
 class ExposeSettings:
-    """Where people outside the cluster reach a service: docs/ingress.md."""
+    """A route by which the ingress sends external traffic to a service: docs/ingress.md."""
     #: "shop.example.org", "*.example.org"; empty: every name.
     hosts: list[str] = field(default_factory=list)
     #: With everything below it.
@@ -125,6 +137,17 @@ class ExposeSettings:
     https_only: bool | None = None
     #: The hashes of passwords by user; empty: everybody.
     auth: dict[str, str] = field(default_factory=dict)
+    protocol: IngressProtocol = IngressProtocol.HTTP
+    #: The CA certificates, in PEM, that verify instances with TLS. Empty: they are not verified.
+    tls_ca: str = ""
+    #: The name in the instances' certificates. Default: the request's host.
+    tls_name: str = ""
+    #: Only ingresses of these groups serve it. Empty: "default".
+    groups: list[str] = field(default_factory=list)
+    #: The allowed clients: "10.0.0.0/8". Empty: all.
+    allow_addresses: list[str] = field(default_factory=list)
+    #: These may use its hosts too: "role:web", "project:shop".
+    share_with: list[str] = field(default_factory=list)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -152,3 +175,5 @@ class ServiceSettings:
     parallel_start: bool = False
     #: False: each new instance gets what the tags mean at that time.
     pin_images: bool = True
+    #: The routes after `expose`. A job file writes all of them as `[[expose]]`.
+    more_routes: list[ExposeSettings] = field(default_factory=list)

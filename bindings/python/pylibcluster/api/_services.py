@@ -68,6 +68,8 @@ class ServiceInfo:
     exposed: list[str] = field(default_factory=list)
     #: It is being removed.
     is_stopping: bool = False
+    #: So many tasks of the serving and the latest version have failed, or were lost or preempted.
+    restarts: int = 0
 
 
 @dataclass(slots=True, kw_only=True)

@@ -48,6 +48,14 @@ class TaskState(OpenEnum):
 
 
 @dataclass(slots=True, kw_only=True)
+class TaskTotals:
+    """The resources that a task has used in its whole run, including restarts in place."""
+    #: Cached files are not counted. Without cgroups, it is the peak of the largest process.
+    memory_peak_bytes: int = 0
+    cpu_time: Seconds = 0
+
+
+@dataclass(slots=True, kw_only=True)
 class JobRef:
     """Identifies the part of a job that a task runs. Only tasks of jobs have one."""
     job: str = ""
@@ -78,3 +86,6 @@ class TaskSpec:
     #: For the executor that runs the task (TaskSettings::executor), or for the program that
     #: submitted it. The cluster only stores it.
     data: bytes = b""
+    #: The job scheduler sets this to the role that owns the task's job, or to "*". It decides who
+    #: may see the task's stored usage and output.
+    job_role: str = ""

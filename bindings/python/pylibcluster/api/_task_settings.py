@@ -32,6 +32,8 @@ class NetworkMode(OpenEnum):
     BRIDGE = "bridge"
     #: The CNI network that `NetworkSettings::name` names.
     CNI = "cni"
+    #: An address of its own, which its project reaches from all machines.
+    CLUSTER = "cluster"
 
 
 @dataclass(slots=True, kw_only=True)
@@ -45,6 +47,41 @@ class PortMapping:
     protocol: str = "tcp"
     #: Clients use this port at the address of the task's service. 0: `port`.
     service_port: int = 0
+
+
+@dataclass(slots=True, kw_only=True)
+class ServiceAliasPort:
+    """A port that clients use with an alias."""
+    port: int = 0
+    #: The port that the task listens on. 0: `port`.
+    target: int = 0
+    #: Or "udp".
+    protocol: str = "tcp"
+    #: For SRV queries; optional.
+    name: str = ""
+
+
+@dataclass(slots=True, kw_only=True)
+class ServiceAlias:
+    """Another DNS name of a service in its project, like a Service of Kubernetes."""
+    name: str = ""
+    #: All other ports are those of the service's own name.
+    ports: list[ServiceAliasPort] = field(default_factory=list)
+    #: The name resolves to the instances instead of a virtual IP address.
+    headless: bool = False
+
+
+@dataclass(slots=True, kw_only=True)
+class PublishedPort:
+    """Opens a port of a service on the machines of all agents, like `ports` in a Compose file."""
+    #: An IPv4 address of a machine. Empty: all addresses.
+    address: str = ""
+    #: The machine's port. 0: one from 20000 to 29999 that is derived from the service's name.
+    port: int = 0
+    #: The port that the task listens on.
+    target: int = 0
+    #: Or "udp".
+    protocol: str = "tcp"
 
 
 @dataclass(slots=True, kw_only=True)
@@ -62,6 +99,19 @@ class NetworkSettings:
     #: Clients of the service are led to instances on their own machine if one is ready there, and
     #: otherwise to those whose agent has the same attribute `rack` or `zone`.
     near: bool = False
+    #: Only for services.
+    aliases: list[ServiceAlias] = field(default_factory=list)
+    #: Only for services.
+    publish: list[PublishedPort] = field(default_factory=list)
+    #: DNS search domains. Empty: those of the machine.
+    search: list[str] = field(default_factory=list)
+    #: While no instance is ready, the service's names and published ports route to running ones.
+    route_unready: bool = False
+    #: For the mode `cluster`: tasks of a project reach each other only if they share one of these.
+    #: Empty: the segment "default".
+    segments: list[str] = field(default_factory=list)
+    #: For the mode `cluster`: it cannot connect to addresses outside.
+    internal: bool = False
 
 
 class VolumeKind(OpenEnum):
@@ -107,6 +157,10 @@ class VolumeMount:
     shared: bool = False
     #: For `persistent`.
     csi: ExternalVolume = field(default_factory=ExternalVolume)
+    #: For `host`: files have the same owners in the task's image as on the machine, as in Docker.
+    map_ids: bool = False
+    #: For `host`: a missing source is created as a directory.
+    create: bool = False
 
 
 @dataclass(slots=True, kw_only=True)
@@ -162,6 +216,8 @@ class HealthCheck:
     timeout: Seconds = 5
     #: Consecutive failures after which the task is unhealthy.
     failures_max: int = 3
+    #: Replaces `interval` within `grace`, until the check has passed once. 0: `interval`.
+    start_interval: Seconds = 0
 
 
 @dataclass(slots=True, kw_only=True)
@@ -189,6 +245,8 @@ class SecretUse:
     variable: str = ""
     #: The path at which the task finds the value; empty: none.
     file: str = ""
+    #: The file's permissions, in octal: "0444". Empty: "0400".
+    mode: str = ""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -439,6 +497,14 @@ class TaskSettings:
     #: Only for tasks of jobs.
     uploads: list[Upload] = field(default_factory=list)
     results_from: list[StageResults] = field(default_factory=list)
+    #: All tasks of the project with this group name run on one agent, and stay there, so that they
+    #: can share persistent volumes. Only the job scheduler uses it.
+    colocate: str = ""
     #: Settings that only newer versions know, by name, with their values as JSON. This version
     #: passes them on, and never runs a task that has one.
     newer: dict[str, str] = field(default_factory=dict)
+    #: The client sets it from `JobSpec::project`. Empty: the default project. Only for tasks of
+    #: jobs.
+    project: str = ""
+    #: The task may use idle processors beyond its `cpus`.
+    cpu_burst: bool = False

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from datetime import datetime
 from pylibcluster._records import Resources
-from pylibcluster.api._task import TaskExit, TaskSpec, TaskState
+from pylibcluster.api._task import TaskExit, TaskSpec, TaskState, TaskTotals
 from pylibcluster.api._usage import TaskUsage
 
 
@@ -43,6 +43,8 @@ class TaskInfo:
     updated_at: datetime | None = None
     #: Its result, or the data of its executor. Lists may omit it.
     data: bytes = b""
+    #: None: no process has ended, or it was not measured.
+    totals: TaskTotals | None = None
 
 
 @dataclass(slots=True, kw_only=True)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from datetime import datetime
 from pylibcluster.api._volumes import VolumeRef
 
 
@@ -27,3 +28,23 @@ class VolumeResult:
     #: Agents and commands printed this. Each stream keeps its last MiB.
     output: bytes = b""
     error: bytes = b""
+
+
+@dataclass(slots=True, kw_only=True)
+class VolumeBackupInfo:
+    """The masters' record of one backup file."""
+    #: The volume, or the instance for a dump.
+    name: str = ""
+    #: Empty: the volume has none.
+    service: str = ""
+    #: The absolute path on `machine`, or the address in S3.
+    place: str = ""
+    #: The host name of the client that wrote it. Empty for S3.
+    machine: str = ""
+    size: int = 0
+    #: It is the output of a command, not an archive.
+    is_dump: bool = False
+    created_at: datetime | None = None
+    created_by: str = ""
+    #: The role that had the volume or service.
+    role: str = ""

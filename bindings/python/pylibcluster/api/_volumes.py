@@ -50,6 +50,8 @@ class VolumeInfo:
     generation: int = 0
     #: Another agent has a newer generation.
     is_stale: bool = False
+    #: The volume on the same agent whose name this one extends.
+    snapshot_of: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

@@ -36,6 +36,8 @@ static void describe(Type& type, const AgentInfo& plain) {
   add(type, plain.version, "version", "That of its program. Empty: it has not told this leader.");
   add(type, plain.certificate, "certificate", "None: unknown, or it uses no TLS.");
   add(type, plain.revision, "revision", "For `ChangeOptions`. Only equality has a meaning.");
+  add(type, plain.subnet, "subnet",
+      "Its part of the task network: \"10.112.7.0/24\". Empty: it has none.");
 }
 
 static void describe(Type& type, const DrainStatus& plain) {

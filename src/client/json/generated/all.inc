@@ -8,16 +8,22 @@ namespace cluster::client_json {
 #include "client/json/generated/agent_parts.inc"
 #include "client/json/generated/certificate_expiry.inc"
 #include "client/json/generated/agents.inc"
-#include "client/json/generated/backup_schedule.inc"
+#include "client/json/generated/images.inc"
+#include "client/json/generated/service_settings.inc"
 #include "client/json/generated/task_settings.inc"
 #include "client/json/generated/task.inc"
+#include "client/json/generated/job_spec.inc"
+#include "client/json/generated/applications.inc"
+#include "client/json/generated/backup_schedule.inc"
+#include "client/json/generated/event_history.inc"
 #include "client/json/generated/exec.inc"
 #include "client/json/generated/files.inc"
 #include "client/json/generated/identities.inc"
 #include "client/json/generated/job_counts.inc"
-#include "client/json/generated/service_settings.inc"
-#include "client/json/generated/job_spec.inc"
 #include "client/json/generated/jobs.inc"
+#include "client/json/generated/usage.inc"
+#include "client/json/generated/tasks.inc"
+#include "client/json/generated/log_search.inc"
 #include "client/json/generated/login_link.inc"
 #include "client/json/generated/logs.inc"
 #include "client/json/generated/members.inc"
@@ -29,15 +35,17 @@ namespace cluster::client_json {
 #include "client/json/generated/monitoring.inc"
 #include "client/json/generated/options.inc"
 #include "client/json/generated/plans.inc"
+#include "client/json/generated/projects.inc"
 #include "client/json/generated/roles.inc"
+#include "client/json/generated/routes.inc"
 #include "client/json/generated/service_history.inc"
 #include "client/json/generated/scaling.inc"
 #include "client/json/generated/schedules.inc"
 #include "client/json/generated/services.inc"
-#include "client/json/generated/usage.inc"
-#include "client/json/generated/tasks.inc"
+#include "client/json/generated/usage_history.inc"
 #include "client/json/generated/volumes.inc"
 #include "client/json/generated/volume_backups.inc"
+#include "client/json/generated/projects_calls.inc"
 #include "client/json/generated/jobs_calls.inc"
 #include "client/json/generated/services_calls.inc"
 #include "client/json/generated/tasks_calls.inc"
@@ -49,6 +57,7 @@ namespace cluster::client_json {
 
 static std::vector<Method> make_table() {
   std::vector<Method> table;
+  add_projects_calls(table);
   add_jobs_calls(table);
   add_services_calls(table);
   add_tasks_calls(table);
@@ -86,10 +95,20 @@ template const Shape& public_shape<AgentInfo>();
 template const Shape& public_shape<DrainStatus>();
 template const Shape& public_shape<StopAgentOptions>();
 template const Shape& public_shape<FrameworkInfo>();
-template const Shape& public_shape<BackupScheduleOptions>();
-template const Shape& public_shape<BackupSchedule>();
+template const Shape& public_shape<BuiltImage>();
+template const Shape& public_shape<ImageBuild>();
+template const Shape& public_shape<ImageBuildOptions>();
+template const Shape& public_shape<DeploymentSettings>();
+template const Shape& public_shape<ScalingStep>();
+template const Shape& public_shape<ScalingRule>();
+template const Shape& public_shape<ScalingSettings>();
+template const Shape& public_shape<ExposeSettings>();
+template const Shape& public_shape<ServiceSettings>();
 template const Shape& public_shape<ProcessLimit>();
 template const Shape& public_shape<PortMapping>();
+template const Shape& public_shape<ServiceAliasPort>();
+template const Shape& public_shape<ServiceAlias>();
+template const Shape& public_shape<PublishedPort>();
 template const Shape& public_shape<NetworkSettings>();
 template const Shape& public_shape<ExternalVolume>();
 template const Shape& public_shape<VolumeMount>();
@@ -106,8 +125,24 @@ template const Shape& public_shape<StageResults>();
 template const Shape& public_shape<TaskSettings>();
 template const Shape& public_shape<Command>();
 template const Shape& public_shape<TaskExit>();
+template const Shape& public_shape<TaskTotals>();
 template const Shape& public_shape<JobRef>();
 template const Shape& public_shape<TaskSpec>();
+template const Shape& public_shape<StageSpec>();
+template const Shape& public_shape<JobSettings>();
+template const Shape& public_shape<ScheduleSettings>();
+template const Shape& public_shape<JobSpec>();
+template const Shape& public_shape<JobFileOptions>();
+template const Shape& public_shape<ApplicationEvent>();
+template const Shape& public_shape<ApplicationDependency>();
+template const Shape& public_shape<ApplicationJob>();
+template const Shape& public_shape<ApplicationSpec>();
+template const Shape& public_shape<ApplicationOptions>();
+template const Shape& public_shape<BackupScheduleOptions>();
+template const Shape& public_shape<BackupSchedule>();
+template const Shape& public_shape<RecordedEvent>();
+template const Shape& public_shape<EventHistory>();
+template const Shape& public_shape<EventHistoryOptions>();
 template const Shape& public_shape<ExecResult>();
 template const Shape& public_shape<ExecOptions>();
 template const Shape& public_shape<ExecSession>();
@@ -126,17 +161,6 @@ template const Shape& public_shape<AuthoritySettings>();
 template const Shape& public_shape<AuthorityInfo>();
 template const Shape& public_shape<RotateAuthorityOptions>();
 template const Shape& public_shape<JobCount>();
-template const Shape& public_shape<DeploymentSettings>();
-template const Shape& public_shape<ScalingStep>();
-template const Shape& public_shape<ScalingRule>();
-template const Shape& public_shape<ScalingSettings>();
-template const Shape& public_shape<ExposeSettings>();
-template const Shape& public_shape<ServiceSettings>();
-template const Shape& public_shape<StageSpec>();
-template const Shape& public_shape<JobSettings>();
-template const Shape& public_shape<ScheduleSettings>();
-template const Shape& public_shape<JobSpec>();
-template const Shape& public_shape<JobFileOptions>();
 template const Shape& public_shape<JobHandle>();
 template const Shape& public_shape<JobTaskInfo>();
 template const Shape& public_shape<StageInfo>();
@@ -148,6 +172,21 @@ template const Shape& public_shape<TaskResult>();
 template const Shape& public_shape<JobResults>();
 template const Shape& public_shape<StageDownload>();
 template const Shape& public_shape<OutputsOptions>();
+template const Shape& public_shape<NetworkUsage>();
+template const Shape& public_shape<TaskPressure>();
+template const Shape& public_shape<TaskUsage>();
+template const Shape& public_shape<TaskInfo>();
+template const Shape& public_shape<TaskListOptions>();
+template const Shape& public_shape<TaskTransition>();
+template const Shape& public_shape<LaunchPhase>();
+template const Shape& public_shape<TaskDescription>();
+template const Shape& public_shape<AgentUsage>();
+template const Shape& public_shape<SkippedAgent>();
+template const Shape& public_shape<UsageReport>();
+template const Shape& public_shape<UsageOptions>();
+template const Shape& public_shape<TaskLogLine>();
+template const Shape& public_shape<LogBatch>();
+template const Shape& public_shape<LogSearchOptions>();
 template const Shape& public_shape<LoginLink>();
 template const Shape& public_shape<LoginLinkOptions>();
 template const Shape& public_shape<LogEvent>();
@@ -180,15 +219,24 @@ template const Shape& public_shape<DiagnoseOptions>();
 template const Shape& public_shape<ChangeOptions>();
 template const Shape& public_shape<ClientOptions>();
 template const Shape& public_shape<PlannedStep>();
+template const Shape& public_shape<SpecChange>();
 template const Shape& public_shape<ChangePlan>();
 template const Shape& public_shape<PlanOptions>();
 template const Shape& public_shape<Explanation>();
 template const Shape& public_shape<WhyOptions>();
+template const Shape& public_shape<VersionDiff>();
+template const Shape& public_shape<VersionDiffOptions>();
+template const Shape& public_shape<ProjectInfo>();
+template const Shape& public_shape<ProjectOptions>();
+template const Shape& public_shape<ProjectChange>();
+template const Shape& public_shape<RemoveProjectOptions>();
 template const Shape& public_shape<RoleInfo>();
 template const Shape& public_shape<RoleListOptions>();
 template const Shape& public_shape<QuotaChange>();
 template const Shape& public_shape<AgentReservation>();
 template const Shape& public_shape<AgentReservationSpec>();
+template const Shape& public_shape<IngressRouteInfo>();
+template const Shape& public_shape<IngressRoutesOptions>();
 template const Shape& public_shape<VersionCount>();
 template const Shape& public_shape<ServiceDeployment>();
 template const Shape& public_shape<ServiceVersion>();
@@ -210,18 +258,9 @@ template const Shape& public_shape<RollbackOptions>();
 template const Shape& public_shape<InstancePortInfo>();
 template const Shape& public_shape<InstanceInfo>();
 template const Shape& public_shape<InstancesOptions>();
-template const Shape& public_shape<NetworkUsage>();
-template const Shape& public_shape<TaskPressure>();
-template const Shape& public_shape<TaskUsage>();
-template const Shape& public_shape<TaskInfo>();
-template const Shape& public_shape<TaskListOptions>();
-template const Shape& public_shape<TaskTransition>();
-template const Shape& public_shape<LaunchPhase>();
-template const Shape& public_shape<TaskDescription>();
-template const Shape& public_shape<AgentUsage>();
-template const Shape& public_shape<SkippedAgent>();
-template const Shape& public_shape<UsageReport>();
-template const Shape& public_shape<UsageOptions>();
+template const Shape& public_shape<UsagePoint>();
+template const Shape& public_shape<UsageHistory>();
+template const Shape& public_shape<UsageHistoryOptions>();
 template const Shape& public_shape<VolumeInfo>();
 template const Shape& public_shape<VolumeList>();
 template const Shape& public_shape<VolumeLookupOptions>();
@@ -234,6 +273,8 @@ template const Shape& public_shape<VolumeResult>();
 template const Shape& public_shape<SnapshotVolumeOptions>();
 template const Shape& public_shape<CopyVolumeOptions>();
 template const Shape& public_shape<VolumeBackupOptions>();
+template const Shape& public_shape<VolumeBackupInfo>();
+template const Shape& public_shape<VolumeBackupListOptions>();
 template const Shape& public_shape<VolumeRestoreOptions>();
 
 }  // namespace cluster::cluster_detail

@@ -93,6 +93,12 @@ static void describe(Type& type, const JobSpec& plain) {
       "directory.");
   add(type, plain.warnings, "warnings",
       "These name likely mistakes in a valid job file. Each begins with \"FILE:LINE:COLUMN: \".");
+  add(type, plain.project, "project",
+      "The project of the job and of all plain names in it. Default: that of the client.");
+  add(type, plain.host_network_stages, "host_network_stages",
+      "In a project, only the stages with these names keep the network mode `host`. For the "
+      "others it means the project's network. A job file lists those for which it sets `host`"
+      " explicitly.");
 }
 
 static void describe(Type& type, const JobState&) {

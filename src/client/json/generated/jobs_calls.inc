@@ -14,6 +14,17 @@ static void add_jobs_calls(std::vector<Method>& table) {
     encode_result(client.submit(take<JobSpec>(given, 0), take<ChangeOptions>(given, 1)), done);
   };
 
+  method = &add_method(table, "build_image", subject,
+      "Builds an image on this machine with buildah, and stores it on three agents, from "
+      "which the others get it. While buildah keeps its cache, an unchanged context yields "
+      "the same image.");
+  add_parameter<ImageBuild>(*method, "build");
+  add_parameter<ImageBuildOptions>(*method);
+  method->result = &type_of<BuiltImage>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.build_image(take<ImageBuild>(given, 0), take<ImageBuildOptions>(given, 1)), done);
+  };
+
   method = &add_method(table, "jobs", subject,
       "Lists the jobs that the masters store, the oldest first.");
   method->result = &type_of<std::vector<JobInfo>>();

@@ -124,6 +124,23 @@ static void add_masters_calls(std::vector<Method>& table) {
     return encode_values(client.events(take<EventOptions>(given, 0)));
   };
 
+  method = &add_method(table, "event_history", subject,
+      "Lists past deployments, failures, preemptions, drains, absences of agents and "
+      "elections.");
+  add_parameter<EventHistoryOptions>(*method);
+  method->result = &type_of<EventHistory>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.event_history(take<EventHistoryOptions>(given, 0)), done);
+  };
+
+  method = &add_method(table, "watch_event_history", subject,
+      "Yields that list, and then the events that are new or have repeated, without end.");
+  add_parameter<EventHistoryOptions>(*method);
+  method->result = &type_of<EventHistory>();
+  method->open = [](const Client& client, Arguments& given) {
+    return encode_values(client.watch_event_history(take<EventHistoryOptions>(given, 0)));
+  };
+
   method = &add_method(table, "diagnose", subject,
       "Finds problems and says how to fix them, the most urgent first. An outage is a "
       "finding, not an error.");

@@ -10,10 +10,24 @@ static void describe(Type& type, const PlannedStep& plain) {
   add(type, plain.why, "why", "");
 }
 
+static void describe(Type& type, const SpecChange& plain) {
+  set_record(type, "SpecChange",
+      "A field of a job file that differs. Values look like JSON, but long ones are cut "
+      "around their first difference. An empty value means that the field is not set.");
+  add(type, plain.field, "field", "\"env.MODE\"");
+  add(type, plain.before, "before", "");
+  add(type, plain.after, "after", "");
+  add(type, plain.is_hidden, "is_hidden",
+      "The values read \"(hidden)\", because they may be credentials or the caller may not see "
+      "them.");
+}
+
 static void describe(Type& type, const ChangePlan& plain) {
   set_record(type, "ChangePlan", "");
   add(type, plain.summary, "summary", "");
   add(type, plain.steps, "steps", "");
+  add(type, plain.changes, "changes",
+      "How the spec differs from the service or schedule that it would replace.");
 }
 
 static void describe(Type& type, const PlanOptions& plain) {
@@ -35,4 +49,17 @@ static void describe(Type& type, const WhyOptions& plain) {
   set_record(type, "WhyOptions", "");
   add(type, plain.from, "from",
       "Explains instead whether this service, job or task reaches the service.");
+}
+
+static void describe(Type& type, const VersionDiff& plain) {
+  set_record(type, "VersionDiff", "");
+  add(type, plain.from, "from", "0: there is no earlier version, so all fields are new.");
+  add(type, plain.to, "to", "");
+  add(type, plain.changes, "changes", "");
+}
+
+static void describe(Type& type, const VersionDiffOptions& plain) {
+  set_record(type, "VersionDiffOptions", "");
+  add(type, plain.from, "from", "Default: the version that `to` has replaced.");
+  add(type, plain.to, "to", "Default: the version that was deployed last.");
 }

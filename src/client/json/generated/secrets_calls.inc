@@ -62,7 +62,8 @@ static void add_secrets_calls(std::vector<Method>& table) {
 
   method = &add_method(table, "grant", subject,
       "Adds rights to those that the principal has in this scope. The first grant turns "
-      "permissions on, and must make the caller \"admin\".");
+      "permissions on, and must make the caller \"admin\". A client's project limits the scope "
+      "to that project.");
   add_parameter<std::string>(*method, "principal");
   add_parameter<std::vector<std::string>>(*method, "rights");
   add_parameter<GrantOptions>(*method);

@@ -93,9 +93,17 @@ static void describe(Type& type, const ScalingSettings& plain) {
       "The same for the lowest wish, before instances are added.");
 }
 
+static void describe(Type& type, const IngressProtocol&) {
+  static constexpr std::string_view words[] = {"http", "https", "grpc", "grpcs"};
+  set_enum(type, words, "IngressProtocol",
+      "The protocol between the ingress and the instances of a service. `http`: HTTP/1.1. "
+      "`https`: HTTP/1.1 over TLS. `grpc`: HTTP/2 without TLS (h2c). `grpcs`: HTTP/2 over "
+      "TLS.");
+}
+
 static void describe(Type& type, const ExposeSettings& plain) {
   set_record(type, "ExposeSettings",
-      "Where people outside the cluster reach a service: docs/ingress.md.");
+      "A route by which the ingress sends external traffic to a service: docs/ingress.md.");
   add(type, plain.hosts, "hosts", "\"shop.example.org\", \"*.example.org\"; empty: every name.");
   add(type, plain.path, "path", "With everything below it.");
   add(type, plain.port, "port", "The name of one in `network.ports`; empty: the first of TCP.");
@@ -109,6 +117,17 @@ static void describe(Type& type, const ExposeSettings& plain) {
   add(type, plain.https_only, "https_only",
       "Plain HTTP is redirected. Default: if the ingress has a certificate for the host.");
   add(type, plain.auth, "auth", "The hashes of passwords by user; empty: everybody.");
+  add(type, plain.protocol, "protocol", "");
+  add(type, plain.tls_ca, "tls_ca",
+      "The CA certificates, in PEM, that verify instances with TLS. Empty: they are not "
+      "verified.");
+  add(type, plain.tls_name, "tls_name",
+      "The name in the instances' certificates. Default: the request's host.");
+  add(type, plain.groups, "groups", "Only ingresses of these groups serve it. Empty: \"default\".");
+  add(type, plain.allow_addresses, "allow_addresses",
+      "The allowed clients: \"10.0.0.0/8\". Empty: all.");
+  add(type, plain.share_with, "share_with",
+      "These may use its hosts too: \"role:web\", \"project:shop\".");
 }
 
 static void describe(Type& type, const ServiceSettings& plain) {
@@ -135,4 +154,6 @@ static void describe(Type& type, const ServiceSettings& plain) {
       "For ordered services: new instances do not wait until those before them are ready.");
   add(type, plain.pin_images, "pin_images",
       "False: each new instance gets what the tags mean at that time.");
+  add(type, plain.more_routes, "more_routes",
+      "The routes after `expose`. A job file writes all of them as `[[expose]]`.");
 }

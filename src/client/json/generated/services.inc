@@ -46,6 +46,9 @@ static void describe(Type& type, const ServiceInfo& plain) {
   add(type, plain.versions, "versions", "The oldest first.");
   add(type, plain.exposed, "exposed", "The hosts, paths or ports at which the ingress serves it.");
   add(type, plain.is_stopping, "is_stopping", "It is being removed.");
+  add(type, plain.restarts, "restarts",
+      "So many tasks of the serving and the latest version have failed, or were lost or "
+      "preempted.");
 }
 
 static void describe(Type& type, const DeploymentProgress& plain) {

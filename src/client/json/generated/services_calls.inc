@@ -33,6 +33,18 @@ static void add_services_calls(std::vector<Method>& table) {
     return encode_values(client.watch_deployment(take<Deployment>(given, 0)));
   };
 
+  method = &add_method(table, "deploy_application", subject,
+      "Creates the project, stores the secrets, and deploys the jobs in the order of their "
+      "dependencies, while the stream is read. It changes only what differs, so an "
+      "interrupted call can be repeated. If a job fails, the others continue, and the stream "
+      "finally fails with `failed`.");
+  add_parameter<ApplicationSpec>(*method, "application");
+  add_parameter<ApplicationOptions>(*method);
+  method->result = &type_of<ApplicationEvent>();
+  method->open = [](const Client& client, Arguments& given) {
+    return encode_values(client.deploy_application(take<ApplicationSpec>(given, 0), take<ApplicationOptions>(given, 1)));
+  };
+
   method = &add_method(table, "services", subject, "Lists the services by name.");
   method->result = &type_of<std::vector<ServiceInfo>>();
   method->call = [](const Client& client, Arguments&, Promise<std::string>& done) {
@@ -54,6 +66,15 @@ static void add_services_calls(std::vector<Method>& table) {
   method->result = &type_of<JobSpec>();
   method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
     encode_result(client.service_spec(take<std::string>(given, 0)), done);
+  };
+
+  method = &add_method(table, "diff_versions", subject,
+      "Lists the fields that differ between two versions of a service.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<VersionDiffOptions>(*method);
+  method->result = &type_of<VersionDiff>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.diff_versions(take<std::string>(given, 0), take<VersionDiffOptions>(given, 1)), done);
   };
 
   method = &add_method(table, "scale", subject,
@@ -143,6 +164,14 @@ static void add_services_calls(std::vector<Method>& table) {
   method->result = &type_of<std::vector<InstanceInfo>>();
   method->open = [](const Client& client, Arguments& given) {
     return encode_values(client.watch_instances(take<InstancesOptions>(given, 0)));
+  };
+
+  method = &add_method(table, "routes", subject,
+      "Lists the hosts, paths and TCP ports at which ingresses publish services.");
+  add_parameter<IngressRoutesOptions>(*method);
+  method->result = &type_of<std::vector<IngressRouteInfo>>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.routes(take<IngressRoutesOptions>(given, 0)), done);
   };
 
   method = &add_method(table, "scaling", subject,

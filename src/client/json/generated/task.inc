@@ -37,6 +37,14 @@ static void describe(Type& type, const TaskState&) {
       " is unknown. `staging`: Committed; the agent may not know it yet.");
 }
 
+static void describe(Type& type, const TaskTotals& plain) {
+  set_record(type, "TaskTotals",
+      "The resources that a task has used in its whole run, including restarts in place.");
+  add(type, plain.memory_peak_bytes, "memory_peak_bytes",
+      "Cached files are not counted. Without cgroups, it is the peak of the largest process.");
+  add(type, plain.cpu_time, "cpu_time", "");
+}
+
 static void describe(Type& type, const JobRef& plain) {
   set_record(type, "JobRef",
       "Identifies the part of a job that a task runs. Only tasks of jobs have one.");
@@ -61,4 +69,7 @@ static void describe(Type& type, const TaskSpec& plain) {
   add(type, plain.data, "data",
       "For the executor that runs the task (TaskSettings::executor), or for the program that "
       "submitted it. The cluster only stores it.");
+  add(type, plain.job_role, "job_role",
+      "The job scheduler sets this to the role that owns the task's job, or to \"*\". It "
+      "decides who may see the task's stored usage and output.");
 }

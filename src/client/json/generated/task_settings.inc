@@ -21,11 +21,12 @@ static void describe(Type& type, const ProcessLimit& plain) {
 }
 
 static void describe(Type& type, const NetworkMode&) {
-  static constexpr std::string_view words[] = {"host", "none", "bridge", "cni"};
+  static constexpr std::string_view words[] = {"host", "none", "bridge", "cni", "cluster"};
   set_enum(type, words, "NetworkMode",
       "`host`: The machine's network. `none`: Only a loopback interface. `bridge`: A private "
       "network with a way out; `ports` are reachable from outside. `cni`: The CNI network "
-      "that `NetworkSettings::name` names.");
+      "that `NetworkSettings::name` names. `cluster`: An address of its own, which its "
+      "project reaches from all machines.");
 }
 
 static void describe(Type& type, const PortMapping& plain) {
@@ -35,6 +36,35 @@ static void describe(Type& type, const PortMapping& plain) {
   add(type, plain.protocol, "protocol", "Or \"udp\".");
   add(type, plain.service_port, "service_port",
       "Clients use this port at the address of the task's service. 0: `port`.");
+}
+
+static void describe(Type& type, const ServiceAliasPort& plain) {
+  set_record(type, "ServiceAliasPort", "A port that clients use with an alias.");
+  add(type, plain.port, "port", "");
+  add(type, plain.target, "target", "The port that the task listens on. 0: `port`.");
+  add(type, plain.protocol, "protocol", "Or \"udp\".");
+  add(type, plain.name, "name", "For SRV queries; optional.");
+}
+
+static void describe(Type& type, const ServiceAlias& plain) {
+  set_record(type, "ServiceAlias",
+      "Another DNS name of a service in its project, like a Service of Kubernetes.");
+  add(type, plain.name, "name", "");
+  add(type, plain.ports, "ports", "All other ports are those of the service's own name.");
+  add(type, plain.headless, "headless",
+      "The name resolves to the instances instead of a virtual IP address.");
+}
+
+static void describe(Type& type, const PublishedPort& plain) {
+  set_record(type, "PublishedPort",
+      "Opens a port of a service on the machines of all agents, like `ports` in a Compose "
+      "file.");
+  add(type, plain.address, "address", "An IPv4 address of a machine. Empty: all addresses.");
+  add(type, plain.port, "port",
+      "The machine's port. 0: one from 20000 to 29999 that is derived from the service's "
+      "name.");
+  add(type, plain.target, "target", "The port that the task listens on.");
+  add(type, plain.protocol, "protocol", "Or \"udp\".");
 }
 
 static void describe(Type& type, const NetworkSettings& plain) {
@@ -50,6 +80,17 @@ static void describe(Type& type, const NetworkSettings& plain) {
   add(type, plain.near, "near",
       "Clients of the service are led to instances on their own machine if one is ready "
       "there, and otherwise to those whose agent has the same attribute `rack` or `zone`.");
+  add(type, plain.aliases, "aliases", "Only for services.");
+  add(type, plain.publish, "publish", "Only for services.");
+  add(type, plain.search, "search", "DNS search domains. Empty: those of the machine.");
+  add(type, plain.route_unready, "route_unready",
+      "While no instance is ready, the service's names and published ports route to running "
+      "ones.");
+  add(type, plain.segments, "segments",
+      "For the mode `cluster`: tasks of a project reach each other only if they share one of "
+      "these. Empty: the segment \"default\".");
+  add(type, plain.internal, "internal",
+      "For the mode `cluster`: it cannot connect to addresses outside.");
 }
 
 static void describe(Type& type, const VolumeKind&) {
@@ -91,6 +132,10 @@ static void describe(Type& type, const VolumeMount& plain) {
       "For `persistent`: several tasks may write at the same time. Otherwise a new version of"
       " a service starts only after the instances of the old one have ended.");
   add(type, plain.csi, "csi", "For `persistent`.");
+  add(type, plain.map_ids, "map_ids",
+      "For `host`: files have the same owners in the task's image as on the machine, as in "
+      "Docker.");
+  add(type, plain.create, "create", "For `host`: a missing source is created as a directory.");
 }
 
 static void describe(Type& type, const Download& plain) {
@@ -136,6 +181,8 @@ static void describe(Type& type, const HealthCheck& plain) {
   add(type, plain.timeout, "timeout", "");
   add(type, plain.failures_max, "failures_max",
       "Consecutive failures after which the task is unhealthy.");
+  add(type, plain.start_interval, "start_interval",
+      "Replaces `interval` within `grace`, until the check has passed once. 0: `interval`.");
 }
 
 static void describe(Type& type, const RestartPolicy& plain) {
@@ -156,6 +203,7 @@ static void describe(Type& type, const SecretUse& plain) {
   add(type, plain.variable, "variable",
       "The environment variable that gets the value; empty: none.");
   add(type, plain.file, "file", "The path at which the task finds the value; empty: none.");
+  add(type, plain.mode, "mode", "The file's permissions, in octal: \"0444\". Empty: \"0400\".");
 }
 
 static void describe(Type& type, const ConfigTemplate& plain) {
@@ -377,7 +425,14 @@ static void describe(Type& type, const TaskSettings& plain) {
       "instances. Empty: everybody may.");
   add(type, plain.uploads, "uploads", "Only for tasks of jobs.");
   add(type, plain.results_from, "results_from", "");
+  add(type, plain.colocate, "colocate",
+      "All tasks of the project with this group name run on one agent, and stay there, so "
+      "that they can share persistent volumes. Only the job scheduler uses it.");
   add(type, plain.newer, "newer",
       "Settings that only newer versions know, by name, with their values as JSON. This "
       "version passes them on, and never runs a task that has one.");
+  add(type, plain.project, "project",
+      "The client sets it from `JobSpec::project`. Empty: the default project. Only for tasks"
+      " of jobs.");
+  add(type, plain.cpu_burst, "cpu_burst", "The task may use idle processors beyond its `cpus`.");
 }

@@ -27,6 +27,7 @@ static void describe(Type& type, const TaskInfo& plain) {
   add(type, plain.launched_at, "launched_at", "");
   add(type, plain.updated_at, "updated_at", "");
   add(type, plain.data, "data", "Its result, or the data of its executor. Lists may omit it.");
+  add(type, plain.totals, "totals", "None: no process has ended, or it was not measured.");
 }
 
 static void describe(Type& type, const TaskListOptions& plain) {

@@ -46,6 +46,15 @@ static void add_tasks_calls(std::vector<Method>& table) {
     encode_result(client.usage(take<UsageOptions>(given, 0)), done);
   };
 
+  method = &add_method(table, "usage_history", subject,
+      "Yields what tasks have used and reserved over time, for up to a week. Agents that do "
+      "not respond within 3 seconds are left out and named.");
+  add_parameter<UsageHistoryOptions>(*method);
+  method->result = &type_of<UsageHistory>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.usage_history(take<UsageHistoryOptions>(given, 0)), done);
+  };
+
   method = &add_method(table, "logs", subject,
       "Reads the output of a task, of all tasks of a job or service, or of a schedule's "
       "latest run. With `follow` it waits for the first run, and continues after failovers, "
@@ -56,6 +65,15 @@ static void add_tasks_calls(std::vector<Method>& table) {
   method->result = &type_of<LogEvent>();
   method->open = [](const Client& client, Arguments& given) {
     return encode_values(client.logs(take<std::string>(given, 0), take<LogsOptions>(given, 1)));
+  };
+
+  method = &add_method(table, "search_logs", subject,
+      "Searches the output of running and ended tasks on their agents, and merges the lines "
+      "by time. Agents that do not respond within 3 seconds are left out and named.");
+  add_parameter<LogSearchOptions>(*method);
+  method->result = &type_of<LogBatch>();
+  method->open = [](const Client& client, Arguments& given) {
+    return encode_values(client.search_logs(take<LogSearchOptions>(given, 0)));
   };
 
   method = &add_method(table, "exec", subject,

@@ -49,6 +49,24 @@ static void describe(Type& type, const VolumeBackupOptions& plain) {
   add(type, plain.agent, "agent", "");
 }
 
+static void describe(Type& type, const VolumeBackupInfo& plain) {
+  set_record(type, "VolumeBackupInfo", "The masters' record of one backup file.");
+  add(type, plain.name, "name", "The volume, or the instance for a dump.");
+  add(type, plain.service, "service", "Empty: the volume has none.");
+  add(type, plain.place, "place", "The absolute path on `machine`, or the address in S3.");
+  add(type, plain.machine, "machine", "The host name of the client that wrote it. Empty for S3.");
+  add(type, plain.size, "size", "");
+  add(type, plain.is_dump, "is_dump", "It is the output of a command, not an archive.");
+  add(type, plain.created_at, "created_at", "");
+  add(type, plain.created_by, "created_by", "");
+  add(type, plain.role, "role", "The role that had the volume or service.");
+}
+
+static void describe(Type& type, const VolumeBackupListOptions& plain) {
+  set_record(type, "VolumeBackupListOptions", "");
+  add(type, plain.name, "name", "A volume, an instance or a service. Default: all.");
+}
+
 static void describe(Type& type, const VolumeRestoreOptions& plain) {
   set_record(type, "VolumeRestoreOptions", "");
   add(type, plain.command, "command",

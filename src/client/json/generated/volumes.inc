@@ -36,6 +36,8 @@ static void describe(Type& type, const VolumeInfo& plain) {
   add(type, plain.role, "role", "Empty: it is unassigned.");
   add(type, plain.generation, "generation", "");
   add(type, plain.is_stale, "is_stale", "Another agent has a newer generation.");
+  add(type, plain.snapshot_of, "snapshot_of",
+      "The volume on the same agent whose name this one extends.");
 }
 
 static void describe(Type& type, const VolumeList& plain) {

@@ -107,7 +107,8 @@ static void add_volumes_calls(std::vector<Method>& table) {
     encode_result(client.snapshot_volumes(take<std::string>(given, 0), take<SnapshotVolumeOptions>(given, 1)), done);
   };
 
-  method = &add_method(table, "copy_volume", subject, "Copies a volume to another name or agent.");
+  method = &add_method(table, "copy_volume", subject,
+      "Copies a volume to another name or agent. A plain name means the volume's own project.");
   add_parameter<std::string>(*method, "volume");
   add_parameter<std::string>(*method, "copy");
   add_parameter<CopyVolumeOptions>(*method);
@@ -126,6 +127,23 @@ static void add_volumes_calls(std::vector<Method>& table) {
   method->result = &type_of<VolumeResult>();
   method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
     encode_result(client.back_up_volumes(take<std::string>(given, 0), take<std::string>(given, 1), take<VolumeBackupOptions>(given, 2)), done);
+  };
+
+  method = &add_method(table, "volume_backups", subject,
+      "Lists the latest files that `back_up_volumes` has written, the newest first. The "
+      "masters record them, but cannot check that they still exist.");
+  add_parameter<VolumeBackupListOptions>(*method);
+  method->result = &type_of<std::vector<VolumeBackupInfo>>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.volume_backups(take<VolumeBackupListOptions>(given, 0)), done);
+  };
+
+  method = &add_method(table, "forget_volume_backup", subject,
+      "Removes one of the `volume_backups` from that list. Its file stays.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<std::string>(*method, "place");
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.forget_volume_backup(take<std::string>(given, 0), take<std::string>(given, 1)), done);
   };
 
   method = &add_method(table, "restore_volumes", subject,
