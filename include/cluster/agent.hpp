@@ -25,6 +25,7 @@
 #include "cluster/result.hpp"
 #include "cluster/runtime.hpp"
 #include "cluster/task.hpp"
+#include "cluster/task_network.hpp"
 #include "cluster/types.hpp"
 #include "cluster/usage.hpp"
 
@@ -100,6 +101,7 @@ struct AgentOptions {
   Endpoint advertise{};
   AgentId initial_id{};   // The id that a new directory gets. Empty: a random one.
   std::string version{};  // Shown by `cluster agents`. Default: `NodeOptions::version`.
+  TaskNetworkOptions network{};
 };
 
 // Returns this machine's cpus and memory (minus what the system itself needs), or the limits of the

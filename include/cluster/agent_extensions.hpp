@@ -39,6 +39,7 @@ struct ImageConfig {
   std::string directory{};             // Working directory.
   std::vector<std::string> volumes{};  // Paths whose contents should outlive the image's layers.
   std::string stop_signal{};           // "SIGQUIT", or a number. Empty: SIGTERM.
+  std::vector<std::string> exposed_ports{};  // "5432/tcp"
 
   friend bool operator==(const ImageConfig&, const ImageConfig&) = default;
 };

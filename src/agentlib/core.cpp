@@ -44,6 +44,7 @@ void AgentCore::register_on(LinkId link, Effects& effects) {
                                   .unreached_leader = link_.unreached_leader(),
                                   .version = options_.version,
                                   .certificate = options_.certificate,
+                                  .network = options_.network,
                               }});
 }
 

@@ -34,6 +34,7 @@ struct CoreOptions {
   AgentHolder holder{};
   std::string version{};
   std::optional<CertificateExpiry> certificate{};
+  AgentNetwork network{};
 };
 
 class AgentCore {
@@ -48,6 +49,9 @@ class AgentCore {
   void on_link_open(const Timestamp&, LinkId, Effects&);
   void on_link_close(const Timestamp&, LinkId, const Error& why, Effects&);
   void on_message(const Timestamp&, LinkId, const wire::AgentMessage&, Effects&);
+  void on_extra_ports(const TaskKey& key, const std::string& ports) {
+    tasks_.on_extra_ports(key, ports);
+  }
   void on_started(const Timestamp&, const TaskKey&, Effects&);
   // Says what a task that has not started is waiting for.
   void on_progress(const Timestamp&, const TaskKey&, const std::string& message, Effects&);

@@ -23,6 +23,7 @@
 #include "jobs/room_maker.hpp"
 #include "jobs/rooms.hpp"
 #include "jobs/stage_agents.hpp"
+#include "jobs/task_addresses.hpp"
 #include "jobs/volume_reservations.hpp"
 #include "master/effects.hpp"
 #include "model/importance.hpp"
@@ -138,6 +139,9 @@ class JobCore {
   std::optional<Place> claim_place(Time now, const StageKey&, std::uint32_t index, bool is_reserved,
                                    Round&);
   void update_reservations(const Market&);
+  // True if the task needs an address there; agents without the task network map ports instead.
+  bool needs_address(const StageSpec&, const AgentRecord&) const;
+  void give_address(TaskSpec&, const SubnetAddress&, const StageKey&, std::uint32_t index);
   void open_again(AgentRoom&, const StageKey&, Round&);
   void launch(Time now, Place&&, Round&);
   void give_back(const Place&, Round&);
@@ -196,6 +200,7 @@ class JobCore {
   RoomMaker room_maker_;
   const Homes homes_;
   PinnedImages images_;
+  TaskAddresses addresses_;
   VolumeReservations reservations_{registry_, homes_};
   Holds holds_;
   master::Timestamp clock_;  // As of the last input that had both times.

@@ -1,1 +1,1 @@
-cluster_layer(proxy COLD LINK cluster_dns cluster_agentlib)
+cluster_layer(proxy COLD LINK cluster_dns cluster_agentlib NEEDS fmt)

@@ -55,7 +55,8 @@ struct CheckAccess {
 struct SetSecretRequest {
   std::string name;
   Bytes value;
-  CLUSTER_FIELDS(name, value)
+  bool keeps_equal = false;  // A secret that has this value already stays as it is.
+  CLUSTER_FIELDS(name, value, keeps_equal)
   friend bool operator==(const SetSecretRequest&, const SetSecretRequest&) = default;
 };
 // Encrypts a stored secret again, with the newest key.
@@ -112,6 +113,20 @@ struct AuditRows {
   friend bool operator==(const AuditRows&, const AuditRows&) = default;
 };
 
+// Ingresses share ACME accounts and certificates as secrets whose names begin with this.
+inline constexpr const char* acme_secrets = "cluster-acme/";
+// Reads one of them; no other secret can be read. Needs format 10. The response is AcmeSecret.
+struct GetAcmeSecret {
+  std::string name{};  // Without the prefix.
+  CLUSTER_FIELDS(name)
+  friend bool operator==(const GetAcmeSecret&, const GetAcmeSecret&) = default;
+};
+struct AcmeSecret {
+  Bytes value{};
+  CLUSTER_FIELDS(value)
+  friend bool operator==(const AcmeSecret&, const AcmeSecret&) = default;
+};
+
 // These messages, and the union members of `AdminMessage` that encode them.
 using AccessRequests =
     NamedTypes<ReadOnly<"getAccess", GetAccess>, Named<"setGrant", SetGrantRequest>,
@@ -119,10 +134,10 @@ using AccessRequests =
                Named<"removeToken", RemoveTokenRequest>, ReadOnly<"checkAccess", CheckAccess>,
                Named<"setSecret", SetSecretRequest>, Named<"resealSecret", ResealSecretRequest>,
                Named<"removeSecret", RemoveSecretRequest>, ReadOnly<"getSecrets", GetSecrets>,
-               ReadOnly<"getAudit", GetAudit>>;
+               ReadOnly<"getAudit", GetAudit>, ReadOnly<"getAcmeSecret", GetAcmeSecret>>;
 using AccessAnswers = NamedTypes<Named<"access", AccessRows>, Named<"newToken", TokenAnswer>,
                                  Named<"accessAnswer", AccessAnswer>, Named<"secrets", SecretRows>,
-                                 Named<"audit", AuditRows>>;
+                                 Named<"audit", AuditRows>, Named<"acmeSecret", AcmeSecret>>;
 template <In<AccessRequests, AccessAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 

@@ -92,6 +92,8 @@ struct GetNames {
   CLUSTER_FIELDS(service)
   friend bool operator==(const GetNames&, const GetNames&) = default;
 };
+// A row with this `client` has the problem of a published port, and not one of the name.
+inline constexpr const char* published_port_client = "(published)";
 struct NameRow {
   std::string service;  // Or an instance: "kafka-0.kafka". Empty: the row concerns all services.
   std::string address;  // The name leads there; empty: it has no address on this machine.

@@ -60,9 +60,10 @@ struct AgentInfo {
   std::string version{};  // That of its program. Empty: it has not told this leader.
   std::optional<CertificateExpiry> certificate{};  // None: unknown, or it uses no TLS.
   std::uint64_t revision = 0;  // For `ChangeOptions`. Only equality has a meaning.
+  std::string subnet{};        // Its part of the task network: "10.112.7.0/24". Empty: it has none.
   CLUSTER_FIELDS(id, hostname, endpoint, state, since, is_connected, mode, maintenance, total, used,
                  tasks, isolation, attributes, reservations, problems, features, version,
-                 certificate, revision)
+                 certificate, revision, subnet)
   friend bool operator==(const AgentInfo&, const AgentInfo&) = default;
 };
 

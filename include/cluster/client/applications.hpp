@@ -37,7 +37,7 @@ struct ApplicationJob {
   std::vector<ApplicationDependency> after{};
   // Its result replaces the image of `spec`, also in jobs without a build that name this image.
   std::optional<ImageBuild> build{};
-  // For a service: if it exits with 0 while it is being deployed, it has succeeded and is removed.
+  // For a service: if it exits with 0 in its first deployment, it has succeeded and is removed.
   bool may_exit = false;
   CLUSTER_FIELDS(spec, after, build, may_exit)
 };

@@ -9,12 +9,14 @@
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/route_barrier.hpp"
+#include "agentlib/container/service_names.hpp"
 #include "agentlib/container/translate.hpp"
 #include "agentlib/csi/external_volumes.hpp"
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/copy_layers.hpp"
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/limits/machine_watch.hpp"
+#include "agentlib/network/task_link.hpp"
 #include "agentlib/preparation/master_inputs.hpp"
 #include "agentlib/preparation/task_access.hpp"
 #include "agentlib/process/mesos_variables.hpp"
@@ -146,6 +148,14 @@ Result<void> link_to_parent(const std::string& sandbox, const std::string& path)
   return system_error("create " + path, errno);
 }
 
+std::string exposed_ports_of(const Images& images) {
+  std::string ports;
+  for (const auto& [name, image] : images) {
+    for (const std::string& port : image.config.exposed_ports) ports += port + " ";
+  }
+  return ports;
+}
+
 bool has_master_inputs(const TaskSettings& settings) {
   return !settings.uploads.empty() || !settings.results_from.empty();
 }
@@ -206,7 +216,18 @@ Result<PreparedTask> TaskFiles::prepare(PrepareRequest request, const PrepareCal
   // A restart must not depend on the masters.
   if (!request.is_restart && uses_discovery(settings)) {
     await_routes(options_.service_names, call.cancel);
+    const std::string problem =
+        settings.network.publish.empty()
+            ? ""
+            : port_problem_of(options_.service_names, request.spec.id.value());
+    if (!problem.empty()) return Error{Errc::invalid_argument, problem};
   }
+  if (auto ready = await_task_network(options_.network.directory, request.spec, call.cancel);
+      !ready)
+    return std::move(ready).error();
+  if (auto mapped = map_extra_ports(request.spec, exposed_ports_of(prepared.images), request.run);
+      !mapped)
+    return std::move(mapped).error();
   if (!settings.templates.empty()) {
     auto made = make_template_files(
         request.run, {.order = prepared.order, .spec = request.spec, .services = options_.services},
@@ -340,7 +361,8 @@ Result<void> TaskFiles::prepare_program(const Program& program, const std::strin
                                      .volumes = volumes->mounts,
                                      .has_overlay = options_.has_overlay,
                                      .owns_sandbox = !program.is_container,
-                                     .service_names = options_.service_names});
+                                     .service_names = options_.service_names,
+                                     .network = options_.network});
   if (!added || !order.container) return added;
   return give_volumes(*volumes, *order.container);
 }

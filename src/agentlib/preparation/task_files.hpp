@@ -15,6 +15,7 @@
 #include <thread>
 #include <vector>
 
+#include "agentlib/container/network.hpp"
 #include "agentlib/image/image_cache.hpp"
 #include "agentlib/model.hpp"
 #include "agentlib/preparation/disk_watch.hpp"
@@ -37,6 +38,7 @@ struct TaskFilesOptions {
   bool has_overlay = true;                   // False: each task gets a copy of its image.
   std::string service_names{};               // The file with the names of services; empty: none.
   std::string services{};                    // The directory of `ServiceFiles`.
+  NetworkContext network{};
 };
 
 // The images of a task and its containers, by their names. Keeps their layers.

@@ -67,7 +67,8 @@ Listing list_of(const std::vector<AgentInfo>& agents, WallTime now) {
                 {"isolation", "ISOLATION"},
                 {"attributes", has_attributes ? "ATTRIBUTES" : ""},
                 {"reserved", has_reserved ? "RESERVED" : ""},
-                {"problem", "PROBLEM"}});
+                {"problem", "PROBLEM"},
+                {"subnet", ""}});
   for (const AgentInfo& row : agents) {
     std::map<std::string, std::string> reserved;  // By role.
     for (const auto& [role, part] : sum_by_role(row.reservations, {})) {
@@ -75,13 +76,26 @@ Listing list_of(const std::vector<AgentInfo>& agents, WallTime now) {
     }
     const bool is_away = row.state == AgentPresence::registered && !row.is_connected;
     const MaintenanceWindow window = row.maintenance.value_or(MaintenanceWindow{});
-    list.add({row.id.value(), row.hostname, to_string(row.endpoint),
-              is_away ? "disconnected" : std::string(word_of(row.state)), service_cell(row, now),
-              utc_text(window.begins), utc_text(window.ends), Cell::number(row.tasks),
-              Cell::real(row.used.cpus().to_double()), part_cell(row.used.cpus(), row.total.cpus()),
-              Cell::real(row.used.mem().to_double()), part_cell(row.used.mem(), row.total.mem()),
-              row.total.to_string(), operators::time_cell(row.since, now), row.version,
-              row.isolation, row.attributes, reserved, problem_text(row.problems)});
+    list.add({row.id.value(),
+              row.hostname,
+              to_string(row.endpoint),
+              is_away ? "disconnected" : std::string(word_of(row.state)),
+              service_cell(row, now),
+              utc_text(window.begins),
+              utc_text(window.ends),
+              Cell::number(row.tasks),
+              Cell::real(row.used.cpus().to_double()),
+              part_cell(row.used.cpus(), row.total.cpus()),
+              Cell::real(row.used.mem().to_double()),
+              part_cell(row.used.mem(), row.total.mem()),
+              row.total.to_string(),
+              operators::time_cell(row.since, now),
+              row.version,
+              row.isolation,
+              row.attributes,
+              reserved,
+              problem_text(row.problems),
+              row.subnet});
   }
   return list;
 }
@@ -184,7 +198,8 @@ AgentInfo without_revision(wire::AgentRow row) {
           .problems = std::move(row.problems),
           .features = std::move(row.features),
           .version = std::move(row.version),
-          .certificate = row.certificate};
+          .certificate = row.certificate,
+          .subnet = agent.network.subnet == 0 ? "" : subnet_of(agent.network).text()};
 }
 
 }  // namespace

@@ -24,7 +24,8 @@ using MakeService = std::function<Result<ChangedService>(const ServiceRecord* kn
 
 wire::Deployed deployed_of(const ChangedService& changed, bool is_deploy_request) {
   const ServiceRecord& service = changed.record;
-  wire::Deployed deployed{.version = service.current, .is_same = changed.is_same};
+  wire::Deployed deployed{
+      .version = service.current, .is_same = changed.is_same, .warnings = changed.warnings};
   if (is_deploying(service)) {
     const bool is_back = service.deployment->state == DeploymentState::rolling_back;
     // A job file that leaves a rollback running describes the version to which it returns.
@@ -150,6 +151,10 @@ void deploy_job(const Call& call, const wire::DeployRequest& deploy) {
   if (!call.is_allowed(deploy.job)) return;
   if (deploy.settings.parallel_start && !call.has_format(registry::format_of_volume_identities))
     return;
+  const bool has_basic_routes =
+      deploy.settings.more_routes.empty() &&
+      (!deploy.settings.expose || is_basic_route(*deploy.settings.expose));
+  if (!has_basic_routes && !call.has_format(registry::format_of_routes)) return;
   if (!deploy.settings.pin_images && !call.has_format(registry::format_of_image_pins)) return;
   if (auto stored = registry::check_uploads(call.state, deploy.job); !stored) {
     return call.reply(wire::Failure{std::move(stored).error()});

@@ -27,7 +27,7 @@ TEST_CASE("a service says where its clients and its instances are", "[operator][
   CHECK(describe_reach(facts) == Lines{"tasks of the cluster reach it at db:5432",
                                        "db.1.main.0.1 listens at 10.0.0.7:31002 on web-7"});
 
-  facts.expose = ExposeSettings{.hosts = {"shop.example.org"}, .path = "/api"};
+  facts.routes = {{.host = "shop.example.org", .path = "/api", .groups = {"default"}}};
   facts.instances.front().is_ready = false;
   facts.instances.front().index = 0;
   facts.agents.push_back({"a2", "web-8", {{.problem = "haproxy is not installed"}}});

@@ -96,7 +96,8 @@ class ProjectReader {
            "is run only by `cluster deploy` of this file; for the job file, use `cluster build`");
     for (const VolumeMount& mount : job.job.stages.front().settings.volumes) {
       if (mount.kind == VolumeKind::host)
-        tell("volumes", "has " + mount.source + ", which the agents must allow (--host-path)");
+        tell("volumes",
+             "has " + mount.source + ", which the agents must allow (--host-path PATH:map-ids)");
     }
   }
 
