@@ -2,12 +2,12 @@
 
 #include <openssl/core_names.h>
 #include <openssl/pem.h>
+#include <openssl/sha.h>
 
 #include <algorithm>
 #include <array>
 #include <span>
 
-#include "base/bytes/sha256.hpp"
 #include "base/text/base64.hpp"
 #include "net/tls/openssl.hpp"
 
@@ -53,10 +53,13 @@ Result<std::string> account_thumbprint(const std::string& key) {
     return Error{Errc::invalid_argument,
                  "the account key is no P-256 key: " + take_openssl_error()};
   }
-  Sha256 sum;
-  sum.add(R"({"crv":"P-256","kty":"EC","x":")" + jwk_base64(std::span(point).subspan(1, 32)) +
-          R"(","y":")" + jwk_base64(std::span(point).subspan(33)) + "\"}");
-  return jwk_base64(sum.bytes());
+  const std::string jwk = R"({"crv":"P-256","kty":"EC","x":")" +
+                          jwk_base64(std::span(point).subspan(1, 32)) + R"(","y":")" +
+                          jwk_base64(std::span(point).subspan(33)) + "\"}";
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> sum{};
+  if (EVP_Digest(jwk.data(), jwk.size(), sum.data(), nullptr, EVP_sha256(), nullptr) != 1)
+    return Error{Errc::failed, "cannot hash the account key: " + take_openssl_error()};
+  return jwk_base64(sum);
 }
 
 }  // namespace cluster::net
