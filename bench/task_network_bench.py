@@ -89,7 +89,7 @@ class Bench:
             for mode, own in times.items():
                 began = time.time()
                 own.append(1000 * (float(run(*self.task(mode), "date", "+%s.%N")) - began))
-        host, cluster = map(statistics.median, times.values())
+        host, cluster = (statistics.median(own) for own in times.values())
         print(json.dumps({"start_ms_host": round(host), "start_ms_cluster": round(cluster),
                           "added_ms": round(cluster - host)}))
 
