@@ -94,7 +94,6 @@ void add_deploy(CliCommand program) {
   command.json(options->json);
   add_change_options(command, options->change);
   add_client(command, options->client);
-  command.group("Applications");
   add_import_input(command, options->input);
   command.option("--role", options->role, "The role that owns a new project").not_empty();
   command.flag("--remove-orphans", options->application.remove_orphans,
