@@ -77,7 +77,8 @@ TEST_CASE("no route lets a caller name a file of the master", "[gateway][routes]
   const std::set<std::string> local = {"path",        "place",       "directory",
                                        "directories", "destination", "spec"};
   for (const WebRoute& route : web_routes()) {
-    if (route.id == "set_backup_schedule") continue;  // Its `place` must be in S3.
+    if (route.id == "set_backup_schedule") continue;   // Its `place` must be in S3.
+    if (route.id == "forget_volume_backup") continue;  // Its `place` only selects a record.
     CAPTURE(route.id);
     for (const RouteInput& input : inputs_of(route)) CHECK_FALSE(local.contains(input.name));
   }

@@ -100,6 +100,7 @@ const std::map<std::string, WebRequest>& web_requests() {
       {"create project", {"POST", "projects", R"({"name": "shop", "role": "web"})"}},
       {"change the default project", {"POST", "projects/default"}},
       {"release project", {"POST", "projects/none/remove", R"({"volumes": true})"}},
+      {"volume backups", {.path = "volume-backups"}},
       {"backup schedule", {.path = "backup-schedule"}},
       {"schedule backups", {"POST", "backup-schedule"}},
       {"end backups", {"POST", "backup-schedule/remove"}},
@@ -200,14 +201,10 @@ TEST_CASE("HTTP refuses whatever the native protocol refuses, and nothing else",
           "[gateway][web][access]") {
   ServedMaster master;
   // No route makes exactly these requests, or only in a cluster that has a CA.
-  std::set<std::string> others = {"reseal secret",
-                                  "node",
-                                  "read input",
-                                  "reseal the CA",
-                                  "revoke",
-                                  "token for agents",
-                                  "token for masters",
-                                  "token for a user"};
+  std::set<std::string> others = {
+      "reseal secret",   "locate images", "ACME secret", "record backup",    "node",
+      "read input",      "reseal the CA", "revoke",      "token for agents", "token for masters",
+      "token for a user"};
   for (const TableRow& row : request_table()) {
     CAPTURE(row.name);
     // tests/system/test_http_api.py checks what agents answer.
