@@ -19,6 +19,7 @@ class AdminGenerator : public RandomValues {
     using JsonBodies =
         JoinedTypes<wire::ServiceRequests, wire::ServiceAnswers, wire::ScheduleRequests,
                     wire::ScheduleAnswers, wire::EventRequests, wire::EventAnswers,
+                    wire::ProjectRequests, wire::ProjectAnswers,
                     NamedTypes<Named<"getBookings", wire::GetBookings>,
                                Named<"changeBooking", wire::ChangeBookingRequest>,
                                Named<"bookings", wire::BookingRows>>>;
