@@ -3,6 +3,7 @@
 
 The tests share their tasks. Those are asked through a FIFO, which needs no daemon.
 """
+import contextlib
 import hashlib
 import io
 import json
@@ -13,7 +14,7 @@ import subprocess
 import tarfile
 import unittest
 
-from harness import Cluster, until
+from harness import Cluster, processes_of, until
 from machines import Machines, on
 from namespaces import address, command, run_in_namespaces
 from service_probes import PROGRAMS, placed
@@ -269,6 +270,10 @@ class OneMachineTest(unittest.TestCase):
                        "sh", "-c", 'python3 -c "$0" "$@"; echo $CLUSTER_ADDRESS; test "$CLUSTER_RESTARTS"', ONCE, *peers,
                        check=True).stdout.split()
         self.assertEqual(seen, [seen[-1]] * 6)
+        # As a socket that is still closing does, these descriptors keep the tasks' namespaces.
+        for process in processes_of(cluster.directory):
+            with contextlib.suppress(OSError):
+                self.addCleanup(os.close, os.open(f"/proc/{process}/ns/net", os.O_RDONLY))
         cluster("down", check=True)
         until(lambda: traces() == before, 10, "the machine is as before")
 

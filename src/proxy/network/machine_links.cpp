@@ -169,6 +169,10 @@ bool has_links(const LinkPlan& plan) {
 }
 
 void remove_links(const SubnetAddress& subnet) {
+  // The namespace of an ended task, and so its veth pair, stays until its last socket has closed.
+  for (std::uint32_t address = subnet.gateway() + 1; address < subnet.last(); ++address) {
+    remove_device(agentlib::device_name(agentlib::task_device_prefix, address));
+  }
   for (const char* prefix : {vxlan_device_prefix, wireguard_device_prefix}) {
     remove_device(agentlib::device_name(prefix, subnet.address));
   }
