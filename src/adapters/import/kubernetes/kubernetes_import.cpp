@@ -370,9 +370,9 @@ void import_kubernetes(std::vector<Source*>& sources, std::vector<ImportedJob>& 
   }
   helpers.read_ingresses();
   report_foreign_services(objects);
-  std::vector<JobSpec*> all;
-  for (Workload& workload : objects.workloads()) all.push_back(&workload.job.job);
-  colocate_volume_users(all);
+  std::vector<JobSpec*> specs;
+  for (Workload& workload : objects.workloads()) specs.push_back(&workload.job.job);
+  colocate_volume_users(specs);
   for (Workload& workload : objects.workloads()) {
     if (!workload.is_converted) continue;
     set_ports(workload);
