@@ -187,6 +187,7 @@ class Incident(unittest.TestCase):
 
         page.open(url + "deploy")
         page.click_text("Job file")
+        page.find("#file")
         page.run("file.value = arguments[0]; file.dispatchEvent(new Event('input'))", VERSIONS[2])
         page.click_text("Show the plan")
         self.assertIn("mem\t64\t32", self.inspect(page, "", ".plan .diff"))
