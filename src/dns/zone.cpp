@@ -69,7 +69,7 @@ Result<std::string> parse_domain(std::string_view text) {
 
 Zone::Zone(const wire::InstanceRows& rows, ZoneOptions options, std::uint32_t serial)
     : options_(std::move(options)), serial_(serial) {
-  // Of equal names the first one counts: services, then instances, in the default project first.
+  // The first of equal names wins: services, then instances, in the default project first.
   std::array<decltype(services_), 4> ranks;
   for (const wire::InstanceRow& row : rows.rows) {
     const std::size_t rank = project_of_name(row.service).empty() ? 0 : 2;

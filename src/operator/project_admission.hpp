@@ -1,4 +1,4 @@
-// What projects add to the admission of a request: their roles, and that they exist. Pure.
+// Admission applies the roles of projects to a request, and checks that they exist. Pure.
 #pragma once
 
 #include "cluster/result.hpp"

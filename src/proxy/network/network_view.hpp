@@ -1,4 +1,4 @@
-// What an agent knows of the task network, and how it reaches each other agent. Pure.
+// This is an agent's view of the task network, with its path to each other agent. Pure.
 #pragma once
 
 #include <cstdint>

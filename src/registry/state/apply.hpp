@@ -200,7 +200,7 @@ struct RegistryApply {
   ClusterState::Tables& tables_;
   Position at_;
   std::vector<ClusterEvent> events_;
-  std::string_view actor_;      // Who has asked for the command.
+  std::string_view actor_;      // This principal has requested the command.
   std::uint32_t recorded_ = 0;  // The command has added so many rows to the event history.
 };
 
