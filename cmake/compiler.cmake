@@ -40,6 +40,11 @@ if(CLUSTER_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Release")
   add_compile_options($<${is_gcc}:-Wno-maybe-uninitialized>)
 endif()
 
+# With -O3 it also sees impossible sizes in `"x" + std::string`.
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+  add_compile_options("$<${is_gcc}:-Wno-stringop-overflow;-Wno-stringop-overread>")
+endif()
+
 find_program(CLUSTER_MOLD mold)
 if(CLUSTER_MOLD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=mold)
