@@ -32,13 +32,15 @@ std::uint16_t port_of_member(const TaskSpec& task) {
 }  // namespace
 
 Resources gang_resources(const StageSpec& stage, std::size_t members) {
-  CLUSTER_CHECK(members <= rules::instances_max, "the sum cannot overflow", members);
   Resources sum;
   for (const auto& [name, value] : stage.resources.values()) {
     const auto* amount = std::get_if<Scalar>(&value);
     if (amount == nullptr) continue;
+    const auto count = static_cast<std::int64_t>(members);
+    const bool overflows =
+        count > 0 && amount->in_thousandths() > Scalar::max().in_thousandths() / count;
     sum.set(name,
-            Scalar::thousandths(amount->in_thousandths() * static_cast<std::int64_t>(members)));
+            overflows ? Scalar::max() : Scalar::thousandths(amount->in_thousandths() * count));
   }
   return sum;
 }

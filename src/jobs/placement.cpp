@@ -10,6 +10,7 @@
 #include "jobs/compared_agents.hpp"
 #include "jobs/core.hpp"
 #include "jobs/gangs.hpp"
+#include "jobs/streak.hpp"
 #include "jobs/task.hpp"
 #include "registry/state/task_secrets.hpp"
 
@@ -54,6 +55,7 @@ struct JobCore::Round {
   std::map<std::string, Newcomers> newcomers{};
   std::map<std::string, SetDocument> groups{};  // At most one change of each co-location document.
   std::optional<Resources> published{};         // Computed when it is needed.
+  std::map<StageKey, Streak> streaks{};
 };
 
 // An instance for which resources are claimed.
@@ -472,6 +474,10 @@ const AgentRecord* JobCore::choose(Time now, const StageKey& stage, Round& round
   const JobRecord& record = instances_.record(stage.first);
   const StageSpec& spec = record.spec.stages[stage.second];
   if (!registry::missing_secret(registry_, spec.settings).empty()) return nullptr;
+  if (const auto streak = round.streaks.find(stage); streak != round.streaks.end()) {
+    if (const AgentRecord* agent = streak->second.next(spec)) return agent;
+    round.streaks.erase(streak);
+  }
   starved_.insert(round.were_starved.extract(stage));
   // Nothing that has changed since can help.
   if (starved_.contains(stage) && !rooms_.has_new(spec.resources)) return nullptr;
@@ -499,6 +505,13 @@ const AgentRecord* JobCore::choose(Time now, const StageKey& stage, Round& round
     return nullptr;
   }
   starved_.erase(stage);
+  // Rules, holds and kept room are checked for each task.
+  if (agents->can_be_shared() && holds_.empty() && !room_maker_.keeps_room()) {
+    const StageProgress& progress = instances_.jobs().at(stage.first).stages[stage.second];
+    const std::uint32_t length = streak_length(record.spec, stage.second, progress,
+                                               rooms_.all().size(), round.market.allocator);
+    if (length > 1) round.streaks.emplace(stage, Streak(*best, length));
+  }
   if (best->is_best || spec.settings.gang || !may_wait) return best->agent;
   const Time until = instances_.hold(stage.first, stage.second, now) + tuning_.spread_wait;
   if (now >= until) return best->agent;

@@ -125,6 +125,32 @@ TEST_CASE("an array runs a limited number of tasks at a time", "[jobs][batch]") 
   CHECK(world.state_of("j") == JobState::succeeded);
 }
 
+TEST_CASE("agents get the tasks of a large array in streaks, and equally many", "[jobs][batch]") {
+  GraphWorld world;
+  world.add_agent("a2", "cpus:1000;mem:100000");
+  world.set_free("a2", amount("cpus:1000;mem:100000"), all_needs());
+  StageSpec many = stage_of("many", 5000, "cpus:0.1");
+  many.settings.array = "1-5000";
+  int each = 10;
+  SECTION("without a limit") {
+    world.submit_batch({many});
+    const std::vector<JobLaunch>& launches = world.effects.launches;
+    CHECK(launches.at(0).agent == launches.at(63).agent);
+    CHECK(launches.at(0).agent != launches.at(64).agent);
+    each = 2500;
+  }
+  SECTION("with running_max") {
+    many.settings.running_max = 20;
+    world.submit_batch({many});
+  }
+  SECTION("with a quota") {
+    many.settings.role = "eng";
+    world.allocator->set_quota("eng", {.guarantee = {}, .limit = {{"cpus", Scalar::whole(2)}}});
+    world.submit_batch({many});
+  }
+  CHECK(world.placed_on() == std::map<std::string, int>{{"a1", each}, {"a2", each}});
+}
+
 TEST_CASE("a new leader continues an array", "[jobs][batch]") {
   GraphWorld world;
   StageSpec many = stage_of("many", 600);
