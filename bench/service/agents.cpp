@@ -92,6 +92,9 @@ void SimulatedAgents::on_message(runtime::SessionId session, Bytes bytes) {
 void SimulatedAgents::on(Agent& agent, const wire::AgentRegistered& message) {
   cluster_ = message.cluster;
   if (!std::exchange(agent.is_registered, true)) ++registered_;
+  for (const auto& [id, task] : agent.tasks) {
+    if (!task.is_known) report(agent, id, task);
+  }
 }
 
 void SimulatedAgents::on(Agent& agent, const wire::AgentRedirect& redirect) {

@@ -52,6 +52,7 @@ ServedCluster::ServedCluster(const std::string& directory, std::size_t masters,
   if (!prepare_master(directory_of(0), endpoints_[0], tasks)) give_up("cannot prepare a directory");
   masters_[0] = std::make_unique<Process>(master_words(directory_of(0), endpoints_[0]));
   client_ = std::make_unique<admin::Client>(runtime_.host(), endpoints_);
+  leader();  // A request that waits for the start may be sent twice.
   for (std::size_t i = 1; i < masters; ++i) join(i);
   agents_ = std::make_unique<SimulatedAgents>(runtime_, endpoints_);
   const Resources machine = *Resources::parse("cpus:64;mem:262144");

@@ -15,7 +15,6 @@
 #include "master/parts/offers.hpp"
 #include "master/parts/operations.hpp"
 #include "master/parts/reserves.hpp"
-#include "master/parts/secrets.hpp"
 #include "master/parts/sessions.hpp"
 #include "master/parts/tasks.hpp"
 #include "master/parts/validation.hpp"
@@ -391,7 +390,7 @@ void Agents::add_to_allocator(const AgentRecord& record) {
 
 void Agents::complete_registration(Timestamp at, const AgentId& id, Effects& effects) {
   Agent& link = agents_.at(id);
-  const std::vector<wire::AgentTask> known = std::move(link.registering->tasks);
+  std::vector<wire::AgentTask> known = std::move(link.registering->tasks);
   volumes_.set(id, link.registering->volumes);
   link.registering.reset();
   CLUSTER_CHECK(parts_.state.format() < registry::format_of_agent_holders ||
@@ -409,32 +408,9 @@ void Agents::complete_registration(Timestamp at, const AgentId& id, Effects& eff
                                  .hears_executors = true,
                                  .hears_access = true}));
   parts_.logger.info("agent registered", "agent", id, "tasks", known.size());
-  compare_tasks(at, id, known, effects);
+  parts_.tasks.reconcile(at, id, std::move(known), effects);
   parts_.operations.on_registered(id, effects);
   set_offered(at, id);
-}
-
-// Processes the tasks that the agent reports, and sends it those that it does not know.
-void Agents::compare_tasks(Timestamp at, const AgentId& id,
-                           const std::vector<wire::AgentTask>& known, Effects& effects) {
-  const SessionId session = agents_.at(id).session;
-  std::set<TaskKey> reported;
-  for (const wire::AgentTask& task : known) {
-    reported.insert(TaskKey{task.framework, task.status.task});
-    parts_.tasks.on_update(at, id, task.framework, task.status, effects);
-  }
-  const TasksOfAgent* its = parts_.state.tasks_of(id);
-  if (its == nullptr) return;
-  for (const TaskKey& key : its->keys) {
-    const TaskRecord* record = parts_.state.find(key);
-    if (!record || is_terminal(record->status.state) || parts_.tasks.is_ending(key)) continue;
-    // If the agent does not know the task, it ends as killed immediately.
-    if (record->kill_requested) {
-      effects.send(session, wire::AgentMessage(wire::KillAgentTask{key.framework, key.task}));
-    } else {
-      send_task(at, parts_, *record, reported.contains(key), effects);
-    }
-  }
 }
 
 void Agents::on_away(Timestamp at, const AgentId& id, Effects& effects) {

@@ -126,7 +126,6 @@ class Agents {
   void complete_registration(Timestamp, const AgentId&, Effects&);
   void on_registration_refused(Timestamp, SessionId, const AgentId&, const std::string& why,
                                Effects&);
-  void compare_tasks(Timestamp, const AgentId&, const std::vector<wire::AgentTask>&, Effects&);
   void health_changed(Timestamp, const AgentId&, Effects&);
   void check_maintenance(Timestamp, Effects&);
   void add_to_allocator(const AgentRecord&);

@@ -3,6 +3,7 @@
 #include "master/parts/tasks.hpp"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "base/check.hpp"
@@ -154,13 +155,7 @@ void Tasks::on_update(Timestamp at, const AgentId& agent, const FrameworkId& fra
     return parts_.agents.on_stray(at, agent, key, !is_terminal(said.state), effects);
   }
   LivingTask& task = *known;
-  TaskStatus status = said;
-  status.task = task.key.task;
-  status.agent = task.agent;
-  // Truncate the texts, because an end that is too large for a log entry could never be committed.
-  for (std::string* text : {&status.reason, &status.message}) {
-    text->resize(std::min(text->size(), parts_.options.limits.status_text_max));
-  }
+  TaskStatus status = normalized(task, said);
   if (is_terminal(status.state)) {
     if (status.data.size() > parts_.options.limits.status_data_max) {
       status.message += (status.message.empty() ? "" : "; ") + std::string("its data of ") +
@@ -187,8 +182,64 @@ void Tasks::on_update(Timestamp at, const AgentId& agent, const FrameworkId& fra
     return;
   }
   effects.send(session, acknowledgement);
+  on_progress(at, task, std::move(status), effects);
+}
+
+// A new leader does this for every task of the cluster, so each record is looked up only once.
+void Tasks::reconcile(Timestamp at, const AgentId& agent, std::vector<wire::AgentTask> reported,
+                      Effects& effects) {
+  const TasksOfAgent* its = parts_.state.tasks_of(agent);
+  const std::span<const TaskKey> keys = its ? its->keys : std::span<const TaskKey>();
+  std::vector<const TaskRecord*> records;
+  records.reserve(keys.size());
+  for (const TaskKey& key : keys) records.push_back(parts_.state.find(key));
+  std::vector<bool> is_reported(keys.size());
+  for (auto& [framework, status] : reported) {
+    const TaskKey key{framework, status.task};
+    const auto i = static_cast<std::size_t>(std::ranges::lower_bound(keys, key) - keys.begin());
+    const TaskRecord* record = i < keys.size() && keys[i] == key ? records[i] : nullptr;
+    if (record) is_reported[i] = true;
+    if (!record || is_terminal(record->status.state) || is_terminal(status.state) ||
+        tasks_.contains(record->key)) {
+      on_update(at, agent, framework, status, effects);
+      continue;
+    }
+    // This needs no acknowledgement: once it is registered, an agent repeats each update that no
+    // leader has acknowledged.
+    LivingTask& task =
+        tasks_.insert({.key = record->key, .agent = record->agent, .committed = true});
+    on_progress(at, task, normalized(task, std::move(status)), effects);
+  }
+  const bool has_secrets = !parts_.state.secrets().empty();
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    const TaskRecord* record = records[i];
+    if (!record || is_terminal(record->status.state)) continue;
+    // A task that the agent knows is sent again only for the values of its secrets.
+    if (is_reported[i] && !record->kill_requested && !has_secrets) continue;
+    if (is_ending(keys[i])) continue;
+    // If the agent does not know the task, it ends as killed immediately.
+    if (record->kill_requested) {
+      send_kill(keys[i], effects);
+    } else {
+      send_task(at, parts_, *record, is_reported[i], effects);
+    }
+  }
+}
+
+TaskStatus Tasks::normalized(const LivingTask& task, TaskStatus status) const {
+  status.task = task.key.task;
+  status.agent = task.agent;
+  // Truncate the texts, because an end that is too large for a log entry could never be committed.
+  for (std::string* text : {&status.reason, &status.message}) {
+    text->resize(std::min(text->size(), parts_.options.limits.status_text_max));
+  }
+  return status;
+}
+
+void Tasks::on_progress(Timestamp at, LivingTask& task, TaskStatus status, Effects& effects) {
   if (task.end_proposed || (task.latest && task.latest->sequence >= status.sequence)) return;
-  parts_.agents.on_launch_news(at, agent, status, effects);
+  const TaskKey key = task.key;
+  parts_.agents.on_launch_news(at, task.agent, status, effects);
   add_step(task, status);
   if (task.latest) record_restart(parts_.state, key, *task.latest, status, effects);
   task.latest = status;

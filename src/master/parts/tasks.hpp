@@ -28,6 +28,9 @@ class Tasks {
   // Handles an agent's report about a task, as an update or during registration.
   void on_update(Timestamp, const AgentId&, const FrameworkId&, const TaskStatus&, Effects&);
 
+  // Processes the tasks that an agent reports when it registers, and sends it those that it lacks.
+  void reconcile(Timestamp, const AgentId&, std::vector<wire::AgentTask> reported, Effects&);
+
   // These functions handle the events of applied commands.
   void on_launched(Timestamp, const ClusterEvent&, Effects&);
   void on_ended(Timestamp, const ClusterEvent&, Effects&);
@@ -51,6 +54,9 @@ class Tasks {
   void on_launch_refused(Timestamp, const TaskKey&, const std::string& why, Effects&);
   // Called when the launch is committed or refused.
   void forget_launch(const TaskKey&, const AgentId&);
+  // Takes a status that is not terminal.
+  void on_progress(Timestamp, LivingTask&, TaskStatus, Effects&);
+  TaskStatus normalized(const LivingTask&, TaskStatus) const;
   void add_step(LivingTask&, const TaskStatus&) const;
 
   const Parts& parts_;

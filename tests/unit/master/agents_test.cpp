@@ -247,6 +247,22 @@ TEST_CASE("what an agent has too much is killed, or acknowledged where it has en
   CHECK(world.heard<wire::Update>(framework).empty());
 }
 
+TEST_CASE("a new leader acknowledges a running task only if its agent repeats the update",
+          "[master][agents]") {
+  World world;
+  world.running();
+  world.lead();
+  const SessionId framework = world.framework();
+  const SessionId back = world.agent(
+      "a", "cpus:4;mem:1000", {{FrameworkId("f"), World::status("t", TaskState::running, 2)}});
+  CHECK(world.heard<wire::AgentUpdateAck>(back).empty());
+  CHECK(world.heard<wire::RunTask>(back).empty());
+  CHECK(world.heard<wire::Update>(framework).size() == 1);
+  world.update(back, TaskState::running, 2);
+  CHECK(world.heard<wire::AgentUpdateAck>(back).size() == 1);
+  CHECK(world.heard<wire::Update>(framework).empty());
+}
+
 TEST_CASE("an end that an agent reports by registering is committed like any other",
           "[master][agents]") {
   World world;
