@@ -97,7 +97,7 @@ class Load {
         payload_(std::string(settings.size, 'x')),
         open_(callers),
         book_(settings.seconds, ::getpid()) {
-    for (int i = 0; i < callers; ++i) append();
+    for (int i = 0; i < callers; ++i) append(Clock::now());
   }
   LoadResult wait() {
     for (int left = open_.load(); left != 0; left = open_.load()) open_.wait(left);
@@ -105,8 +105,8 @@ class Load {
   }
 
  private:
-  void append() {
-    auto asked = Clock::now();
+  // Reads the clock once for each append, as the bare path does.
+  void append(Clock::time_point asked) {
     log_.append(payload_).then([this, asked](cluster::Result<cluster::Position> at) {
       auto now = Clock::now();
       if (at) {
@@ -114,7 +114,7 @@ class Load {
       } else {
         book_.failed();
       }
-      if (!book_.is_over(now)) return append();
+      if (!book_.is_over(now)) return append(now);
       if (open_.fetch_sub(1) == 1) open_.notify_all();
     });
   }

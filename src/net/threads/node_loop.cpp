@@ -72,24 +72,35 @@ bool NodeLoop::run_late() {
 }
 
 void NodeLoop::Queue::execute(Callback callback) {
-  bool is_own = is_current();
+  // The node thread needs neither the lock nor a wake-up: it checks this queue before it waits.
+  if (is_current()) {
+    if (io_ == nullptr) return;
+    take_pending();
+    return ready_.push_back(std::move(callback));
+  }
   std::lock_guard lock(mutex_);
   if (io_ == nullptr) return;
   pending_.push_back(std::move(callback));
-  // The loop checks this queue before it waits.
-  if (pending_.size() == 1 && !is_own) asio::post(*io_, [] {});
+  if (pending_.size() > 1) return;
+  has_pending_ = true;
+  asio::post(*io_, [] {});
 }
 
-bool NodeLoop::Queue::is_empty() {
+// Keeps the order between the posts of other threads and later ones of the node thread.
+void NodeLoop::Queue::take_pending() {
+  if (!has_pending_) return;
   std::lock_guard lock(mutex_);
-  return pending_.empty();
+  has_pending_ = false;
+  if (ready_.empty()) return ready_.swap(pending_);
+  for (Callback& callback : pending_) ready_.push_back(std::move(callback));
+  pending_.clear();
 }
+
+bool NodeLoop::Queue::is_empty() { return ready_.empty() && !has_pending_; }
 
 bool NodeLoop::Queue::drain() {
-  {
-    std::lock_guard lock(mutex_);
-    running_.swap(pending_);
-  }
+  take_pending();
+  running_.swap(ready_);
   bool was_empty = running_.empty();
   for (auto& callback : running_) {
     callback();
@@ -100,6 +111,7 @@ bool NodeLoop::Queue::drain() {
 }
 
 void NodeLoop::Queue::close() {
+  const std::vector<Callback> dropped_ready = std::exchange(ready_, {});
   std::vector<Callback> dropped;
   std::lock_guard lock(mutex_);
   io_ = nullptr;

@@ -59,11 +59,15 @@ class NodeLoop {
     void set_thread(std::thread::id id) { id_ = id; }
     bool drain();     // Returns false if the queue was empty.
     bool is_empty();  // If true, the next post from another thread wakes the loop.
-    void close();
+    void close();     // Node thread only.
 
    private:
+    void take_pending();
+
     std::mutex mutex_;
-    std::vector<Callback> pending_;
+    std::vector<Callback> pending_;  // Posted by other threads.
+    std::atomic<bool> has_pending_ = false;
+    std::vector<Callback> ready_;    // Node thread only. These run before `pending_`.
     std::vector<Callback> running_;  // Node thread only; kept to reuse its memory.
     asio::io_context* io_;           // None once closed.
     std::atomic<std::thread::id> id_;

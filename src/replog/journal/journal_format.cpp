@@ -79,15 +79,16 @@ void GroupWriter::begin() {
 }
 
 void GroupWriter::add(const LogEntry& entry) {
-  Row row{.position = entry.position.value(),
-          .round = entry.ballot.round,
-          .term = entry.value.term,
-          .member = static_cast<std::uint16_t>(entry.ballot.member.value()),
-          .record = static_cast<std::uint8_t>(RecordKind::entry),
-          .kind = static_cast<std::uint8_t>(static_cast<std::uint8_t>(entry.value.kind) |
-                                            (entry.value.is_payload_omitted ? bare_bit : 0))};
-  rows_.push_back(row);
-  payloads_.push_back(entry.value.data.view());
+  // Both are built in place, because copying fields that were just stored stalls the processor.
+  Row& row = rows_.emplace_back();
+  row.position = entry.position.value();
+  row.round = entry.ballot.round;
+  row.term = entry.value.term;
+  row.member = static_cast<std::uint16_t>(entry.ballot.member.value());
+  row.record = static_cast<std::uint8_t>(RecordKind::entry);
+  row.kind = static_cast<std::uint8_t>(static_cast<std::uint8_t>(entry.value.kind) |
+                                       (entry.value.is_payload_omitted ? bare_bit : 0));
+  payloads_.emplace_back(entry.value.data.data(), entry.value.data.size());
 }
 
 void GroupWriter::add(RecordKind kind, std::uint64_t number, ByteView payload) {
@@ -100,8 +101,10 @@ std::uint32_t GroupWriter::lay_out() {
   for (std::size_t i = 0; i < rows_.size(); ++i) {
     rows_[i].bytes = static_cast<std::uint32_t>(payloads_[i].size());
     rows_[i].offset = static_cast<std::uint32_t>(at);
-    rows_[i].checksum = checksum_of(rows_[i], payloads_[i]);
     at = aligned(at + payloads_[i].size(), payload_alignment);
+  }
+  for (std::size_t i = 0; i < rows_.size(); ++i) {
+    rows_[i].checksum = checksum_of(rows_[i], payloads_[i]);
   }
   CLUSTER_CHECK(at < std::numeric_limits<std::uint32_t>::max() / 2, "a group has a sane size", at);
   payload_end_ = static_cast<std::uint32_t>(at);
@@ -125,7 +128,7 @@ void GroupWriter::fill(std::size_t blocks) {
   for (std::size_t i = 0; i < rows_.size(); ++i) {
     lay(payloads_[i].data(), payloads_[i].size());
     auto end = static_cast<std::size_t>(at - begin);
-    std::memset(at, 0, aligned(end, payload_alignment) - end);
+    if (end % payload_alignment != 0) std::memset(at, 0, aligned(end, payload_alignment) - end);
     at = begin + aligned(end, payload_alignment);
   }
   CLUSTER_CHECK(at == begin + payload_end_, "payloads lie where their rows say");

@@ -60,6 +60,7 @@ Keeper::~Keeper() {
     is_stopping_ = true;
   }
   wake_.notify_all();
+  stop_.notify_all();
   if (thread_.joinable()) thread_.join();
   gate_->close();
 }
@@ -113,7 +114,7 @@ void Keeper::run() {
     }
     lock.lock();
     if (is_done && is_urgent) continue;
-    wake_.wait_for(lock, is_done ? pause : std::chrono::milliseconds(retry_pause),
+    stop_.wait_for(lock, is_done ? pause : std::chrono::milliseconds(retry_pause),
                    [this] { return is_stopping_; });
   }
 }

@@ -102,6 +102,8 @@ class Keeper {
 
   mutable std::mutex mutex_;
   std::condition_variable wake_;
+  // The thread pauses on this one, so that a commit does not pay for waking it in vain.
+  std::condition_variable stop_;
   std::deque<std::uint64_t> ready_;  // Guarded by `mutex_`, like all below.
   std::vector<std::string> spares_;
   std::deque<Old> old_;

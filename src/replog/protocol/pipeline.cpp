@@ -69,9 +69,9 @@ std::vector<Accept> Pipeline::take(Position chosen_end) {
                                          flights_.size() < limits_.flight_entries_max);
     if (!has_room) break;
     queue_bytes_ -= cost;
-    auto [value, origin] = std::move(queue_.front());
-    queue_.pop_front();
+    auto& [value, origin] = queue_.front();
     put_into(accepts, bytes, std::move(value), origin, chosen_end);
+    queue_.pop_front();
   }
   return accepts;
 }
@@ -89,6 +89,7 @@ void Pipeline::put_into(std::vector<Accept>& accepts, std::size_t& bytes, Value 
   if (accepts.empty() || bytes + cost > limits_.accept_bytes_max) {
     accepts.push_back(
         Accept{.ballot = ballot_, .first = next_, .values = {}, .chosen_end = chosen_end});
+    accepts.back().values.reserve(std::min(queue_.size(), limits_.accept_bytes_max / cost));
     bytes = 0;
   }
   if (value.kind == Kind::config) hold();

@@ -276,3 +276,22 @@ TEST_CASE("every descriptor of a runtime is closed in a program it executes", "[
   }
   CHECK(checked >= 3);  // The listener and both ends of the connection.
 }
+
+TEST_CASE("posts of the node thread and of other threads run in one order", "[net][host]") {
+  std::vector<int> order;
+  World world;
+  const auto post = [&](int number) {
+    world.host.post([&order, number] { order.push_back(number); });
+  };
+
+  world.on_node([&] {
+    std::thread(post, 1).join();
+    post(2);
+    std::thread(post, 3).join();
+    post(4);
+    std::thread(post, 5).join();
+  });
+  world.on_node([] {});
+
+  CHECK(order == std::vector{1, 2, 3, 4, 5});
+}
