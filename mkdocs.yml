@@ -40,6 +40,7 @@ nav:
       - Client API: client.md
       - Services: services.md
       - Projects: projects.md
+      - Several clusters: migration.md
       - Service discovery: discovery.md
       - Task network: network.md
       - Ingress: ingress.md
@@ -56,6 +57,7 @@ nav:
       - Partitions and cloned agents: partitions.md
       - Running under systemd: systemd.md
       - Ansible and cloud-init: provisioning.md
+      - Node pools: pools.md
       - Firewalls and NAT: connectivity.md
       - Security: security.md
       - Gangs: gangs.md
@@ -74,6 +76,7 @@ nav:
       - HTTP reference: http-reference.md
       - Usage history and log search: usage-and-logs.md
       - Metrics: metrics.md
+      - Benchmarks: benchmarks.md
       - Mesos API: mesos.md
       - Marathon API: marathon.md
       - Chronos API: chronos.md

@@ -4,7 +4,7 @@
 //   registry_bench [--seconds S] [--keys N] [--only NAME] [--directory DIR]
 //
 // Loads whose names begin with "log_" go through the log; --only log runs all of them. DIR selects
-// the disk for their files.
+// the disk for their files. --only etcd compares the puts of remote clients with those to etcd.
 //
 // It prints one JSON line for each load. In the loads for watches, each put is delivered to and
 // taken by its watchers. Rates refer to processor time, so other load on the machine changes them
@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "base/random.hpp"
+#include "bench/registry/beside_etcd.hpp"
 #include "bench/registry/through_log.hpp"
 #include "bench/run_directory.hpp"
 #include "registry/keys/keys_state.hpp"
@@ -294,6 +295,13 @@ int main(int argc, char** argv) {
                    "registry_bench [--seconds S] [--keys N] [--only NAME] [--directory DIR]\n");
       return 2;
     }
+  }
+  if (settings.only == "etcd") {
+    bench::run_beside_etcd(
+        {.seconds = settings.seconds,
+         .directory = bench::make_run_directory(settings.directory, "registry_bench"),
+         .only = {}});
+    return 0;
   }
   const bool is_through_log = settings.only.starts_with("log");
   if (!is_through_log) {

@@ -1,0 +1,92 @@
+"""tools/bench reads the output of benchmarks, and renders it to tables and plots."""
+import json
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from xml.etree import ElementTree
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tools/bench.d"))
+
+import figures  # noqa: E402
+import page  # noqa: E402
+from records import Failure, find, parse  # noqa: E402
+
+
+def array_records(rate, same_leader=True):
+    old = {"bench": "array", "tasks": 1000, "per_s": 4000, "leader_cpu_us": 170, "leader_mb": 90, "same_leader": True}
+    return [old | {"baseline": True, "version": "abc"}, old | {"per_s": rate, "same_leader": same_leader}]
+
+
+class Parsing(unittest.TestCase):
+    def test_a_record_is_found_by_the_fields_that_it_has_and_lacks(self):
+        records = parse('{"bench":"log","n":1,"failed":0}\n{"bench":"log","n":2,"tls":true}\n')
+        self.assertEqual([1, 2], [find(records, "log", tls=tls)["n"] for tls in (None, True)])
+        self.assertRaisesRegex(Failure, "found 2", find, records, "log")
+        self.assertRaisesRegex(Failure, "found 0", find, records, "etcd")
+
+    def test_broken_output_and_failed_operations_are_errors(self):
+        for line in ('{"bench":"log"', "7", "{}", '{"bench":"log","per_s":inf}', '{"bench":"log","failed":3}',
+                     '{"bench":"log","ops_per_s":0}'):
+            with self.subTest(line), self.assertRaises(Failure) as caught:
+                parse(line)
+            self.assertIn(line, str(caught.exception))
+
+    def test_an_array_that_two_leaders_ran_is_not_published(self):
+        self.assertRaisesRegex(Failure, "leader changed", page.arrays, array_records(1, same_leader=False))
+
+
+class Rendering(unittest.TestCase):
+    def test_numbers_have_three_significant_digits(self):
+        self.assertEqual(["0", "0.00123", "1.5", "100", "1,230,000"],
+                         [figures.number(value) for value in (0, 0.001234, 1.5, 99.99, 1234567)])
+
+    def test_bars_are_proportional_and_labels_are_escaped(self):
+        chart = ElementTree.fromstring(figures.chart("a & b", [("x < y", 1, 4), ("none", 0, 0)]))
+        self.assertEqual([100, 400, 0, 0], [float(bar.get("width")) for bar in chart.findall("{*}rect[@x]")])
+        self.assertIn("x < y", list(chart.itertext()))
+
+    def test_a_repeated_part_replaces_only_its_own_figures(self):
+        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for folder in (page.RESULTS, "docs/images"):
+            (root / folder).mkdir(parents=True)
+        for name in ("README.md", "docs/benchmarks.md"):
+            shutil.copy(ROOT / name, root / name)
+        for rate in (777_000_000, 12_345):
+            result = {"date": "2026-01-02", "machine": "an abacus", "seconds": 5, "records": array_records(rate)}
+            (root / page.RESULTS / "arrays.json").write_text(json.dumps(result))
+            for path, text in page.render(root).items():
+                path.write_text(text)
+        before, after = ((folder / "docs/benchmarks.md").read_text() for folder in (ROOT, root))
+        self.assertIn("| 12,300 | 4,000 | 3.1 |", after)
+        self.assertIn("2026-01-02: an abacus", after)
+        self.assertNotIn("777,000,000", after)
+        self.assertEqual(before.split("bench:arrays")[::2], after.split("bench:arrays")[::2])
+        self.assertIn("| 12,300 | release abc: 4,000 |", (root / "README.md").read_text())
+
+    def test_a_region_without_its_end_is_an_error(self):
+        self.assertRaisesRegex(Failure, "/bench:log", page.replace_region, "<!-- bench:log -->\nprose", "log", "")
+
+    def test_the_pages_show_the_kept_results(self):
+        for path, text in page.render(ROOT).items():
+            self.assertEqual(text, path.read_text(), "run tools/bench --render")
+
+
+class Command(unittest.TestCase):
+    def test_a_build_must_have_the_programs_and_be_a_release_build(self):
+        build = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (build / "bench").mkdir()
+        (build / "bench/log_bench").touch()
+        (build / "CMakeCache.txt").write_text("CMAKE_BUILD_TYPE:STRING=Debug\n")
+        for part, message in (("allocator", f"ninja -C {build} allocator_bench"), ("log", "not a release build")):
+            done = subprocess.run([ROOT / "tools/bench", "--build", build, "--only", part], capture_output=True,
+                                  text=True, check=False)
+            self.assertEqual(1, done.returncode)
+            self.assertIn(message, done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,116 @@
+"""Runs the parts of tools/bench. Each measures a figure beside its peer or limit."""
+import dataclasses
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+import programs
+from records import Failure, Record, parse
+
+# A program gets only loopback, no cgroups and no privileges, and all its processes end with it. The
+# shell stays as process 1 to reap orphans.
+ISOLATED = ["unshare", "--map-root-user", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-ec",
+            'ip link set lo up; mount -t tmpfs -o ro none /sys/fs/cgroup; '
+            'unshare --map-user=65534 --map-group=65534 "$@"; exit', "sh"]
+SECONDS_MAX = 900
+
+
+@dataclasses.dataclass
+class Setup:
+    build: Path
+    baseline: Path | None
+    directory: Path
+    quick: bool
+
+    def run(self, *command: object, tools: Path | None = None) -> list[Record]:
+        """Runs a program in a new directory, which the argument DIR stands for. Adds `tools` to its PATH."""
+        self.directory.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=self.directory) as folder:
+            words = [folder if word == "DIR" else str(word) for word in command]
+            path = ":".join(str(one) for one in (tools, os.environ["PATH"], "/usr/sbin") if one)
+            try:
+                done = subprocess.run([*ISOLATED, *words], cwd=folder, env={"PATH": path, "HOME": folder}, text=True,
+                                      stdout=subprocess.PIPE, timeout=SECONDS_MAX, check=False)
+            except subprocess.TimeoutExpired as error:
+                raise Failure(f"{' '.join(words)}: not done after {SECONDS_MAX} s") from error
+        if done.returncode != 0:
+            raise Failure(f"{' '.join(words)}: exit code {done.returncode}")
+        return parse(done.stdout)
+
+
+def log(setup: Setup) -> list[Record]:
+    program = [programs.path_of(setup.build, "log_bench"), "--dir", "DIR", "--seconds", 0.3 if setup.quick else 1]
+    return [*setup.run(*program, "--mode", "bare,log", "--repeats", 1 if setup.quick else 5),
+            *setup.run(*program, "--mode", "log", "--tls", "--repeats", 1 if setup.quick else 3),
+            *setup.run(*program, "--mode", "log", "--failover", 2 if setup.quick else 20)]
+
+
+def keys(setup: Setup) -> list[Record]:
+    etcd = programs.etcd()
+    version = subprocess.check_output([etcd, "--version"], text=True).split()[2]
+    records = setup.run(programs.path_of(setup.build, "registry_bench"), "--only", "etcd", "--directory", "DIR",
+                        "--seconds", 0.3 if setup.quick else 1.5, tools=etcd.parent)
+    return [record | {"version": version} if record["bench"] == "etcd" else record for record in records]
+
+
+def allocator(setup: Setup) -> list[Record]:
+    return setup.run(programs.path_of(setup.build, "allocator_bench"))
+
+
+def launches(setup: Setup) -> list[Record]:
+    script = [sys.executable, "-B", Path(__file__).with_name("launches.py")]
+    sizes = (2, 3, 1) if setup.quick else (9, 100, 10)
+    [nomad] = setup.run(*script, "nomad", programs.nomad(), *sizes)
+    return [nomad | {"version": programs.NOMAD_VERSION},
+            *setup.run(*script, "cluster", programs.path_of(setup.build, "cluster_program"), *sizes)]
+
+
+def beside_baseline(setup: Setup, *options: object) -> list[Record]:
+    assert setup.baseline is not None
+    options = ("--dir", "DIR", "--launches", 0, "--instances", 0, "--graph", 0, *options)
+    current, old = (setup.run(programs.path_of(build, "service_bench"), *options)
+                    for build in (setup.build, setup.baseline))
+    return [*current, *(record | {"baseline": True, "version": programs.BASELINE} for record in old)]
+
+
+def arrays(setup: Setup) -> list[Record]:
+    agents, tasks = (10, 1000) if setup.quick else (1000, 1_000_000)
+    return beside_baseline(setup, "--tasks", 0, "--agents", agents, "--array", tasks)
+
+
+def failover(setup: Setup) -> list[Record]:
+    return beside_baseline(setup, "--array", 0, "--tasks", 1000 if setup.quick else 1_000_000)
+
+
+@dataclasses.dataclass
+class Part:
+    target: str
+    run: Callable[[Setup], list[Record]]
+
+
+PARTS = {"log": Part("log_bench", log), "keys": Part("registry_bench", keys),
+         "allocator": Part("allocator_bench", allocator), "launches": Part("cluster_program", launches),
+         "arrays": Part("service_bench", arrays), "failover": Part("service_bench", failover)}
+
+
+def describe_machine(directory: Path) -> str:
+    model = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text(encoding="utf-8"))
+    memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / 2**30
+    file_system = subprocess.check_output(["df", "--output=fstype", directory], text=True).split()[-1]
+    return (f"{len(os.sched_getaffinity(0))} CPUs ({model[1] if model else os.uname().machine}), {memory:.0f} GiB, "
+            f"{file_system}, Linux {os.uname().release.partition('-')[0]}")
+
+
+def measure(part: Part, setup: Setup) -> Record:
+    """Returns the records of a part together with the conditions of the run."""
+    if not setup.quick:
+        os.sync()  # Writing back the files of a build would slow the first syncs.
+    begin = time.monotonic()
+    records = part.run(setup)
+    return {"date": time.strftime("%Y-%m-%d"), "machine": describe_machine(setup.directory),
+            "seconds": round(time.monotonic() - begin), "records": records}

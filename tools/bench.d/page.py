@@ -1,0 +1,139 @@
+"""Renders results into the marked regions of docs/benchmarks.md and the README."""
+import dataclasses
+import json
+from pathlib import Path
+
+from figures import Pair, chart, comparison, number, table
+from records import Failure, Record, find
+
+RESULTS = "bench/results"
+CALLERS = {1: "1 caller", 16: "16 callers", 256: "256 callers"}
+
+
+@dataclasses.dataclass
+class Section:
+    peer: str
+    plotted: list[Pair]
+    others: list[Pair]
+    headline: Pair | None = None
+    details: str = ""
+
+    @property
+    def text(self) -> str:
+        return f"{comparison(self.peer, self.plotted + self.others)}\n\n{self.details}".strip()
+
+
+def pair(label: str, both: list[Record], key: str, scale: float = 1) -> Pair:
+    return label, both[0][key] * scale, both[1][key] * scale
+
+
+def loads(records: list[Record], names: tuple[str, str], peer: str, operations: str) -> Section:
+    runs = {label: [find(records, name, callers=count, tls=None) for name in names] for count, label in CALLERS.items()}
+    rates = [pair(f"{operations} per second, {label}", both, "ops_per_s") for label, both in runs.items()]
+    latencies = [pair(f"{quantile} latency, {label} (ms)", runs[label], f"{quantile}_us", 1e-3)
+                 for label in (CALLERS[1], CALLERS[256]) for quantile in ("p50", "p99")]
+    return Section(peer, rates, latencies, rates[-1])
+
+
+def log(records: list[Record]) -> Section:
+    section = loads(records, ("log", "bare"), "bare path", "log appends")
+    busiest = [find(records, name, callers=256, tls=None) for name in ("log", "bare")]
+    section.others.append(pair("leader CPU time per append, 256 callers (µs)", busiest, "leader_cpu_us_per_op"))
+    kills = find(records, "failover")
+    section.details = table(["", "measured"], [
+        *([f"appends per second with mTLS, {label}", find(records, "log", callers=count, tls=True)["ops_per_s"]]
+          for count, label in CALLERS.items()),
+        [f"SIGKILL of the leader to the next commit, median of {kills['trials']} (ms)", kills["median_ms"]],
+        ["the longest of these (ms)", kills["max_ms"]],
+        ["one sync of this disk (µs)", busiest[0]["limit"]["sync_p50_us"]],
+        ["one round trip over loopback (µs)", busiest[0]["limit"]["round_trip_us"]]])
+    return section
+
+
+def keys(records: list[Record]) -> Section:
+    return loads(records, ("registry", "etcd"), f"etcd {find(records, 'etcd', callers=1)['version']}", "key-value puts")
+
+
+def allocator(records: list[Record]) -> Section:
+    large = find(records, "allocator", agents=10_000, frameworks=1000)
+    quotas, filters = find(records, "allocator_quotas"), find(records, "allocator_filters", agents=1000)
+    cycles = [(f"offer {one['agents']:,} agents to {one['frameworks']:,} frameworks (ms)", one["cycle_ms"],
+               one["mesos_cycle_ms"]) for one in (find(records, "allocator", agents=1000, frameworks=50), large)]
+    others = [("add 10,000 agents (ms)", large["add_ms"], large["mesos_add_ms"]),
+              (f"a cycle with {filters['filters']:,} filters (ms)", filters["all_agents_ms"], filters["mesos_ms"]),
+              (f"a cycle with {quotas['roles']:,} quotas (ms)", quotas["cycle_ms"], quotas["mesos_cycle_ms"])]
+    return Section("Mesos, recorded", cycles, others, details=table(["", "measured"], [
+        [f"decline {filters['filters']:,} offers (ms)", filters["decline_all_ms"]],
+        ["its limit: as many insertions into a hash map (ms)", filters["hash_map_ms"]],
+        ["a cycle after 100 of 10,000 agents changed, with quotas (ms)",
+         find(records, "allocator_changes", quotas=1)["cycle_ms"]],
+        ["claims per second, with quotas", find(records, "allocator_claims", quotas=1)["claims_per_s"]],
+        ["memory for 100,000 agents and 5,000 frameworks (MiB)", find(records, "allocator_memory")["memory_mb"]]]))
+
+
+def launches(records: list[Record]) -> Section:
+    both = [find(records, "cluster"), find(records, "nomad")]
+    tasks = f"{both[0]['instances']} tasks"
+    times = [pair("launch one task (ms)", both, "one_ms"), pair(f"launch {tasks} (ms)", both, "many_ms")]
+    idle = [pair(f"idle {what} with {label} ({unit})", [one[state] for one in both], key)
+            for what, unit, key in (("memory", "MiB", "memory_mib"), ("CPU", "% of a core", "cpu_percent"))
+            for state, label in (("empty", "no tasks"), ("loaded", tasks))]
+    return Section(f"Nomad {both[1]['version']}", times + idle[:2], idle[2:], times[1])
+
+
+def with_baseline(records: list[Record], bench: str) -> list[Record]:
+    return [find(records, bench, baseline=None), find(records, bench, baseline=True)]
+
+
+def arrays(records: list[Record]) -> Section:
+    both = with_baseline(records, "array")
+    if not all(one["same_leader"] for one in both):
+        raise Failure("the leader changed during the array; repeat this part on an idle machine")
+    rate = pair(f"tasks per second in an array of {both[0]['tasks']:,}, simulated agents", both, "per_s")
+    cpu = pair("leader CPU time per task (µs)", both, "leader_cpu_us")
+    return Section(f"release {both[1]['version']}", [rate, cpu], [pair("leader memory (MiB)", both, "leader_mb")], rate)
+
+
+def failover(records: list[Record]) -> Section:
+    both = with_baseline(records, "service_failover")
+    back = pair(f"failover until {both[0]['agents']:,} simulated agents with {both[0]['tasks']:,} tasks are back (s)",
+                both, "agents_back_s")
+    memory = pair("leader memory (MiB)", with_baseline(records, "service_memory"), "leader_mb")
+    commit = pair("failover until the next commit (s)", both, "seconds")
+    return Section(f"release {both[1]['version']}", [commit, back], [memory], back)
+
+
+SECTIONS = {section.__name__: section for section in (log, keys, allocator, launches, arrays, failover)}
+
+
+def replace_region(text: str, name: str, content: str) -> str:
+    opening, closing = f"<!-- bench:{name} -->", f"<!-- /bench:{name} -->"
+    before, _, rest = text.partition(opening)
+    _, found, after = rest.partition(closing)
+    if not found:
+        raise Failure(f"a page lacks the lines {opening} and {closing}")
+    return f"{before}{opening}\n\n{content}\n\n{closing}{after}"
+
+
+def render(root: Path) -> dict[Path, str]:
+    """Returns the text of each file that shows results. A part without results stays as it is."""
+    page, readme = root / "docs/benchmarks.md", root / "README.md"
+    files = {path: path.read_text(encoding="utf-8") for path in (page, readme)}
+    headlines = []
+    for name, section_of in SECTIONS.items():
+        path = root / RESULTS / f"{name}.json"
+        if not path.exists():
+            continue
+        result = json.loads(path.read_text(encoding="utf-8"))
+        section = section_of(result["records"])
+        image = f"images/bench-{name}.svg"
+        files[page.parent / image] = chart(section.peer, section.plotted)
+        files[page] = replace_region(files[page], name, "\n\n".join([
+            f"![The first rows of the table as bars]({image})", section.text,
+            f"`tools/bench --only {name}` took {result['seconds']} s on {result['date']}: {result['machine']}."]))
+        if section.headline:
+            label, ours, theirs = section.headline
+            headlines.append([label, number(ours), f"{section.peer}: {number(theirs)}"])
+    if headlines:
+        files[readme] = replace_region(files[readme], "headlines", table(["", "libcluster", "same run"], headlines))
+    return files

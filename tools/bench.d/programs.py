@@ -1,0 +1,67 @@
+"""Builds the programs to measure, and fetches their peers without installing them on the system."""
+import os
+import subprocess
+import tempfile
+from collections.abc import Callable
+from pathlib import Path
+
+from installation import Cache
+from records import Failure
+
+ROOT = Path(__file__).resolve().parents[2]
+BASELINE = "73b64981"
+NOMAD_VERSION = "1.11.3"
+
+
+def path_of(build: Path, target: str) -> Path:
+    return build / ("apps/cluster/cluster" if target == "cluster_program" else f"bench/{target}")
+
+
+def provide(given: Path | None, targets: list[str], quick: bool, make: Callable[[list[str]], Path]) -> Path:
+    """Returns a build directory that has the targets: the given one, or else that of `make`."""
+    if given is None:
+        return make(targets)
+    if missing := [target for target in targets if not path_of(given, target).exists()]:
+        raise Failure(f"programs are missing; run: ninja -C {given} {' '.join(missing)}")
+    if not quick and "CMAKE_BUILD_TYPE:STRING=Release\n" not in (given / "CMakeCache.txt").read_text(encoding="utf-8"):
+        raise Failure(f"{given} is not a release build, so it can only be used with --quick")
+    return given.resolve()
+
+
+def build_tree(targets: list[str], source: Path = ROOT) -> Path:
+    build = source / "build/bench"
+    omitted = [f"-DCLUSTER_{name}=OFF" for name in ("ADAPTERS", "BINDINGS", "EXAMPLES", "TESTS", "WERROR")]
+    subprocess.run(["cmake", "--preset", "release", "-B", str(build), "-DCLUSTER_UNITY=ON", "-DCLUSTER_PRECOMPILE=ON",
+                    *omitted], cwd=source, check=True)
+    jobs = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or str(len(os.sched_getaffinity(0)))
+    subprocess.run(["ninja", "-C", str(build), "-j", jobs, *targets], check=True)
+    return build
+
+
+def build_baseline(targets: list[str]) -> Path:
+    source = ROOT / "build/bench-baseline"
+    source.mkdir(parents=True, exist_ok=True)
+    # The files get the time of the commit, so unpacking them again rebuilds nothing.
+    archive = subprocess.check_output(["git", "archive", BASELINE], cwd=ROOT)
+    subprocess.run(["tar", "-x"], input=archive, cwd=source, check=True)
+    return build_tree(targets, source)
+
+
+def etcd() -> Path:
+    """Unpacks Debian's package, because installing it would start a server."""
+    program = Cache(offline=False).path.resolve() / "etcd/etcd"
+    if not program.exists():
+        program.parent.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=program.parent) as name:
+            folder = Path(name)
+            try:
+                subprocess.run(["apt-get", "-qq", "download", "etcd-server"], cwd=folder, check=True)
+                subprocess.run(["dpkg", "-x", next(folder.glob("*.deb")), folder], check=True)
+            except (OSError, subprocess.CalledProcessError) as error:
+                raise Failure(f"cannot fetch etcd ({error}); run apt-get update, or copy it to {program}") from error
+            (folder / "usr/bin/etcd").replace(program)
+    return program
+
+
+def nomad() -> Path:
+    return Cache(offline=False).conda(f"nomad-{NOMAD_VERSION}", f"nomad={NOMAD_VERSION}").resolve() / "bin/nomad"
