@@ -120,7 +120,7 @@ class Pages(unittest.TestCase):
         self.page.click_text("Retry")
         self.page.see("What has not succeeded runs again")
         self.page.click("dialog .primary")
-        self.page.see("goes on.")
+        self.page.see("continues.")
         self.page.find("//h1/following-sibling::*[.='active']")
 
     def test_the_calendar_of_schedules_leads_to_the_jobs_of_runs(self) -> None:
@@ -147,7 +147,7 @@ class Pages(unittest.TestCase):
         self.page.click_text("Promote")
         self.page.see("Version 5 replaces the remaining instances.")
         self.page.click("dialog .primary")
-        self.page.see("The deployment of checkout goes on.")
+        self.page.see("The deployment of checkout continues.")
         self.assertEqual(self.page.errors(), [])
 
     def test_the_graph_of_services_shows_connections_and_errors(self) -> None:

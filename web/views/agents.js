@@ -189,7 +189,7 @@ function actionsFor(agent, page) {
       "gone",
       "Declare gone",
       `${name} is gone for good.`,
-      "Its tasks count as lost, and this agent is refused for ever. This cannot be undone. Only do this if the machine will not return.",
+      "Its tasks count as lost, and this agent is rejected permanently. This cannot be undone. Only do this if the machine will not return.",
       true,
     ),
   ];

@@ -130,7 +130,7 @@ export function jobView(page) {
         label: "Retry",
         right: "run",
         path: path`jobs/${id}/retry`,
-        done: `${job.name || id} goes on.`,
+        done: `${job.name || id} continues.`,
         question: `Retry ${job.name || id}?`,
         effect: "What has not succeeded runs again, and so do the stages that come after it.",
         object: job,
@@ -146,7 +146,7 @@ export function jobView(page) {
         right: "run",
         path: path`jobs/${id}/retry`,
         body: { stage: stage.name },
-        done: `${job.name || id} goes on with ${stage.name}.`,
+        done: `${job.name || id} continues with ${stage.name}.`,
         question: `Run ${stage.name} again?`,
         effect:
           "The stage and all that come after it run again, also what has succeeded. So does whatever else has not succeeded.",

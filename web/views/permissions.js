@@ -222,7 +222,7 @@ export function grantsView(page) {
               right: "permissions",
               path: path`grants/${grant.id}/remove`,
               question: `Take these rights from ${grant.principal}?`,
-              effect: `${grant.principal} loses: ${grant.rights.replaceAll(",", ", ")}. This is valid at once. Running tasks go on.`,
+              effect: `${grant.principal} loses: ${grant.rights.replaceAll(",", ", ")}. This applies immediately. Running tasks continue.`,
               done: `${grant.principal} has lost these rights.`,
               isDangerous: true,
               isQuiet: true,

@@ -152,7 +152,7 @@ export function rolesView(page) {
               quotaButton(
                 role,
                 "limit",
-                "It is the most that the role and those within it may have together. Running tasks go on.",
+                "It is the most that the role and those within it may have together. Running tasks continue.",
               ),
             ],
       ),

@@ -72,7 +72,7 @@ export function schedulesView(page) {
               question: `Resume ${name}?`,
               effect:
                 "Runs begin again at their times. Those that were due meanwhile are left out.",
-              done: `${name} goes on.`,
+              done: `${name} continues.`,
             },
             page,
           )
@@ -91,7 +91,7 @@ export function schedulesView(page) {
           ...changeOf(schedule, "remove"),
           label: "Remove",
           question: `Remove ${name}?`,
-          effect: "No further run begins. Runs that have begun go on.",
+          effect: "No further run begins. Runs that have begun continue.",
           done: `${name} is removed.`,
           isDangerous: true,
         },

@@ -71,7 +71,7 @@ function actionsOf(service, page) {
         ? action({
             label: "Promote",
             verb: "promote",
-            done: `The deployment of ${name} goes on.`,
+            done: `The deployment of ${name} continues.`,
             effect: `Version ${deployment.to} replaces the remaining instances.`,
           })
         : null,
@@ -79,7 +79,7 @@ function actionsOf(service, page) {
         ? action({
             label: "Resume",
             verb: "resume",
-            done: `The deployment of ${name} goes on.`,
+            done: `The deployment of ${name} continues.`,
             isHarmless: true,
           })
         : deployment.state === "rolling_back"
