@@ -35,6 +35,8 @@ struct PortMapping {
   std::string protocol = "tcp";  // Or "udp".
   // Clients use this port at the address of the task's service. 0: `port`.
   std::uint16_t service_port = 0;
+  // The port of the machine, which the task's resources contain. 0: the lowest remaining one.
+  std::uint16_t host_port = 0;
   friend bool operator==(const PortMapping&, const PortMapping&) = default;
 };
 
@@ -77,8 +79,8 @@ struct NetworkSettings {
   // Clients of the service are led to instances on their own machine if one is ready there, and
   // otherwise to those whose agent has the same attribute `rack` or `zone`.
   bool near = false;
-  std::vector<ServiceAlias> aliases{};   // Only for services.
-  std::vector<PublishedPort> publish{};  // Only for services.
+  std::vector<ServiceAlias> aliases{};   // Only for jobs with one stage.
+  std::vector<PublishedPort> publish{};  // Only for jobs with one stage.
   std::vector<std::string> search{};     // DNS search domains. Empty: those of the machine.
   // While no instance is ready, the service's names and published ports route to running ones.
   bool route_unready = false;
@@ -112,6 +114,7 @@ struct VolumeMount {
   VolumeKind kind = VolumeKind::host;
   std::string source{};
   // The path that a task with an image sees. Others find it below their sandbox: /data is ./data.
+  // A persistent volume at "/" keeps the task's changes to its image.
   std::string target{};
   bool read_only = false;
   // In bytes. For `tmpfs`, 0 means half of the task's memory. That of a `persistent` volume counts
@@ -217,6 +220,8 @@ struct TaskContainer {
   bool essential = false;   // The task ends when this sidecar ends. Others restart.
   std::vector<HealthCheck> checks{};
   bool image_entrypoint = true;  // False: runs the command without the image's entrypoint.
+  // Its end is ignored: a sidecar is not restarted, and an init container may fail.
+  bool ignore_exit = false;
 
   friend bool operator==(const TaskContainer&, const TaskContainer&) = default;
 };
@@ -273,6 +278,16 @@ enum class StandardInput : std::uint8_t {
   // starts when somebody has connected, and ends when that connection has ended.
   client = 1,
   terminal = 2,  // The same, but the command has a terminal as its input and output.
+  // The command starts at once, and its input stays open while any number of clients come and go.
+  open = 3,
+  open_terminal = 4,  // The same with a terminal, whose output becomes the task's standard output.
+};
+
+// Replaces the command of a task with an image, and needs no program in that image.
+enum class BuiltinCommand : std::uint8_t {
+  none = 0,
+  pause = 1,           // Waits until the task is stopped, for example so that files can be copied.
+  describe_image = 2,  // Prints the digest and the configuration of the image as JSON.
 };
 
 // Files that a task of an earlier stage has left. The job scheduler sets these.
@@ -401,6 +416,9 @@ struct TaskSettings {
   // The client sets it from `JobSpec::project`. Empty: the default project. Only for tasks of jobs.
   std::string project{};
   bool cpu_burst = false;  // The task may use idle processors beyond its `cpus`.
+  BuiltinCommand builtin = BuiltinCommand::none;
+  // For batches: a task that was lost, drained or preempted has failed, and does not run again.
+  bool at_most_once = false;
 
   friend bool operator==(const TaskSettings&, const TaskSettings&) = default;
 };

@@ -51,7 +51,7 @@ bool is_of_scheduler(std::string_view need) {
   constexpr std::string_view all[] = {
       "placement",   "stop_delay",      "ordered",        "when",       "run_if",
       "array",       "inputs",          "running_max",    "keep_going", "retry_on",
-      "retry_delay", "retry_delay_max", "stage_time_max", "colocate"};
+      "retry_delay", "retry_delay_max", "stage_time_max", "colocate",   "at_most_once"};
   return std::ranges::find(all, need) != std::end(all);
 }
 
@@ -72,9 +72,10 @@ std::string why_missing(const std::string& need, const AgentOptions& options,
       need == "restart" || need == "time_max" || need == "is_executor" || need == "executor" ||
       need == "unreachable_max" || need == "project" || need == "stop_signal" ||
       need.starts_with("outputs") || need == "uploads" || need == "results_from" ||
-      need == "files_from" || need == "standard_input" || need == "templates" ||
-      need == "secrets.mode" || need == "containers.image_entrypoint" ||
-      need == "network.service_port" || need == "network.near" || is_for_masters(need);
+      need == "files_from" || need.starts_with("standard_input") || need == "builtin" ||
+      need == "templates" || need == "secrets.mode" || need.starts_with("containers.") ||
+      need == "network.service_port" || need == "network.host_port" || need == "network.near" ||
+      is_for_masters(need);
   return is_of_agent ? "" : "this version of the agent does not support it";
 }
 

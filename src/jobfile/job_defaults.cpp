@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/task/task_disk.hpp"
+#include "base/task/task_ports.hpp"
 #include "base/task/usual_resources.hpp"
 #include "cluster/text.hpp"
 #include "jobfile/batch_settings.hpp"
@@ -34,6 +35,7 @@ Result<void> complete_stage(StageSpec& stage) {
   if (!stage.settings.network.publish.empty() && stage.settings.stop_delay == Duration()) {
     stage.settings.stop_delay = std::chrono::seconds(2);
   }
+  add_host_ports(stage.settings.network, stage.resources);
   resolve_volume_targets(stage.settings);
   add_disk_of_volumes(stage.settings, stage.resources);
   return {};

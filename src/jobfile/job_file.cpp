@@ -10,6 +10,7 @@
 
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_disk.hpp"
+#include "base/task/task_ports.hpp"
 #include "base/task/task_settings_json.hpp"
 #include "base/text/json_text.hpp"
 #include "base/text/lower_case.hpp"
@@ -298,6 +299,7 @@ class JobReader : public TomlReader {
     stage.kill_grace = duration(table, "kill_grace", stage.kill_grace);
     stage.settings = settings(table);
     add_disk_of_volumes(stage.settings, stage.resources);
+    add_host_ports(stage.settings.network, stage.resources);
     bool has_command = !stage.command.argv.empty() || !stage.command.shell.empty();
     if (const auto* tasks = tables(table, "task")) {
       if (has_command)
@@ -596,6 +598,13 @@ Result<JobFile> parse_job_file(std::string_view bytes, std::string_view file_nam
     return std::move(used).error();
   }
   return reader.read(parsed.table());
+}
+
+Result<std::string> json_of_document(std::string_view toml, std::string_view file_name) {
+  const auto parsed = toml::parse(toml, file_name);
+  if (parsed) return printed(json_of_toml(parsed.table()));
+  return TomlReader(file_name).error_at(parsed.error().source().begin,
+                                        parsed.error().description());
 }
 
 std::string json_of_value(std::string_view toml) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/task/task_ports.hpp"
 #include "master/agent_token.hpp"
 #include "services/changes.hpp"
 #include "services/instances.hpp"
@@ -45,10 +46,15 @@ std::vector<MeasuredInstance> ready_instances(const ClusterState& state,
                        .resources = *task->resources,
                        .port_names = ports,
                        .agent_id = task->agent});
-      if (task->details->address == 0) continue;
-      found.back().address = task_address_text(task->details->address);
-      for (const PortMapping& port : settings.network.ports)
-        found.back().own_ports.push_back(port.port);
+      const bool has_address = task->details->address != 0;
+      if (has_address) found.back().address = task_address_text(task->details->address);
+      const auto outside = mapped_ports(*task->resources, settings.network, ports.size());
+      for (std::size_t i = 0; i < outside.size(); ++i) {
+        const std::uint16_t inside =
+            has_address ? settings.network.ports[i].port : std::uint16_t{0};
+        found.back().own_ports.push_back(inside != 0 ? inside
+                                                     : static_cast<std::uint16_t>(outside[i]));
+      }
     }
   }
   return found;

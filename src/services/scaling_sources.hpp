@@ -28,8 +28,8 @@ struct MeasuredInstance {
   Resources resources{};  // With the ports of the machine.
   std::vector<std::string> port_names{};  // The nth name belongs to the nth port.
   AgentId agent_id{};
-  // On the task network: its address, and the ports there (0: the number in `resources`).
-  std::string address{};
+  std::string address{};  // Empty: it is not on the task network.
+  // The ports at `address`, or else at the machine. 0: the number in `resources`.
   std::vector<std::uint16_t> own_ports{};
 };
 

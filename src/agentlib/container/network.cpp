@@ -145,7 +145,7 @@ Result<std::vector<NetworkPlugin>> network_plugins(const NetworkSettings& networ
     return Error{Errc::unsupported,
                  "network: there is no network '" + network.name + "' in " + cni_config_directory};
   }
-  const std::vector<std::uint64_t> ports = first_ports(resources, network.ports.size());
+  const std::vector<std::uint64_t> ports = mapped_ports(resources, network, network.ports.size());
   std::string mappings;
   for (std::size_t i = 0; i < ports.size(); ++i) {
     const PortMapping& port = network.ports[i];
@@ -181,7 +181,7 @@ Result<std::vector<NetworkPlugin>> user_network_plugins(const NetworkSettings& n
   NetworkPlugin plugin{.program = find_program(user_network_program)};
   if (plugin.program.empty()) return lacks("slirp4netns is not installed (package slirp4netns)");
   if (::access("/dev/net/tun", R_OK | W_OK) != 0) return lacks("it may not open /dev/net/tun");
-  const std::vector<std::uint64_t> ports = first_ports(resources, network.ports.size());
+  const std::vector<std::uint64_t> ports = mapped_ports(resources, network, network.ports.size());
   for (std::size_t i = 0; i < ports.size(); ++i) {
     const PortMapping& port = network.ports[i];
     plugin.config += R"({"execute": "add_hostfwd", "arguments": {"proto": ")" + port.protocol +

@@ -33,7 +33,7 @@ void add_nomad_variables(const TaskSpec& spec, const std::string& hostname, Laun
   const bool has_address = label != spec.labels.end();
   const std::string host =
       has_address ? label->second.substr(0, label->second.find('/')) : hostname;
-  const auto ports = first_ports(spec.resources, network.ports.size());
+  const auto ports = mapped_ports(spec.resources, network, network.ports.size());
   for (std::size_t i = 0; i < ports.size(); ++i) {
     const PortMapping& port = network.ports[i];
     if (port.name.empty()) continue;

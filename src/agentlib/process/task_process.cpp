@@ -22,6 +22,7 @@
 #include "agentlib/process/host_file.hpp"
 #include "agentlib/process/references.hpp"
 #include "agentlib/process/task_result.hpp"
+#include "base/task/task_ports.hpp"
 #include "base/text/hex.hpp"
 #include "base/text/lower_case.hpp"
 #include "base/text/signal_name.hpp"
@@ -46,15 +47,15 @@ void add_ports(const TaskSpec& spec, std::map<std::string, std::string>& environ
   if (ranges == nullptr) return;
   const std::vector<PortMapping>& mapped = spec.settings.network.ports;
   std::string all;
-  std::size_t index = 0;
   for (const Interval& range : *ranges) {
     all += (all.empty() ? "" : ",") + std::to_string(range.first);
     if (range.end - range.first > 1) all += "-" + std::to_string(range.end - 1);
-    for (auto port = range.first; port < range.end && index < variables_max; ++port, ++index) {
-      environment["PORT" + std::to_string(index)] = std::to_string(port);
-      if (index >= mapped.size() || mapped[index].name.empty()) continue;
-      environment["PORT_" + upper_case(mapped[index].name)] = std::to_string(port);
-    }
+  }
+  const auto numbers = mapped_ports(spec.resources, spec.settings.network, variables_max);
+  for (std::size_t i = 0; i < numbers.size(); ++i) {
+    environment["PORT" + std::to_string(i)] = std::to_string(numbers[i]);
+    if (i >= mapped.size() || mapped[i].name.empty()) continue;
+    environment["PORT_" + upper_case(mapped[i].name)] = std::to_string(numbers[i]);
   }
   environment["CLUSTER_PORTS"] = all;
 }
@@ -113,6 +114,8 @@ OrderedInput input_of(StandardInput input) {
     case StandardInput::none: break;
     case StandardInput::client: return OrderedInput::pipe;
     case StandardInput::terminal: return OrderedInput::terminal;
+    case StandardInput::open: return OrderedInput::open_pipe;
+    case StandardInput::open_terminal: return OrderedInput::open_terminal;
   }
   return OrderedInput::none;
 }
@@ -183,7 +186,8 @@ Result<LaunchOrder> make_order(const TaskKey& key, const AgentId& agent, const T
   for (const TaskContainer& one : spec.settings.containers) {
     order.containers.push_back({.name = one.name,
                                 .is_init = one.kind == ContainerKind::init,
-                                .is_essential = one.essential});
+                                .is_essential = one.essential,
+                                .ignores_exit = one.ignore_exit});
   }
   order.input = input_of(spec.settings.standard_input);
   order.stop_grace_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(

@@ -14,13 +14,17 @@ namespace {
 constexpr const char* need_of_secret_files = "secrets.file";
 // Earlier agents know the settings around these, and would refuse the task.
 constexpr const char* need_of_entrypoints = "containers.image_entrypoint";
+constexpr const char* need_of_ignored_exits = "containers.ignore_exit";
 constexpr const char* need_of_kept_archives = "downloads.keep_archive";
 constexpr const char* need_of_shared_volumes = "volumes.shared";
 constexpr const char* need_of_volume_sizes = "volumes.size_max";
 constexpr const char* need_of_start_intervals = "checks.start_interval";
 constexpr const char* need_of_secret_modes = "secrets.mode";
+constexpr const char* need_of_open_input = "standard_input.open";
+constexpr const char* need_of_root_volumes = "volumes.root";
 constexpr const char* need_of_patterns = "outputs.patterns";
 constexpr const char* need_of_names = "network.names";
+constexpr const char* need_of_host_ports = "network.host_port";
 constexpr const char* need_of_service_ports = "network.service_port";
 constexpr const char* need_of_near_instances = "network.near";
 
@@ -70,10 +74,12 @@ std::vector<std::string> needs_of(const TaskSettings& settings) {
       (needs.erase("allow_from") > 0 || settings.network.internal)) {
     needs.insert(need_of_task_address);
   }
+  if (settings.standard_input >= StandardInput::open) needs.insert(need_of_open_input);
   if (settings.network.names) needs.insert(need_of_names);
   if (settings.network.near) needs.insert(need_of_near_instances);
   for (const PortMapping& port : settings.network.ports) {
     if (port.service_port != 0) needs.insert(need_of_service_ports);
+    if (port.host_port != 0) needs.insert(need_of_host_ports);
   }
   const auto add_checks = [&](const std::vector<HealthCheck>& checks) {
     for (const HealthCheck& check : checks) {
@@ -87,6 +93,7 @@ std::vector<std::string> needs_of(const TaskSettings& settings) {
     if (!container.image.empty()) needs.insert("image");
     if (container.image.starts_with(built_image_prefix)) needs.insert(need_of_built_images);
     if (!container.image_entrypoint) needs.insert(need_of_entrypoints);
+    if (container.ignore_exit) needs.insert(need_of_ignored_exits);
     if (!container.user.empty() && container.image.empty() && settings.image.empty()) {
       needs.insert("user");
     }
@@ -97,6 +104,7 @@ std::vector<std::string> needs_of(const TaskSettings& settings) {
   }
   for (const VolumeMount& volume : settings.volumes) {
     if (volume.map_ids || volume.create) needs.insert(need_of_bind_options);
+    if (is_root_volume(volume) && !settings.image.empty()) needs.insert(need_of_root_volumes);
     if (volume.shared) needs.insert(need_of_shared_volumes);
     if (is_external(volume)) {
       needs.emplace(need_of_plugins);
@@ -128,15 +136,19 @@ const std::vector<std::string>& all_needs() {
                                 need_of_bind_options,
                                 need_of_built_images,
                                 need_of_entrypoints,
+                                need_of_ignored_exits,
                                 need_of_kept_archives,
                                 need_of_shared_volumes,
                                 need_of_volume_sizes,
                                 std::string(need_of_plugins),
                                 need_of_names,
                                 need_of_patterns,
+                                need_of_open_input,
+                                need_of_root_volumes,
                                 need_of_task_address,
                                 need_of_start_intervals,
                                 need_of_service_ports,
+                                need_of_host_ports,
                                 need_of_near_instances};
     for (const ShapeMember& setting : all_settings()) {
       if (const auto need = need_of_setting(setting.key()); !need.empty()) needs.emplace(need);

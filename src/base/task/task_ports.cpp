@@ -1,6 +1,8 @@
 #include "base/task/task_ports.hpp"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 namespace cluster {
 namespace {
@@ -11,6 +13,26 @@ const Ranges& ports_of(const Resources& resources) {
   if (found == resources.values().end()) return none;
   const auto* ranges = std::get_if<Ranges>(&found->second);
   return ranges ? *ranges : none;
+}
+
+bool has_port(const Resources& resources, std::uint64_t port) {
+  return std::ranges::any_of(ports_of(resources), [port](const Interval& range) {
+    return port >= range.first && port < range.end;
+  });
+}
+
+std::string problem_of_host_ports(const NetworkSettings& network, const Resources& resources) {
+  std::set<std::pair<std::uint16_t, std::string>> seen;
+  for (std::size_t i = 0; i < network.ports.size(); ++i) {
+    const PortMapping& port = network.ports[i];
+    if (port.host_port == 0) continue;
+    const std::string start =
+        "network.ports[" + std::to_string(i) + "].host_port is " + std::to_string(port.host_port);
+    if (!has_port(resources, port.host_port)) return start + "; add it to the resource `ports`";
+    if (!seen.emplace(port.host_port, port.protocol).second)
+      return start + " like that of another port";
+  }
+  return {};
 }
 
 }  // namespace
@@ -29,6 +51,31 @@ std::vector<std::uint64_t> first_ports(const Resources& resources, std::size_t c
     }
   }
   return ports;
+}
+
+std::vector<std::uint64_t> mapped_ports(const Resources& resources, const NetworkSettings& network,
+                                        std::size_t count_max) {
+  std::vector<std::uint64_t> ports = first_ports(resources, count_max + network.ports.size());
+  const std::size_t count = std::min(ports.size(), count_max);
+  for (const PortMapping& mapping : network.ports) {
+    if (mapping.host_port != 0) std::erase(ports, mapping.host_port);
+  }
+  for (std::size_t i = 0; i < network.ports.size() && i <= ports.size(); ++i) {
+    const std::uint16_t port = network.ports[i].host_port;
+    if (port != 0 && has_port(resources, port))
+      ports.insert(ports.begin() + static_cast<std::ptrdiff_t>(i), port);
+  }
+  ports.resize(std::min(ports.size(), count));
+  return ports;
+}
+
+void add_host_ports(const NetworkSettings& network, Resources& resources) {
+  for (const PortMapping& mapping : network.ports) {
+    if (mapping.host_port == 0 || has_port(resources, mapping.host_port)) continue;
+    Resources port;
+    port.set("ports", Ranges{{mapping.host_port, mapping.host_port + std::uint64_t{1}}});
+    if (resources.compatible(port)) resources += port;
+  }
 }
 
 std::optional<Resources> with_mapped_ports(const Resources& own, const NetworkSettings& network,
@@ -87,7 +134,7 @@ std::uint16_t port_of(const HealthCheck& check, const NetworkSettings& network,
   if (is_private && index < network.ports.size() && network.ports[index].port != 0) {
     return network.ports[index].port;
   }
-  const std::vector<std::uint64_t> ports = first_ports(resources, index + 1);
+  const std::vector<std::uint64_t> ports = mapped_ports(resources, network, index + 1);
   return index < ports.size() ? static_cast<std::uint16_t>(ports[index]) : std::uint16_t{0};
 }
 
@@ -105,7 +152,8 @@ std::string problem_of_check_ports(const TaskSettings& settings, const Resources
     }
     return std::string();
   };
-  std::string problem = problem_of("", settings.checks);
+  std::string problem = problem_of_host_ports(settings.network, resources);
+  if (problem.empty()) problem = problem_of("", settings.checks);
   for (std::size_t i = 0; i < settings.containers.size() && problem.empty(); ++i) {
     problem = problem_of("containers[" + std::to_string(i) + "].", settings.containers[i].checks);
   }

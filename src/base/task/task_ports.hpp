@@ -21,6 +21,12 @@ std::uint64_t count_ports(const Resources&);
 // Returns the ports of these resources in their order, at most `count_max`.
 std::vector<std::uint64_t> first_ports(const Resources&, std::size_t count_max);
 
+// Returns the machine's port for each port mapping, and then the other ports of the resources.
+std::vector<std::uint64_t> mapped_ports(const Resources&, const NetworkSettings&,
+                                        std::size_t count_max);
+// Adds each `host_port` to the resources.
+void add_host_ports(const NetworkSettings&, Resources&);
+
 // Returns the resources of one task: `own`, and so many ports of `free` that each port mapping has
 // one. None if `free` has too few.
 std::optional<Resources> with_mapped_ports(const Resources& own, const NetworkSettings&,
@@ -44,7 +50,7 @@ bool ports_overlap(const PublishedPort&, const PublishedPort&);
 
 // Returns the port that a check connects to; 0 if the task has no such port.
 std::uint16_t port_of(const HealthCheck&, const NetworkSettings&, const Resources&);
-// Returns what is wrong if a health check means a port that its task does not have.
+// Returns what is wrong if a health check or a mapping means a port that its task does not have.
 std::string problem_of_check_ports(const TaskSettings&, const Resources&);
 
 }  // namespace cluster

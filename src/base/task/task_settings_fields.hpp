@@ -9,7 +9,7 @@
 
 namespace cluster {
 
-CLUSTER_FIELDS_OF(PortMapping, name, port, protocol, service_port);
+CLUSTER_FIELDS_OF(PortMapping, name, port, protocol, service_port, host_port);
 CLUSTER_FIELDS_OF(PublishedPort, address, port, target, protocol);
 CLUSTER_FIELDS_OF(ServiceAliasPort, port, target, protocol, name);
 CLUSTER_FIELDS_OF(ServiceAlias, name, ports, headless);
@@ -25,7 +25,7 @@ CLUSTER_FIELDS_OF(RestartPolicy, restarts_max, on_success, delay, delay_max);
 CLUSTER_FIELDS_OF(SecretUse, name, variable, file, mode);
 CLUSTER_FIELDS_OF(ConfigTemplate, path, text, source, on_change);
 CLUSTER_FIELDS_OF(TaskContainer, name, kind, image, command, image_entrypoint, environment, user,
-                  directory, essential, checks);
+                  directory, essential, checks, ignore_exit);
 CLUSTER_FIELDS_OF(PlacementRule, attribute, rule, value, weight);
 CLUSTER_FIELDS_OF(StageFiles, task, agent, path);
 CLUSTER_FIELDS_OF(StageResults, stage, variable, wrap);
@@ -40,7 +40,8 @@ CLUSTER_FIELDS_OF(TaskSettings, image, image_entrypoint, user, directory, hostna
                   stop_delay, stop_signal, unreachable_max, role, task_class | named("class"),
                   priority, gang, ordered, outputs, files_from, when, run_if, array, inputs,
                   running_max, keep_going, retry_on, retry_delay, retry_delay_max, stage_time_max,
-                  standard_input, allow_from, uploads, results_from, project, cpu_burst, colocate);
+                  standard_input, allow_from, uploads, results_from, project, cpu_burst, colocate,
+                  builtin, at_most_once);
 
 template <>
 struct Words<LinuxNamespace> {
@@ -62,7 +63,12 @@ struct Words<StageCondition> {
 };
 template <>
 struct Words<StandardInput> {
-  static constexpr std::array<std::string_view, 3> all{"none", "client", "terminal"};
+  static constexpr std::array<std::string_view, 5> all{"none", "client", "terminal", "open",
+                                                       "open_terminal"};
+};
+template <>
+struct Words<BuiltinCommand> {
+  static constexpr std::array<std::string_view, 3> all{"none", "pause", "describe_image"};
 };
 template <>
 struct Words<CheckKind> {

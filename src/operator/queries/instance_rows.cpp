@@ -15,6 +15,7 @@
 #include "operator/queries/client_machines.hpp"
 #include "registry/common/row_hash.hpp"
 #include "registry/state/access_objects.hpp"
+#include "registry/state/project_gate.hpp"
 #include "services/changes.hpp"
 #include "services/instances.hpp"
 #include "services/record.hpp"
@@ -34,7 +35,7 @@ bool has_wanted_instances(const JobRecord& job) {
 std::vector<wire::InstancePort> ports_of(const Resources& resources,
                                          const NetworkSettings& network) {
   std::vector<wire::InstancePort> ports;
-  for (const std::uint64_t port : first_ports(resources, ports_max)) {
+  for (const std::uint64_t port : mapped_ports(resources, network, ports_max)) {
     wire::InstancePort& one = ports.emplace_back();
     one.port = static_cast<std::uint16_t>(port);
     if (ports.size() > network.ports.size()) continue;
@@ -184,7 +185,11 @@ class Lister {
 
  private:
   void take(const JobRecord& job) {
-    if (job.spec.kind != JobKind::service || job.state != JobState::active) return;
+    if (!is_discoverable(job.spec) || job.state != JobState::active) return;
+    // A project that has left frees its published ports, for a target on the same machine.
+    if (registry::is_fenced(state_.tables(), job.spec.id.value()) &&
+        std::ranges::none_of(job.tasks.front(), is_wanted))
+      return;
     const std::string& service = job.spec.service;
     if (service.empty()) {
       if (!exposed_only_) add(name_of(job), job);
