@@ -8,6 +8,7 @@
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_template.hpp"
 #include "cluster/project_names.hpp"
+#include "jobs/placement_rules.hpp"
 #include "model/service_volumes.hpp"
 #include "services/route_claims.hpp"
 #include "services/version_images.hpp"
@@ -201,6 +202,23 @@ std::string circle_of(const ClusterState& state, const std::string& name, const 
   return {};
 }
 
+// Adds the rule on which every_agent.cpp relies. Returns why the service cannot run on every agent.
+std::string limit_to_one_per_agent(const ServiceSettings& settings, TaskSettings& tasks) {
+  if (tasks.ordered || tasks.gang || !tasks.colocate.empty() || !settings.scaling.rules.empty())
+    return "every_agent cannot be combined with ordered, gang, colocate or scaling.rules";
+  if (std::ranges::any_of(tasks.volumes, is_lone)) {
+    return "with every_agent, each agent has its own persistent volumes, which belong to no "
+           "instance; write shared = true for them";
+  }
+  const PlacementRule unique{.attribute = "agent", .rule = PlacementOperator::unique};
+  for (const PlacementRule& rule : tasks.placement) {
+    if (rule.rule > PlacementOperator::unlike && rule.weight == 0 && rule != unique)
+      return "with every_agent, placement can only select agents; use is, like or unlike";
+  }
+  if (std::ranges::count(tasks.placement, unique) == 0) tasks.placement.push_back(unique);
+  return {};
+}
+
 std::string problem_of_request(const ClusterState& state, const wire::DeployRequest& request) {
   const JobSpec& job = request.job;
   if (job.kind != JobKind::service) {
@@ -371,9 +389,18 @@ const Result<StoredService>& KnownService::find(const ClusterState& state,
 
 Result<ChangedService> deploy(const ClusterState& state, const ServiceRecord* known,
                               const wire::DeployRequest& request, const ChangeOrigin& origin) {
-  const JobSpec& job = request.job;
   if (std::string problem = problem_of_request(state, request); !problem.empty()) {
     return wrong(std::move(problem));
+  }
+  JobSpec job = request.job;
+  if (request.settings.every_agent) {
+    std::string problem = limit_to_one_per_agent(request.settings, job.stages.front().settings);
+    if (!problem.empty()) return wrong(std::move(problem));
+    // The engine sets the number. Until then, the capacity check must not expect too many.
+    std::uint32_t allowed = 0;
+    for (const auto& [id, agent] : state.agents())
+      allowed += jobs::PlacementRules::why_never(job, 0, agent).empty() ? 1U : 0U;
+    job.stages.front().instances = std::min(known == nullptr ? 1U : known->instances, allowed);
   }
   ServiceRecord service = known == nullptr ? ServiceRecord{.name = job.name} : *known;
   if (service.is_stopping)
@@ -429,14 +456,18 @@ Result<ChangedService> change(const ClusterState& state, const ServiceRecord& kn
   }
   const State now = is_deploying(service) ? service.deployment->state : State::succeeded;
   Result<void> done;
+  const std::string why = "requested by " + origin.by + request.reason.substr(0, 100);
   switch (request.action) {
     case Action::scale: {
+      const ServiceVersion* version = find_version(service, intended_version(service));
+      if (version != nullptr && version->settings.every_agent)
+        return wrong("service " + service.name + " has every_agent; change its placement instead");
       std::string problem = problem_of_scale(state, service, request.number);
       if (problem.empty() && !request.is_forced) {
         problem = problem_of_majority(state, service, request.number);
       }
       if (!problem.empty()) return wrong(std::move(problem));
-      scale(service, request.number, "requested by " + origin.by, origin.at);
+      scale(service, request.number, why, origin.at);
       break;
     }
     case Action::rollback: done = roll_back(state, service, request.number, origin); break;
@@ -485,7 +516,11 @@ Result<ChangedService> change(const ClusterState& state, const ServiceRecord& kn
       if (!grown) return grown.error();
       return deploy(state, &known, *grown, origin);
     }
-    case Action::remove: service.is_stopping = true; break;
+    case Action::remove:
+      if (!service.is_stopping && !request.reason.empty())
+        add_decision(service, {.at = origin.at, .from = service.instances, .to = 0, .why = why});
+      service.is_stopping = true;
+      break;
     case Action::move_volumes:
     case Action::cancel_move:
     case Action::use_volume:

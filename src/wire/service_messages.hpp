@@ -95,7 +95,9 @@ struct ChangeServiceRequest {
   VolumeHome volume{};
   std::uint64_t size = 0;      // In bytes.
   bool wants_version = false;  // If the service's record is changed, the response is Deployed.
-  CLUSTER_FIELDS(name, action, number, is_forced | named("force"), volume, size, wants_version)
+  std::string reason{};  // For `scale` and `remove`: it is appended to `ScalingDecision::why`.
+  CLUSTER_FIELDS(name, action, number, is_forced | named("force"), volume, size, wants_version,
+                 reason)
   friend bool operator==(const ChangeServiceRequest&, const ChangeServiceRequest&) = default;
 };
 

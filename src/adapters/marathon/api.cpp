@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/marathon/deployment_ids.hpp"
 #include "adapters/marathon/document_changes.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/marathon/routes.hpp"
+#include "adapters/marathon/task_metadata.hpp"
+#include "base/task/app_task_id.hpp"
 #include "http/parameters.hpp"
 #include "master/driver.hpp"
 #include "operator/lists/text.hpp"
@@ -127,11 +130,12 @@ void MarathonApi::respond_info(const Call& call) const {
               {"version", marathon_version},
               {"elected", true},
               {"leader", to_string(settings_.http)},
-              {"frameworkId", jobs_framework().value()},
+              {"frameworkId", apps_framework().value()},
               {"http_config", {{"http_port", settings_.http.port}}},
               {"zookeeper_config", Json::object()},
               {"marathon_config",
                {{"ha", true},
+                {"framework_name", framework_name},
                 {"hostname", settings_.http.host},
                 {"mesos_leader_ui_url", url},
                 {"webui_url", url}}}}));
@@ -159,7 +163,9 @@ MarathonApi::Planner MarathonApi::planner_for(const Call& call, Right& right,
   const ChangeOptions options{.version = next_version(),
                               .force = is_set(request, "force"),
                               .dry_run = is_set(request, "dryRun")};
-  const KillOptions kill{.scale = is_set(request, "scale"), .wipe = is_set(request, "wipe")};
+  const KillOptions kill{.scale = is_set(request, "scale"),
+                         .wipe = is_set(request, "wipe"),
+                         .deployment = options.version};
   if (path.kind == "apps") return app_planner(call, *body, options, right);
   if (path.kind == "groups") return group_planner(call, *body, options);
   if (path.kind == "pods" && path.part.empty()) {
@@ -168,7 +174,11 @@ MarathonApi::Planner MarathonApi::planner_for(const Call& call, Right& right,
       return [id = path.id, options](const Reading& reading) {
         Plan plan = plan_removal(reading, id, options);
         if (auto* changes = std::get_if<Changes>(&plan)) {
-          changes->respond = [](const Reading&) { return answer(Json::object(), 202); };
+          changes->respond = [options](const Reading&) {
+            HttpResponse response = answer(Json::object(), 202);
+            response.headers.emplace_back("Marathon-Deployment-Id", options.version);
+            return response;
+          };
         }
         return plan;
       };
@@ -189,8 +199,9 @@ MarathonApi::Planner MarathonApi::planner_for(const Call& call, Right& right,
       if (!ids.is_array()) return refusal(400, "Send a list of the instances' ids");
       std::vector<std::string> tasks;
       for (const wire::TaskRow* row : pod->tasks) {
-        const std::string& id = row->key.task.value();
-        if (std::find(ids.begin(), ids.end(), Json(id)) != ids.end()) tasks.push_back(id);
+        for (const std::string& id : {row->key.task.value(), app_task_id(row->key.task)}) {
+          if (std::find(ids.begin(), ids.end(), Json(id)) != ids.end()) tasks.push_back(id);
+        }
       }
       if (tasks.size() != ids.size())
         return refusal(404, "Not all of these are instances of pod '" + path.id + "'");
@@ -198,8 +209,8 @@ MarathonApi::Planner MarathonApi::planner_for(const Call& call, Right& right,
     };
   }
   if (path.kind == "deployments" && request.method == "DELETE") {
-    return [id = path.name, force = options.force](const Reading& reading) {
-      return plan_deployment_end(reading, id, force);
+    return [id = path.name, options](const Reading& reading) {
+      return plan_deployment_end(reading, id, options);
     };
   }
   if (path.kind == "tasks" && path.part == "delete" && request.method == "POST") {
@@ -213,8 +224,11 @@ MarathonApi::Planner MarathonApi::planner_for(const Call& call, Right& right,
     };
   }
   if (path.kind == "queue" && path.part == "delay" && request.method == "DELETE") {
-    return [](const Reading&) -> Plan {
-      return refusal(501, "A delay cannot be reset; it is 10 s at most. Restart the app instead");
+    return [id = path.id](const Reading& reading) -> Plan {
+      if (reading.find(id) == nullptr) return unknown("App", id);
+      HttpResponse response{.status = 204};
+      add_warnings({{"/delay", "is not reset; it is 10 s at most", false}}, response);
+      return response;
     };
   }
   return nullptr;
@@ -256,7 +270,8 @@ MarathonApi::Planner MarathonApi::app_planner(const Call& call, const Json& body
     const auto host = call.request.parameters.find("host");
     return [path, host = host == call.request.parameters.end() ? "" : host->second,
             kill = KillOptions{.scale = is_set(call.request, "scale"),
-                               .wipe = is_set(call.request, "wipe")}](const Reading& reading) {
+                               .wipe = is_set(call.request, "wipe"),
+                               .deployment = options.version}](const Reading& reading) {
       return plan_task_removal(reading, path.id, path.name, host, kill);
     };
   }
@@ -356,6 +371,9 @@ void MarathonApi::tell_listeners(const Call& call, const Changes& changes) {
 void MarathonApi::apply(const std::shared_ptr<Call>& call, std::shared_ptr<Changes> changes,
                         std::size_t next) {
   if (next == changes->requests.size()) return finish(call, changes);
+  const auto* request = changes->requests[next].get_if<wire::ChangeServiceRequest>();
+  if (request != nullptr && request->action == wire::ServiceAction::remove)
+    events_.on_removal(request->name, deployment_in(request->reason));
   auto go_on = lifeline_.guard([this, call, changes, next] { apply(call, changes, next + 1); });
   parts_.operators.handle(
       {.body = changes->requests[next],
@@ -380,9 +398,18 @@ void MarathonApi::apply(const std::shared_ptr<Call>& call, std::shared_ptr<Chang
 void MarathonApi::finish(const std::shared_ptr<Call>& call,
                          const std::shared_ptr<Changes>& changes) {
   tell_listeners(*call, *changes);
+  const registry::AccessControl access(parts_.registry.state());
+  if (access.rights_of(call->caller).allows_some(Right::kill)) {
+    for (const wire::AdminBody& kill : changes->kills) {
+      parts_.operators.handle({.body = kill,
+                               .who = gateway::audit_name(call->caller),
+                               .cancel = {},
+                               .caller = call->caller},
+                              [](const wire::AdminBody&) {});
+    }
+  }
   const GroupEdit& groups = changes->groups;
   if (groups.empty()) return respond_after(*call, changes);
-  const registry::AccessControl access(parts_.registry.state());
   std::vector<std::string> ids = groups.removed;
   for (const auto& [id, dependencies] : groups.made) ids.push_back(id);
   for (const std::string& id : ids) {

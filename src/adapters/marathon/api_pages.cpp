@@ -79,7 +79,9 @@ HttpResponse show_app(const Reading& reading, const RequestPath& path, const Htt
     return answer({{"tasks", std::move(tasks)}});
   }
   Parts parts = Parts::all();
-  parts.statistics = read_parts(values_of(request, "embed")).statistics;
+  const Parts asked = read_parts(values_of(request, "embed"));
+  parts.statistics = asked.statistics;
+  parts.readiness = asked.readiness;
   return answer({{"app", app_page(reading, *app, parts)}});
 }
 
@@ -161,7 +163,13 @@ Page page_for(const RequestPath& path, const HttpRequest& request) {
   }
   if (path.kind == "deployments") return list_deployments;
   if (path.kind == "queue") {
-    return [](const Reading& reading) { return answer(queue_page(reading)); };
+    const bool with_offers =
+        std::ranges::count(values_of(request, "embed"), "lastUnusedOffers") > 0;
+    return
+        [with_offers](const Reading& reading) { return answer(queue_page(reading, with_offers)); };
+  }
+  if (path.kind == "plugins" && path.id == "/") {
+    return [](const Reading&) { return answer({{"plugins", Json::array()}}); };
   }
   return nullptr;
 }

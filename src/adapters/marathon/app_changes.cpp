@@ -1,21 +1,22 @@
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <map>
 #include <set>
 #include <utility>
 
+#include "adapters/marathon/api_defaults.hpp"
 #include "adapters/marathon/changes.hpp"
 #include "adapters/marathon/conversion/app_conversion.hpp"
+#include "adapters/marathon/deployment_ids.hpp"
 #include "adapters/marathon/pages.hpp"
 #include "adapters/marathon/path_id.hpp"
+#include "adapters/marathon/service_ports.hpp"
 #include "base/task/spec_rules.hpp"
 #include "model/image_pins.hpp"
 
 namespace cluster::marathon {
 namespace {
-
-constexpr std::uint32_t service_port_first = 10'000;
-constexpr std::uint32_t service_port_last = 20'000;
 
 // Clients send these back when they have read an app and changed something.
 constexpr std::array read_only_fields = {
@@ -47,81 +48,6 @@ std::uint32_t instances_in(const Json& definition, bool is_pod) {
   return ObjectReader(holder, "", findings).whole("instances", 1, rules::instances_max);
 }
 
-// Calls `f(port)` with the service port of each port of an app.
-template <class F>
-void for_each_service_port(Json& definition, F f) {
-  const auto in_list = [&](Json& of, const char* list, const char* field) {
-    if (!of.is_object() || !of.contains(list) || !of[list].is_array()) return;
-    for (Json& one : of[list]) {
-      if (one.is_object()) f(one[field]);
-      if (one.is_number()) f(one);
-    }
-  };
-  in_list(definition, "portDefinitions", "port");
-  in_list(definition, "ports", "");
-  if (!definition.contains("container")) return;
-  in_list(definition["container"], "portMappings", "servicePort");
-  Json& container = definition["container"];
-  if (container.is_object() && container.contains("docker")) {
-    in_list(container["docker"], "portMappings", "servicePort");
-  }
-}
-
-bool is_free_port(const Json& port) { return port.is_null() || port == 0; }
-
-std::uint32_t next_free_port(std::set<std::uint32_t>& taken) {
-  std::uint32_t next = service_port_first;
-  while (taken.contains(next) && next < service_port_last) ++next;
-  taken.insert(next);
-  return next;
-}
-
-// Gives each port of an app a service port, by which load balancers offer it. An app keeps those
-// that it has. `taken` are those of all apps, also of others that the same request changes.
-void assign_service_ports(const App* current, std::set<std::uint32_t>& taken, Json& definition) {
-  if (current != nullptr && current->is_foreign) return;
-  if (definition.value("requirePorts", Json(false)) == true) return;  // They are real ports.
-  if (!definition.contains("portDefinitions") && !definition.contains("ports") &&
-      !definition.contains("container") && !definition.contains("networks")) {
-    definition["portDefinitions"] =
-        Json::array({{{"name", "default"}, {"port", 0}, {"protocol", "tcp"}}});
-  }
-  bool is_complete = true;
-  for_each_service_port(definition, [&](Json& port) { is_complete &= !is_free_port(port); });
-  if (is_complete) return;
-  const std::vector<std::uint32_t> own =
-      current == nullptr ? std::vector<std::uint32_t>() : service_ports(current->definition);
-  std::set<std::uint32_t> chosen;
-  for_each_service_port(definition, [&](const Json& port) {
-    if (port.is_number_unsigned()) chosen.insert(port.get<std::uint32_t>());
-  });
-  std::size_t index = 0;
-  for_each_service_port(definition, [&](Json& port) {
-    const std::size_t at = index++;
-    if (!is_free_port(port)) return;
-    const bool has_own = at < own.size() && own[at] != 0 && chosen.insert(own[at]).second;
-    port = has_own ? own[at] : next_free_port(taken);
-  });
-}
-
-// Returns which service ports of an app no user has chosen.
-std::set<std::uint32_t> assigned_ports_of(const App* current) {
-  if (current == nullptr || current->is_foreign) return {};
-  const Json noted = definition_of(*current->version, ports_note);
-  std::set<std::uint32_t> ports;
-  if (noted.is_object() && noted.contains("ports")) {
-    for (const Json& port : noted["ports"]) {
-      if (port.is_number_unsigned()) ports.insert(port.get<std::uint32_t>());
-    }
-    return ports;
-  }
-  // An earlier version did not say it.
-  for (const std::uint32_t port : service_ports(current->definition)) {
-    if (port >= service_port_first && port <= service_port_last) ports.insert(port);
-  }
-  return ports;
-}
-
 HttpResponse locked(const App& app) {
   return answer({{"message",
                   "App is locked by one or more deployments. Override with the option "
@@ -145,15 +71,26 @@ bool forces_pull(const Json& definition) {
          text.find("\"forcePull\":true") != text.npos;
 }
 
+bool has_same_tasks(const App& current, const JobSpec& job) {
+  if (current.job == nullptr) return false;
+  StageSpec stage = job.stages.front();
+  stage.instances = current.job->spec.stages.front().instances;
+  return stage == current.job->spec.stages.front();
+}
+
+// True if the app would get other volumes although it does not ask for residency.
+bool loses_volumes(const App& current, const Json& definition, const StageSpec& next) {
+  if (current.job == nullptr || definition.contains("residency")) return false;
+  const StageSpec& now = current.job->spec.stages.front();
+  return has_persistent_volume(now) && has_persistent_volume(next) &&
+         now.settings.ordered != next.settings.ordered;
+}
+
 // Returns the version whose images the app keeps; null: its tags are looked up again.
 const ServiceVersion* source_of_images(const Target& target, const App& current,
                                        const JobSpec& job) {
   if (target.is_restart) return forces_pull(*target.definition) ? nullptr : current.version;
-  if (current.job != nullptr) {
-    StageSpec stage = job.stages.front();
-    stage.instances = current.job->spec.stages.front().instances;
-    if (stage == current.job->spec.stages.front()) return current.version;
-  }
+  if (has_same_tasks(current, job)) return current.version;
   // A rollback sends the definition of an earlier version.
   for (const ServiceVersion& version : current.row->record.versions) {
     const bool is_named = target.definition->value("version", Json()) == version_of(version);
@@ -185,9 +122,7 @@ class Planner {
     if (!target.definition) {
       if (current == nullptr) return refuse(unknown_app(target.id));
       if (is_locked(*current) && !options_.force) return refuse(locked(*current));
-      return add_step(target.id, "StopApplication",
-                      wire::ChangeServiceRequest{.name = current->service,
-                                                 .action = wire::ServiceAction::remove});
+      return remove(*current);
     }
     for (const App& app : reading_.leaving()) {
       if (app.id != target.id) continue;
@@ -195,6 +130,7 @@ class Planner {
     }
     Json definition = without_read_only(*target.definition);
     definition["id"] = target.id;
+    report(target.id, drop_unknown_fields(definition, target.is_pod));
     std::set<std::uint32_t> assigned = assigned_ports_of(current);
     if (!target.is_pod) {
       const std::vector<std::uint32_t> chosen = service_ports(definition);
@@ -220,10 +156,11 @@ class Planner {
                                                  .action = wire::ServiceAction::restart});
     }
     if (!has_changed && !target.is_restart) {
-      return add_step(
-          target.id, "ScaleApplication",
-          wire::ChangeServiceRequest{
-              .name = current->service, .action = wire::ServiceAction::scale, .number = instances});
+      return add_step(target.id, "ScaleApplication",
+                      wire::ChangeServiceRequest{.name = current->service,
+                                                 .action = wire::ServiceAction::scale,
+                                                 .number = instances,
+                                                 .reason = deployment_reason(options_.version)});
     }
     if (current->is_foreign) {
       return refuse(refusal(422, "'" + target.id +
@@ -245,7 +182,7 @@ class Planner {
       }
       return answer({{"steps", std::move(steps)}});
     }
-    Changes changes{.notes = std::move(findings_)};
+    Changes changes{.kills = std::move(kills_), .notes = std::move(findings_)};
     for (Step& step : steps_) changes.requests.push_back(std::move(step.request));
     return changes;
   }
@@ -291,30 +228,57 @@ class Planner {
     depends_on.erase(repeated.begin(), repeated.end());
   }
 
-  void deploy(const Target& target, Json definition, const App* current,
-              const std::set<std::uint32_t>& assigned) {
-    const auto convert = [&](const std::string& version) {
+  void report(const std::string& id, Findings findings) {
+    for (Finding& finding : findings) {
+      if (!is_single_) finding.what += " (" + id + ")";
+      findings_.push_back(std::move(finding));
+    }
+  }
+
+  // Sets the definition's version. It stays, and instances go on, if nothing that concerns them has
+  // changed. That includes instances which lack the API's defaults.
+  ConvertedService convert(const Target& target, Json& definition, const App* current,
+                           const std::set<std::uint32_t>& assigned) const {
+    const auto with_version = [&](const std::string& version) {
       definition["version"] = version;
       return target.is_pod ? convert_pod(definition) : convert_app(definition, assigned);
     };
-    ConvertedService service = convert(options_.version);
     if (current != nullptr && current->job != nullptr && !target.is_restart) {
-      // Instances go on if nothing that concerns them has changed. So their version stays, too.
-      ConvertedService same = convert(version_of(*current->version));
-      StageSpec stage = same.job.stages.front();
-      stage.instances = current->job->spec.stages.front().instances;
-      if (stage == current->job->spec.stages.front()) {
-        service = std::move(same);
-      } else {
-        definition["version"] = options_.version;
-      }
+      ConvertedService same = with_version(version_of(*current->version));
+      if (has_same_tasks(*current, same.job)) return same;
+      add_api_defaults(definition, same);
+      if (!has_stop_delay_label(definition))
+        same.job.stages.front().settings.stop_delay =
+            current->job->spec.stages.front().settings.stop_delay;
+      if (has_same_tasks(*current, same.job)) return same;
     }
-    for (Finding& finding : service.findings) {
-      if (!is_single_) finding.what += " (" + target.id + ")";
-      findings_.push_back(std::move(finding));
+    ConvertedService service = with_version(options_.version);
+    add_api_defaults(definition, service);
+    return service;
+  }
+
+  void remove(const App& app) {
+    add_step(app.id, "StopApplication",
+             wire::ChangeServiceRequest{.name = app.service,
+                                        .action = wire::ServiceAction::remove,
+                                        .reason = deployment_reason(options_.version)});
+    std::ranges::move(kills_after_removal(app), std::back_inserter(kills_));
+  }
+
+  void deploy(const Target& target, Json definition, const App* current,
+              const std::set<std::uint32_t>& assigned) {
+    ConvertedService service = convert(target, definition, current, assigned);
+    tolerate(service.findings);
+    if (current != nullptr && loses_volumes(*current, definition, service.job.stages.front())) {
+      service.findings.push_back({"/container/volumes",
+                                  "would begin empty, because a single instance that is bound to a "
+                                  "host has other volumes than a resident app; keep the constraint "
+                                  "and the number of instances, or create another app"});
     }
+    report(target.id, std::move(service.findings));
     auto& notes = service.settings.notes;
     notes[target.is_pod ? pod_note : app_note] = printed(definition);
+    notes[deployment_note] = options_.version;
     if (!target.is_pod) notes[ports_note] = printed({{"ports", assigned}});
     const Json around = groups_around(target.id);
     if (!around.is_null()) notes[group_note] = printed(around);
@@ -395,6 +359,7 @@ class Planner {
   std::set<std::uint32_t> service_ports_;
   bool is_single_ = true;
   std::vector<Step> steps_;
+  std::vector<wire::AdminBody> kills_;
   Findings findings_;
   std::optional<HttpResponse> refusal_;
 };
@@ -449,9 +414,10 @@ Plan plan_deployment(const Reading& reading, std::vector<Target> targets,
 }
 
 HttpResponse deployment_answer(const Reading& reading, const std::vector<std::string>& ids,
-                               const std::string& otherwise, int status) {
+                               const std::string& request, int status) {
   std::string version;
-  std::string deployment;
+  std::string deployment = request;
+  bool is_found = false;
   for (const std::string& id : ids) {
     const App* app = reading.find(id);
     for (const App& leaving : reading.leaving()) {
@@ -459,10 +425,12 @@ HttpResponse deployment_answer(const Reading& reading, const std::vector<std::st
     }
     if (app == nullptr) continue;
     version = std::max(version, version_of(*app->version));
-    deployment = std::max(deployment, app->deployment);
+    is_found = is_found || app->deployment == request;
+    // The restart of a service from a job file has no note, but a later time.
+    if (app->is_foreign) deployment = std::max(deployment, app->deployment);
   }
-  return answer({{"version", version.empty() ? otherwise : version},
-                 {"deploymentId", deployment.empty() ? otherwise : deployment}},
+  return answer({{"version", version.empty() ? request : version},
+                 {"deploymentId", is_found ? request : deployment}},
                 status);
 }
 

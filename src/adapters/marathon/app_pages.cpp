@@ -7,6 +7,7 @@
 #include "adapters/marathon/pages.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/mesos/task_message.hpp"
+#include "base/task/app_task_id.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/text/lower_case.hpp"
 #include "gateway/agent_address.hpp"
@@ -95,7 +96,7 @@ std::optional<Json> last_failure(const Reading& reading, const App& app) {
                 {"message", mesos::message_of(task->status)},
                 {"slaveId", task->agent.value()},
                 {"state", state_text(task->status.state)},
-                {"taskId", task->key.task.value()},
+                {"taskId", app_task_id(task->key.task)},
                 {"timestamp", iso_text(task->status.at)},
                 {"version", version_of(*version)}};
   }
@@ -107,6 +108,36 @@ std::string version_of_task(const App& app, const wire::TaskRow& task) {
   const auto& versions = app.row->record.versions;
   const auto version = std::ranges::find(versions, task.job->job.value(), &ServiceVersion::job);
   return version_of(version == versions.end() ? *app.version : *version);
+}
+
+std::vector<std::uint64_t> ports_of_task(const App& app, const wire::TaskRow& task) {
+  const StageSpec& stage = app.jobs.at(task.job->job)->spec.stages.front();
+  return mapped_ports(task.resources, stage.settings.network, shown_ports_max);
+}
+
+// Traefik routes to every running task, whatever its checks say. So a task that is not ready yet is
+// shown as starting while others can serve.
+TaskState shown_state(const App& app, const wire::TaskRow& task) {
+  const TaskStatus& status = task.status;
+  const bool has_failed =
+      status.healthy == false || (status.ready == false && app.activity == Activity::none);
+  const bool is_starting = status.state == TaskState::running && !has_failed &&
+                           !app.ready.empty() && !app.ready.contains(&task);
+  return is_starting ? TaskState::starting : status.state;
+}
+
+// As with Marathon, there are results only during a deployment.
+Json readiness_results(const App& app, const Json& checks) {
+  Json results = Json::array();
+  for (const Json& check : checks) {
+    const Json name = check.contains("name") ? check["name"] : Json("readinessCheck");
+    for (const wire::TaskRow* task : app.tasks) {
+      results.push_back({{"name", name},
+                         {"taskId", app_task_id(task->key.task)},
+                         {"ready", app.ready.contains(task)}});
+    }
+  }
+  return results;
 }
 
 Json statistics_of(const App& app) {
@@ -129,9 +160,9 @@ Json statistics_of(const App& app) {
 
 std::string state_text(TaskState state) { return "TASK_" + upper_case(to_string(state)); }
 
-Json task_place(const TaskRecord& task, const AgentRecord* agent) {
+Json task_place(const TaskRecord& task, const NetworkSettings& network, const AgentRecord* agent) {
   return {{"ipAddresses", addresses_of(agent == nullptr ? "" : agent->endpoint.host)},
-          {"ports", first_ports(*task.resources, shown_ports_max)}};
+          {"ports", mapped_ports(*task.resources, network, shown_ports_max)}};
 }
 
 Parts read_parts(const std::vector<std::string>& embed) {
@@ -141,6 +172,7 @@ Parts read_parts(const std::vector<std::string>& embed) {
     parts.counts |= name.ends_with(".counts") || name.ends_with(".deployments") || is_all;
     parts.tasks |= name.ends_with(".tasks") || is_all;
     parts.failure |= name.ends_with(".lastTaskFailure") || is_all;
+    parts.readiness |= name.ends_with(".readiness");
     parts.statistics |= name.ends_with(".taskStats");
   }
   return parts;
@@ -171,18 +203,18 @@ std::vector<std::uint32_t> service_ports(const Json& definition) {
 }
 
 Json task_page(const App& app, const wire::TaskRow& task) {
-  const std::string id = task.key.task.value();
+  const std::string id = app_task_id(task.key.task);
   const bool is_running = task.status.state == TaskState::running;
   Json page = {{"appId", app.id},
                {"host", task.hostname},
                {"id", id},
                {"ipAddresses", addresses_of(task.agent_endpoint.host)},
                {"localVolumes", Json::array()},
-               {"ports", first_ports(task.resources, shown_ports_max)},
+               {"ports", ports_of_task(app, task)},
                {"servicePorts", service_ports(app.definition)},
                {"slaveId", task.agent.value()},
                {"stagedAt", iso_text(task.launched_at)},
-               {"state", state_text(task.status.state)},
+               {"state", state_text(shown_state(app, task))},
                {"version", version_of_task(app, task)}};
   if (is_running) page["startedAt"] = iso_text(task.status.at);
   if (is_running && task.status.healthy) {
@@ -221,6 +253,9 @@ Json app_page(const Reading& reading, const App& app, const Parts& parts) {
     page["tasks"] = Json::array();
     for (const wire::TaskRow* task : app.tasks) page["tasks"].push_back(task_page(app, *task));
   }
+  if (parts.readiness && app.activity != Activity::none) {
+    page["readinessCheckResults"] = readiness_results(app, page["readinessChecks"]);
+  }
   if (parts.failure) {
     if (auto failure = last_failure(reading, app)) page["lastTaskFailure"] = *std::move(failure);
   }
@@ -238,13 +273,13 @@ Json pod_status(const App& app) {
     if (app.definition.value("containers", Json()).is_array()) {
       for (const Json& container : app.definition["containers"]) {
         containers.push_back({{"name", container.value("name", Json(""))},
-                              {"containerId", task->key.task.value()},
+                              {"containerId", app_task_id(task->key.task)},
                               {"status", state_text(task->status.state)}});
       }
     }
     const bool is_running = task->status.state == TaskState::running;
     instances.push_back(
-        {{"id", task->key.task.value()},
+        {{"id", app_task_id(task->key.task)},
          {"status", !is_running                     ? "STAGING"
                     : task->status.healthy == false ? "DEGRADED"
                                                     : "STABLE"},
@@ -271,8 +306,8 @@ std::string tasks_text(const Reading& reading) {
     for (std::size_t i = 0; i < std::max<std::size_t>(ports.size(), 1); ++i) {
       text += name + "\t" + (i < ports.size() ? std::to_string(ports[i]) : " ") + "\t";
       for (const wire::TaskRow* task : app.tasks) {
-        if (task->status.state != TaskState::running) continue;
-        const auto on_machine = first_ports(task->resources, shown_ports_max);
+        if (shown_state(app, *task) != TaskState::running) continue;
+        const auto on_machine = ports_of_task(app, *task);
         text += task->hostname;
         if (i < on_machine.size()) text += ":" + std::to_string(on_machine[i]);
         text += "\t";

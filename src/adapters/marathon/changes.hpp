@@ -22,8 +22,9 @@ namespace cluster::marathon {
 // The requests are made one after the other. If one fails, the rest is not made.
 struct Changes {
   std::vector<wire::AdminBody> requests{};
-  GroupEdit groups{};  // Made after the requests.
-  Findings notes{};    // Settings without an effect here.
+  std::vector<wire::AdminBody> kills{};  // Made after the requests. They may fail.
+  GroupEdit groups{};                    // Made after the requests.
+  Findings notes{};                      // Settings without an effect here.
   // Makes the response from the cluster after the changes.
   std::function<HttpResponse(const Reading&)> respond{};
 };
@@ -69,10 +70,14 @@ Plan plan_group_removal(const Reading&, const std::string& id, const ChangeOptio
 // Deployments and tasks (task_changes.cpp).
 
 // Goes back to the versions before the deployment. `force`: all instances stay as they are.
-Plan plan_deployment_end(const Reading&, const std::string& deployment, bool force);
+Plan plan_deployment_end(const Reading&, const std::string& deployment, const ChangeOptions&);
+// No other instance takes over the requests of a removed app, so its tasks skip the default stop
+// delay, and its id is free again at once.
+std::vector<wire::AdminBody> kills_after_removal(const App&);
 struct KillOptions {
-  bool scale = false;  // Also reduces the number of instances.
-  bool wipe = false;   // Also removes persistent volumes.
+  bool scale = false;        // Also reduces the number of instances.
+  bool wipe = false;         // Also removes persistent volumes.
+  std::string deployment{};  // The id for `scale`.
 };
 Plan plan_kill(const Reading&, const std::vector<std::string>& tasks, const KillOptions&);
 // Kills tasks of an app: all, or the one that is named, and only those on `host` unless it is
@@ -80,9 +85,10 @@ Plan plan_kill(const Reading&, const std::vector<std::string>& tasks, const Kill
 Plan plan_task_removal(const Reading&, const std::string& app, const std::string& task,
                        const std::string& host, const KillOptions&);
 
-// {"version": ..., "deploymentId": ...} of these apps.
+// {"version": ..., "deploymentId": ...} of these apps. `request` is the deployment id of the
+// change.
 HttpResponse deployment_answer(const Reading&, const std::vector<std::string>& ids,
-                               const std::string& otherwise, int status = 200);
+                               const std::string& request, int status = 200);
 
 // Merges the fields of an update into a definition. Null removes nothing: it is like a missing one.
 Json merged(Json definition, const Json& update);

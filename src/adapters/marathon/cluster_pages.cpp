@@ -4,8 +4,10 @@
 #include <map>
 #include <utility>
 
+#include "adapters/marathon/deployment_ids.hpp"
 #include "adapters/marathon/pages.hpp"
 #include "adapters/marathon/path_id.hpp"
+#include "adapters/marathon/unused_offers.hpp"
 #include "operator/lists/text.hpp"
 
 namespace cluster::marathon {
@@ -90,7 +92,7 @@ Json root_group(const std::string& version, const Json& apps) {
           {"pods", Json::array()},
           {"groups", Json::array()},
           {"dependencies", Json::array()},
-          {"version", version}};
+          {"version", time_of_deployment(version)}};
 }
 
 // "starts again in 3.2 s after exit code 1": 4
@@ -129,7 +131,7 @@ Json deployment_page(const Deployment& deployment) {
   for (const App* app : deployment.apps) (app->is_pod ? pods : apps).push_back(app->id);
   const Json actions = actions_of(deployment.apps);
   return {{"id", deployment.id},
-          {"version", deployment.id},
+          {"version", time_of_deployment(deployment.id)},
           {"affectedApps", std::move(apps)},
           {"affectedPods", std::move(pods)},
           {"steps", Json::array({{{"actions", actions}}})},
@@ -150,7 +152,7 @@ Json plan_page(const std::string& id, const std::vector<const App*>& apps) {
     if (app->activity != Activity::stopping) after.push_back(app->definition);
   }
   return {{"id", id},
-          {"version", id},
+          {"version", time_of_deployment(id)},
           {"original", root_group(id, before)},
           {"target", root_group(id, after)},
           {"steps", Json::array({{{"actions", actions_of(apps)}}})}};
@@ -159,13 +161,13 @@ Json plan_page(const std::string& id, const std::vector<const App*>& apps) {
 Json past_plan_page(const std::string& id, const char* action, const std::string& app) {
   const Json actions = Json::array({{{"action", action}, {"app", app}}});
   return {{"id", id},
-          {"version", id},
+          {"version", time_of_deployment(id)},
           {"original", root_group(id, Json::array())},
           {"target", root_group(id, Json::array())},
           {"steps", Json::array({{{"actions", actions}}})}};
 }
 
-Json queue_page(const Reading& reading) {
+Json queue_page(const Reading& reading, bool with_offers) {
   Json queue = Json::array();
   for (const App& app : reading.apps()) {
     // A deployment may wait for another service, and has launched nothing yet.
@@ -179,7 +181,8 @@ Json queue_page(const Reading& reading) {
       left = std::min(left, seconds_left(task->why));
     }
     if (is_held) ++reasons[deployment->message];
-    Json rejected = Json::array();
+    const UnusedOffers unused = unused_offers(reading, app);
+    Json rejected = unused.summary;  // The cluster's own reasons follow those of Marathon.
     for (const auto& [reason, count] : reasons) {
       rejected.push_back({{"reason", reason}, {"declined", count}, {"processed", count}});
     }
@@ -188,10 +191,14 @@ Json queue_page(const Reading& reading) {
                  {"delay", {{"timeLeftSeconds", left}, {"overdue", left == 0}}},
                  {"since", since},
                  {"processedOffersSummary",
-                  {{"processedOffersCount", app.waiting.size()},
-                   {"unusedOffersCount", app.waiting.size()},
+                  {{"processedOffersCount", unused.processed},
+                   {"unusedOffersCount", unused.offers.size()},
                    {"rejectSummaryLastOffers", rejected},
                    {"rejectSummaryLaunchAttempt", rejected}}}};
+    if (!unused.offers.empty())
+      item["processedOffersSummary"]["lastUnusedOfferAt"] = unused.offers[0]["timestamp"];
+    if (with_offers)
+      item["lastUnusedOffers"] = reading.may_view_agents() ? unused.offers : Json::array();
     item[app.is_pod ? "pod" : "app"] = app.is_pod ? pod_page(app) : app_page(reading, app, Parts());
     queue.push_back(std::move(item));
   }

@@ -4,9 +4,11 @@
 #include <cctype>
 #include <utility>
 
+#include "adapters/marathon/deployment_ids.hpp"
 #include "adapters/marathon/pages.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/mesos/task_message.hpp"
+#include "base/task/app_task_id.hpp"
 #include "gateway/agent_address.hpp"
 #include "master/driver.hpp"
 #include "operator/lists/text.hpp"
@@ -45,7 +47,7 @@ std::string failure_of(const App& app) {
   const auto& deployment = app.row->record.deployment;
   const bool has_failed = deployment && (deployment->state == DeploymentState::failed ||
                                          deployment->state == DeploymentState::rolled_back);
-  if (!has_failed) return {};
+  if (!has_failed || app.scaling != nullptr) return {};
   return deployment->message.empty() ? "it was rolled back" : deployment->message;
 }
 
@@ -63,11 +65,12 @@ void append_events(const std::string& id, DeploymentNews& news, std::vector<AppE
   if (!news.failure.empty()) {
     add("deployment_step_failure", step);
     add("deployment_failed", end);
-    add("group_change_failed", {{"groupId", "/"}, {"version", id}, {"reason", news.failure}});
+    add("group_change_failed",
+        {{"groupId", "/"}, {"version", time_of_deployment(id)}, {"reason", news.failure}});
   } else {
     add("deployment_step_success", step);
     add("deployment_success", end);
-    add("group_change_success", {{"groupId", "/"}, {"version", id}});
+    add("group_change_success", {{"groupId", "/"}, {"version", time_of_deployment(id)}});
   }
 }
 
@@ -83,25 +86,52 @@ bool may_see(const registry::CallerRights& rights, const std::vector<AccessObjec
       services, [&](const AccessObject& service) { return rights.allows(Right::view, service); });
 }
 
-// Adds the deployments of versions after this one that have ended since the last look.
-void add_missed(const App& app, std::uint32_t after,
+// Adds the deployments that were followed by another one since the last look.
+void add_missed(const App& app, const KnownApp& old,
                 std::map<std::string, DeploymentNews>& deployments) {
-  const auto& deployment = app.row->record.deployment;
-  for (const ServiceVersion& version : app.row->record.versions) {
-    const bool is_latest = deployment && deployment->to == version.number;
-    if (version.number <= after || is_latest) continue;
-    const std::string id = version_of(version);
+  std::set<std::string> added{"", app.deployment};
+  const auto add = [&](const std::string& id, const char* action, bool has_succeeded) {
+    if (!added.insert(id).second) return;
     DeploymentNews& news = deployments[id];
     news.has_ended = true;
     news.services.push_back(app.service);
-    news.plan = past_plan_page(id, "RestartApplication", app.id);
-    if (version.outcome != DeploymentState::succeeded) news.failure = "it was cancelled";
+    news.plan = past_plan_page(id, action, app.id);
+    if (!has_succeeded) news.failure = "it was cancelled";
+  };
+  if (old.version == app.deployment) return;
+  for (const ServiceVersion& version : app.row->record.versions) {
+    const std::string id = deployment_of(version);
+    if (version.number <= old.number && id != old.deployment) continue;
+    add(id, "RestartApplication", version.outcome == DeploymentState::succeeded);
+  }
+  for (const ScalingDecision& decision : app.row->record.decisions) {
+    if (const std::string id = deployment_in(decision.why); id > old.version)
+      add(id, "ScaleApplication", true);
+  }
+  add(old.deployment, "ScaleApplication", true);
+}
+
+// Tells load balancers about tasks whose stop delay has begun, or that a rollback has recalled.
+void add_retirements(const App& app, const KnownApp& old, std::vector<AppEvent>& events) {
+  const auto tell = [&](const wire::TaskRow& task, TaskState state) {
+    const Json page = task_page(app, task);
+    Json fields = {{"taskId", page["id"]}, {"taskStatus", state_text(state)}, {"message", ""}};
+    for (const char* name : {"appId", "host", "ipAddresses", "ports", "slaveId", "version"})
+      fields[name] = page[name];
+    events.push_back({.type = "status_update_event", .services = {app.service}, .fields = fields});
+  };
+  for (const wire::TaskRow* task : app.retired) {
+    if (!old.retired.contains(task->key.task)) tell(*task, TaskState::killing);
+  }
+  for (const wire::TaskRow* task : app.tasks) {
+    if (old.retired.contains(task->key.task)) tell(*task, task->status.state);
   }
 }
 
 }  // namespace
 
-KnownApps compare(const Reading& reading, const KnownApps& before, std::vector<AppEvent>& events) {
+KnownApps compare(const Reading& reading, const KnownApps& before, std::vector<AppEvent>& events,
+                  const Removals& removals) {
   KnownApps now;
   std::map<std::string, DeploymentNews> deployments;
   for (const auto* apps : {&reading.apps(), &reading.leaving()}) {
@@ -116,10 +146,10 @@ KnownApps compare(const Reading& reading, const KnownApps& before, std::vector<A
       news.is_busy |= is_busy;
       const auto old = before.find(app.id);
       const bool is_new = old == before.end() || old->second.version != known.version;
-      if (old != before.end()) {
-        const bool has_open = !old->second.deployment.empty();
-        add_missed(app, old->second.number - (has_open ? 1 : 0), deployments);
-      }
+      const KnownApp none;
+      add_missed(app, old == before.end() ? none : old->second, deployments);
+      add_retirements(app, old == before.end() ? none : old->second, events);
+      for (const wire::TaskRow* task : app.retired) known.retired.insert(task->key.task);
       const bool was_busy = !is_new && !old->second.deployment.empty();
       if (is_new || (is_busy && !was_busy)) {
         news.started.push_back(&app);
@@ -141,10 +171,16 @@ KnownApps compare(const Reading& reading, const KnownApps& before, std::vector<A
     if (now.contains(id)) continue;
     events.push_back(
         {.type = "app_terminated_event", .services = {old.service}, .fields = {{"appId", id}}});
-    DeploymentNews& news = deployments[old.version];
-    news.has_ended = true;
-    news.services.push_back(old.service);
-    news.plan = old.plan.is_null() ? past_plan_page(old.version, "StopApplication", id) : old.plan;
+    const auto removal = removals.find(old.service);
+    const std::string& last = removal == removals.end() ? old.version : removal->second;
+    for (const std::string& deployment : std::set{last, old.deployment}) {
+      if (deployment.empty()) continue;
+      DeploymentNews& news = deployments[deployment];
+      news.has_ended = true;
+      news.services.push_back(old.service);
+      news.plan = deployment == old.deployment ? old.plan
+                                               : past_plan_page(deployment, "StopApplication", id);
+    }
   }
   for (auto& [id, news] : deployments) append_events(id, news, events);
   return now;
@@ -167,6 +203,7 @@ MarathonEvents::MarathonEvents(const gateway::MasterParts& parts)
 
 void MarathonEvents::begin() {
   healthy_.clear();
+  removals_.clear();
   known_.reset();
   beat_alarm_->set(parts_.host.now() + beat_pause);
 }
@@ -280,12 +317,12 @@ void MarathonEvents::on_report(const TaskKey& key, const TaskStatus& status) {
   const std::string version =
       known_version == environment.end() ? iso_text(job->submitted_at) : known_version->second;
   const std::string host = agent == nullptr ? "" : gateway::reachable_hostname(*agent);
-  const std::string& id = key.task.value();
+  const std::string id = app_task_id(key.task);
   const std::vector<std::string> services = {job->spec.service};
   const auto tell = [&](const char* type, Json fields) {
     send({.type = type, .services = services, .fields = std::move(fields)});
   };
-  const Json about = task_place(*task, agent);
+  const Json about = task_place(*task, job->spec.stages.front().settings.network, agent);
   tell("status_update_event", {{"appId", *app},
                                {"host", host},
                                {"ipAddresses", about["ipAddresses"]},
@@ -332,6 +369,10 @@ void MarathonEvents::on_report(const TaskKey& key, const TaskStatus& status) {
                                          {"runSpecVersion", version}});
 }
 
+void MarathonEvents::on_removal(const std::string& service, const std::string& deployment) {
+  if (has_listeners()) removals_[service] = deployment;
+}
+
 void MarathonEvents::look_soon() {
   if (std::exchange(has_changed_, true) || is_looking_) return;
   look_alarm_->set(parts_.host.now() + (known_ ? look_pause : Duration()));
@@ -348,21 +389,24 @@ void MarathonEvents::look() {
       [this](const std::shared_ptr<const KnownApps>& now, const std::vector<AppEvent>& events) {
         is_looking_ = false;
         known_ = now;
-        for (const AppEvent& event : events) send(event);
+        for (const AppEvent& event : events) {
+          if (event.type == "app_terminated_event") removals_.erase(event.services.front());
+          send(event);
+        }
         if (has_changed_) look_alarm_->set(parts_.host.now() + look_pause);
       });
-  parts_.operators.read(
-      [&host = parts_.host, before = known_, on_seen](const operators::View* view) {
-        std::vector<AppEvent> events;
-        auto now = before;
-        if (view != nullptr) {
-          const Reading reading(*view, registry::CallerRights::everything());
-          now = std::make_shared<const KnownApps>(
-              compare(reading, before ? *before : KnownApps(), events));
-        }
-        if (!before) events.clear();  // Whoever begins to listen is told what happens from now on.
-        host.post([on_seen, now, events = std::move(events)]() mutable { on_seen(now, events); });
-      });
+  parts_.operators.read([&host = parts_.host, before = known_, removals = removals_,
+                         on_seen](const operators::View* view) {
+    std::vector<AppEvent> events;
+    auto now = before;
+    if (view != nullptr) {
+      const Reading reading(*view, registry::CallerRights::everything());
+      now = std::make_shared<const KnownApps>(
+          compare(reading, before ? *before : KnownApps(), events, removals));
+    }
+    if (!before) events.clear();  // Whoever begins to listen is told what happens from now on.
+    host.post([on_seen, now, events = std::move(events)]() mutable { on_seen(now, events); });
+  });
 }
 
 }  // namespace cluster::marathon

@@ -8,6 +8,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,15 +31,19 @@ struct AppEvent {
 // An app as its listeners know it.
 struct KnownApp {
   std::string service{};
-  std::string version{};     // That was deployed last.
+  std::string version{};     // The id of its latest deployment.
   std::uint32_t number = 0;  // The number of its latest version.
   std::string deployment{};  // The deployment that has not ended; empty: there is none.
   Json plan{};               // That deployment's plan.
+  std::set<TaskId> retired{};
 };
 using KnownApps = std::map<std::string, KnownApp>;  // By id.
+// The deployments that remove services, by service. A removal may end before it is seen.
+using Removals = std::map<std::string, std::string>;
 
 // Returns how the apps are now, and appends what has happened to them since `before`.
-KnownApps compare(const Reading&, const KnownApps& before, std::vector<AppEvent>& events);
+KnownApps compare(const Reading&, const KnownApps& before, std::vector<AppEvent>& events,
+                  const Removals& = {});
 
 // Node thread only.
 class MarathonEvents {
@@ -50,6 +55,7 @@ class MarathonEvents {
             const std::string& from);
   void on_report(const TaskKey&, const TaskStatus&);
   void send(const AppEvent&);
+  void on_removal(const std::string& service, const std::string& deployment);
 
  private:
   struct Listener {
@@ -80,6 +86,7 @@ class MarathonEvents {
   bool has_changed_ = false;  // Since the last look.
   std::unique_ptr<runtime::Alarm> look_alarm_;
   std::unique_ptr<runtime::Alarm> beat_alarm_;
+  Removals removals_;
   runtime::Lifeline lifeline_;
 };
 

@@ -26,7 +26,8 @@ inline constexpr FieldTable app_fields{
        "lastTaskFailure taskStats readinessCheckResults",
        by_marathon},
       {unsupported, "resourceLimits", "cpus and mem are the limits"},
-      {unsupported, "check executorResources storeUrls"}}}};
+      {without_effect, "check", "Marathon only reports its result; health checks are run"},
+      {unsupported, "executorResources storeUrls"}}}};
 inline constexpr FieldTable pod_fields{
     "pod",
     {{{converted,
@@ -102,7 +103,8 @@ inline constexpr FieldTable pod_container_fields{
       {without_effect, "labels", "they are only stored"},
       {unsupported, "resourceLimits", "cpus and mem are the limits"},
       {unsupported, "tty", "tasks have no terminal"},
-      {unsupported, "linuxInfo check"}}}};
+      {without_effect, "check", "Marathon only reports its result; health checks are run"},
+      {unsupported, "linuxInfo"}}}};
 inline constexpr FieldTable pod_image_fields{
     "image of a pod",
     {{{converted, "id kind"},

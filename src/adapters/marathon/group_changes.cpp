@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "adapters/marathon/api_defaults.hpp"
 #include "adapters/marathon/changes.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "base/task/spec_rules.hpp"
@@ -57,7 +58,8 @@ class GroupUpdate {
       }
     }
     in.skip({"version", "enforceRole"});
-    in.finish();
+    in.finish("is not known");
+    tolerate(findings_);
   }
 
   std::vector<Target> take_targets() { return std::move(targets_); }
@@ -112,8 +114,11 @@ class GroupUpdate {
 };
 
 // Adds the change of groups to a plan that changes something.
-Plan with_groups(Plan plan, GroupEdit edit) {
-  if (auto* changes = std::get_if<Changes>(&plan)) changes->groups = std::move(edit);
+Plan with_groups(Plan plan, GroupEdit edit, const Findings& notes = {}) {
+  if (auto* changes = std::get_if<Changes>(&plan)) {
+    changes->groups = std::move(edit);
+    changes->notes.insert(changes->notes.end(), notes.begin(), notes.end());
+  }
   return plan;
 }
 
@@ -185,7 +190,7 @@ Plan plan_new_group(const Reading& reading, const Json& group, const ChangeOptio
   if (has_refusal(findings)) return invalid(findings);
   Plan plan =
       with_groups(plan_deployment(reading, update.take_targets(), update.dependencies(), options),
-                  update.edit());
+                  update.edit(), findings);
   if (auto* changes = std::get_if<Changes>(&plan)) {
     changes->respond = [respond = std::move(changes->respond)](const Reading& after) {
       HttpResponse response = respond(after);
@@ -224,7 +229,7 @@ Plan plan_group_update(const Reading& reading, const std::string& id, const Json
     targets.push_back({.id = app->id, .definition = app->definition, .is_pod = app->is_pod});
   }
   return with_groups(plan_deployment(reading, std::move(targets), changed.dependencies(), options),
-                     changed.edit());
+                     changed.edit(), findings);
 }
 
 Plan plan_group_removal(const Reading& reading, const std::string& id,

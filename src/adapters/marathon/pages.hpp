@@ -15,6 +15,7 @@ struct Parts {
   bool tasks = false;
   bool failure = false;  // The latest failure of a task.
   bool statistics = false;
+  bool readiness = false;
 
   static Parts all() { return {.counts = true, .tasks = true, .failure = true}; }
 };
@@ -27,7 +28,7 @@ Json pod_status(const App&);
 Json task_page(const App&, const wire::TaskRow&);
 std::string state_text(TaskState);  // "TASK_RUNNING"
 // The addresses and ports of a task: {"ipAddresses": [...], "ports": [...]}. `agent` may be null.
-Json task_place(const TaskRecord&, const AgentRecord* agent);
+Json task_place(const TaskRecord&, const NetworkSettings&, const AgentRecord* agent);
 // Lines with the app, its service port, and the addresses of its tasks, separated by tabs.
 std::string tasks_text(const Reading&);
 
@@ -46,7 +47,7 @@ Json plan_page(const std::string& id, const std::vector<const App*>&);
 // The same for an app that has changed again or ended meanwhile.
 Json past_plan_page(const std::string& id, const char* action, const std::string& app);
 
-Json queue_page(const Reading&);
+Json queue_page(const Reading&, bool with_offers);
 
 // The service ports of an app, for load balancers.
 std::vector<std::uint32_t> service_ports(const Json& definition);

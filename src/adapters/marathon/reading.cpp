@@ -4,6 +4,7 @@
 #include <ranges>
 #include <utility>
 
+#include "adapters/marathon/deployment_ids.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/marathon/stored_settings.hpp"
 #include "gateway/agent_address.hpp"
@@ -108,6 +109,18 @@ Json foreign_definition(const App& app) {
   return definition;
 }
 
+void add_task(App& app, const wire::TaskRow& task, const JobRecord& job) {
+  if (task.agent.empty()) return app.waiting.push_back(&task);
+  app.jobs.emplace(job.spec.id, &job);
+  const TaskSettings& settings = job.spec.stages.front().settings;
+  const auto& instances = job.tasks.front();
+  const bool is_retired =
+      task.job->index < instances.size() && !is_wanted(instances[task.job->index]);
+  if (is_retired && settings.stop_delay > Duration()) return app.retired.push_back(&task);
+  app.tasks.push_back(&task);
+  if (services::is_ready(task.status, settings)) app.ready.insert(&task);
+}
+
 void define(App& app) {
   const std::uint32_t instances = app.row->record.instances;
   app.definition = definition_of(*app.version, app_note);
@@ -145,7 +158,8 @@ std::string version_of(const ServiceVersion& version) {
   return operators::iso_text(version.deployed_at);
 }
 
-Reading::Reading(const operators::View& view, const registry::CallerRights& rights) : view_(view) {
+Reading::Reading(const operators::View& view, const registry::CallerRights& rights)
+    : view_(view), may_view_agents_(rights.allows(Right::view, {})) {
   services_ = operators::answer(wire::GetServices{}, view, rights).get<wire::ServiceRows>();
   tasks_ = operators::answer(wire::GetTasks{.ended = false}, view, rights).get<wire::TaskRows>();
   // Clients connect to the host of a task.
@@ -175,13 +189,13 @@ Reading::Reading(const operators::View& view, const registry::CallerRights& righ
     const auto job = jobs.find(JobId(app.version->job));
     if (job != jobs.end()) app.job = job->second;
     for (const wire::TaskRow* task : tasks[app.service]) {
-      (task->agent.empty() ? app.waiting : app.tasks).push_back(task);
+      add_task(app, *task, *jobs.at(task->job->job));
     }
     define(app);
     app.activity = activity_of(app);
-    const auto& deployment = row.record.deployment;
-    const ServiceVersion* target = deployment ? find_version(row.record, deployment->to) : nullptr;
-    app.deployment = version_of(target == nullptr ? *app.version : *target);
+    LatestChange change = latest_change(row.record, *app.version);
+    app.deployment = std::move(change.id);
+    app.scaling = change.scaling;
     (row.record.is_stopping ? leaving_ : apps_).push_back(std::move(app));
   }
   std::ranges::sort(apps_, {}, &App::id);

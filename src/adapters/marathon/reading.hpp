@@ -39,6 +39,11 @@ struct App {
   std::string deployment{};                     // The id of its deployment, also after its end.
   std::vector<const wire::TaskRow*> tasks{};    // That were launched.
   std::vector<const wire::TaskRow*> waiting{};  // With the reason in `why`.
+  // These run until their stop delay is over. They are not listed, so that they get no requests.
+  std::vector<const wire::TaskRow*> retired{};
+  const ScalingDecision* scaling = nullptr;  // Set if `deployment` scaled or removed the app.
+  std::map<JobId, const JobRecord*> jobs{};  // The jobs of its tasks.
+  std::set<const wire::TaskRow*> ready{};    // A subset of `tasks`.
 };
 
 // The definition of a version, or null if it was not created through this API.
@@ -60,6 +65,7 @@ class Reading {
   // Returns removed apps that still have instances.
   const std::vector<App>& leaving() const { return leaving_; }
   const App* find(std::string_view id) const;  // Null: there is none.
+  bool may_view_agents() const { return may_view_agents_; }
   const operators::View& view() const { return view_; }
   // Groups that exist whether apps are in them or not.
   const GroupDependencies& stored_groups() const { return stored_groups_; }
@@ -69,6 +75,7 @@ class Reading {
 
  private:
   const operators::View& view_;
+  const bool may_view_agents_;
   wire::ServiceRows services_;
   wire::TaskRows tasks_;
   std::vector<App> apps_;

@@ -101,7 +101,8 @@ class MesosMasterApi final : public HttpApi {
                   context_->server.executor()->execute([this, agent] {
                     if (scheduler_) scheduler_->on_agent_lost(agent);
                   });
-                }},
+                },
+            .log = &parts.log},
         facts_);
     groups_ = std::make_unique<TaskGroups>(parts.registry, parts.master);
     context_->server.executor()->execute([this, tools = tools_.get()] { used_tools_ = tools; });

@@ -1,1 +1,1 @@
-cluster_layer(operator_api COLD LINK cluster_gateway_base cluster_mesos PRIVATE cluster_schema)
+cluster_layer(operator_api COLD LINK cluster_gateway_base cluster_mesos cluster_marathon PRIVATE cluster_schema)

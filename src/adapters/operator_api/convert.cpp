@@ -48,6 +48,12 @@ void append(const Resources& resources, ResourceList& to, const std::string& all
   }
 }
 
+std::map<std::string, std::string> labels_and_attributes(const AgentRecord& agent) {
+  std::map<std::string, std::string> all = agent.labels;
+  all.insert(agent.attributes.begin(), agent.attributes.end());
+  return all;
+}
+
 std::optional<double> number_of(const std::string& attribute) {
   double number = 0;
   const char* end = attribute.data() + attribute.size();
@@ -156,7 +162,7 @@ void write(const AgentRecord& agent, mesos::AgentInfo& to) {
     if (own.unreserved.compatible(one.resources)) own.unreserved -= one.resources;
   }
   append(own, *to.mutable_resources(), ReservationForm::both);
-  append(agent.attributes, *to.mutable_attributes());
+  append(labels_and_attributes(agent), *to.mutable_attributes());
   to.mutable_id()->set_value(agent.id.value());
 }
 

@@ -48,6 +48,8 @@ void append(const Resources&, ResourceList& to, const std::string& allocated_to 
 // An attribute that is a number becomes a scalar, as on Mesos' agents; any other one is a text. The
 // attributes with the agent's addresses are left out.
 void append(const std::map<std::string, std::string>& attributes, AttributeList& to);
+// Constraints see the labels of an agent as attributes, so tools do too.
+std::map<std::string, std::string> labels_and_attributes(const AgentRecord&);
 // The number that an attribute stands for, if it is one.
 std::optional<double> number_of(const std::string& attribute);
 

@@ -28,28 +28,31 @@ std::string text_of(const Items& items) {
   return text + "}";
 }
 
-void write_step(JsonWriter& out, TaskState state, WallTime at) {
+void write_step(JsonWriter& out, TaskState state, WallTime at, const std::string& container) {
   out.field("state", mesos::TaskState_Name(state_of(state)));
   out.field("timestamp", seconds_of(at));
+  out.key("container_status");
+  out.raw(container);
 }
 
 void write_statuses(JsonWriter& out, const TaskFacts& task) {
+  std::string container = R"({"container_id":{"value":")" + task.container() + R"("})";
+  if (!task.address.empty()) {
+    container += R"(,"network_infos":[{"ip_addresses":[{"protocol":"IPv4","ip_address":")" +
+                 task.address + R"("}]}])";
+  }
+  container += '}';
   out.open_array();
   for (const TaskDetails::Step& step : task.steps) {
     if (step.state == task.status.state) continue;
     out.open_object();
-    write_step(out, step.state, step.at);
+    write_step(out, step.state, step.at, container);
     out.close_object();
   }
   if (task.status.state != TaskState::staging) {
     out.open_object();
-    write_step(out, task.status.state, task.status.at);
+    write_step(out, task.status.state, task.status.at, container);
     if (task.status.healthy) out.field("healthy", *task.status.healthy);
-    if (!task.address.empty()) {
-      out.key("container_status");
-      out.raw(R"({"network_infos":[{"ip_addresses":[{"protocol":"IPv4","ip_address":")" +
-              task.address + R"("}]}]})");
-    }
     out.close_object();
   }
   out.close_array();
@@ -145,10 +148,11 @@ void write_attributes(JsonWriter& out, const std::map<std::string, std::string>&
 
 void write(JsonWriter& out, const TaskFacts& task) {
   const mesos::TaskInfo& info = task.info;
+  const TaskKey key = task.shown_key();
   out.open_object();
-  out.field("id", mesos_id(task.key.task));
-  out.field("name", task.name);
-  out.field("framework_id", mesos_id(task.key.framework));
+  out.field("id", mesos_id(key.task));
+  out.field("name", task.shown_name());
+  out.field("framework_id", mesos_id(key.framework));
   out.field("executor_id", info.executor().executor_id().value());
   out.field("slave_id", mesos_id(task.agent));
   out.field("state", mesos::TaskState_Name(state_of(task.state)));

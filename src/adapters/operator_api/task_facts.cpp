@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "adapters/operator_api/agent/agent_index.hpp"
+#include "adapters/operator_api/app_tasks.hpp"
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/spec_parts_codec.hpp"
 
@@ -17,16 +19,24 @@ void write_labels(const std::map<std::string, std::string>& labels, mesos::TaskI
 }
 
 // A task shares its machine's network unless it says otherwise, and is reached there in any case.
-void write_address(const std::string& address, mesos::TaskStatus& to) {
+void write_container(const TaskFacts& task, mesos::TaskStatus& to) {
+  to.mutable_container_status()->mutable_container_id()->set_value(task.container());
+  const std::string& address = task.address;
   if (address.empty()) return;
   to.mutable_container_status()->add_network_infos()->add_ip_addresses()->set_ip_address(address);
 }
 
 }  // namespace
 
+TaskKey TaskFacts::shown_key() const { return is_app ? app_task_key(key) : key; }
+
+std::string TaskFacts::container() const {
+  return container_id({key.framework, process.empty() ? key.task : process});
+}
+
 Submitted read_submitted(const TaskKey& key, const Bytes& spec) {
   const SpecParts parts = read_parts(spec);
-  Submitted submitted;
+  Submitted submitted{.process = TaskId(parts.executor)};
   if (parts.is_executor) {
     auto& executor = submitted.executor.emplace();
     if (executor.ParsePartialFromString(parts.data) && executor.has_executor_info()) {
@@ -54,23 +64,26 @@ Submitted read_submitted(const TaskKey& key, const Bytes& spec) {
 }
 
 void write(const TaskFacts& task, mesos::Task& to) {
-  to.set_name(task.name);
-  to.mutable_task_id()->set_value(mesos_id(task.key.task));
-  to.mutable_framework_id()->set_value(mesos_id(task.key.framework));
+  const TaskKey key = task.shown_key();
+  to.set_name(task.shown_name());
+  to.mutable_task_id()->set_value(mesos_id(key.task));
+  to.mutable_framework_id()->set_value(mesos_id(key.framework));
   to.mutable_agent_id()->set_value(mesos_id(task.agent));
   to.set_state(state_of(task.state));
   append(task.resources, *to.mutable_resources(), task.role);
   for (const TaskDetails::Step& step : task.steps) {
     if (step.state == task.status.state) continue;
     mesos::TaskStatus& status = *to.add_statuses();
-    status.mutable_task_id()->set_value(mesos_id(task.key.task));
+    status.mutable_task_id()->set_value(mesos_id(key.task));
     status.set_state(state_of(step.state));
     status.set_timestamp(seconds_of(step.at));
+    write_container(task, status);
   }
   if (task.status.state != TaskState::staging) {
     mesos::TaskStatus& latest = *to.add_statuses();
     write(task.status, latest);
-    write_address(task.address, latest);
+    *latest.mutable_task_id() = to.task_id();
+    write_container(task, latest);
     to.set_status_update_state(latest.state());
   }
   const mesos::TaskInfo& info = task.info;

@@ -27,6 +27,12 @@ struct TaskFacts {
   const std::string& address;  // The agent's, where the task is reached; empty: not known.
   // The framework submitted this. Tasks of other frameworks than Mesos' have only labels.
   mesos::TaskInfo info{};
+  TaskId process{};     // The executor that runs it. Empty: it has a container of its own.
+  bool is_app = false;  // `info` has the app's name.
+
+  TaskKey shown_key() const;
+  const std::string& shown_name() const { return is_app ? info.name() : name; }
+  std::string container() const;
 };
 
 // The label with the id of the executor that Mesos would start for a group of tasks.
@@ -36,6 +42,7 @@ inline constexpr const char* executor_label = "mesos.executor";
 struct Submitted {
   mesos::TaskInfo task{};
   std::optional<mesos::executor::Event::Subscribed> executor{};  // Without `agent_info`.
+  TaskId process{};                                              // See `TaskFacts`.
 };
 Submitted read_submitted(const TaskKey&, const Bytes& spec);
 

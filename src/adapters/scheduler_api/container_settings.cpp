@@ -3,6 +3,7 @@
 #include <limits>
 #include <utility>
 
+#include "adapters/mesos/docker_parameters.hpp"
 #include "adapters/mesos/ids.hpp"
 #include "adapters/scheduler_api/task_spec.hpp"
 #include "base/task/task_ports.hpp"
@@ -138,7 +139,7 @@ Result<void> read_parameters(const ContainerInfo::DockerInfo& docker, TaskSpec& 
       spec.settings.add_capabilities.push_back(value);
     } else if (parameter.key() == "cap-drop") {
       spec.settings.drop_capabilities.push_back(value);
-    } else if (parameter.key() != "label" && parameter.key() != "name") {
+    } else if (!mesos::is_optional_docker_parameter(parameter.key())) {
       return refuse_container("The docker parameter '" + parameter.key() +
                               "' is not supported by this cluster");
     }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "agentlib/container/plan.hpp"
+#include "base/task/app_task_id.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/text/lower_case.hpp"
 
@@ -26,7 +27,8 @@ class Variables {
   }
 
   void add_ports() {
-    const std::vector<std::uint64_t> ports = first_ports(spec_.resources, listed_ports_max);
+    const std::vector<std::uint64_t> ports =
+        mapped_ports(spec_.resources, spec_.settings.network, listed_ports_max);
     if (ports.empty()) return;
     const auto& mapped = spec_.settings.network.ports;
     std::string list;
@@ -111,7 +113,8 @@ void add_mesos_variables(const TaskSpec& spec, const MesosMachine& machine, Laun
   }
   if (!is_of_marathon) return;
   variables.add("HOST", machine.hostname);
-  variables.add("MESOS_TASK_ID", spec.id.value());
+  variables.add("MESOS_TASK_ID",
+                variables.has("CLUSTER_SERVICE") ? app_task_id(spec.id) : spec.id.value());
   variables.add_ports();
 }
 

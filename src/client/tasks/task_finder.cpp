@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/task/app_task_id.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
 #include "wire/service_messages.hpp"
@@ -67,8 +68,10 @@ const wire::TaskRow* find_latest_task(const std::vector<wire::TaskRow>& rows,
                                       const TaskKey& wanted) {
   const wire::TaskRow* found = nullptr;
   for (const wire::TaskRow& row : rows) {
-    const bool is_meant = row.key.task == wanted.task &&
-                          (wanted.framework.empty() || row.key.framework == wanted.framework);
+    const bool has_id = row.job ? is_id_of_app_task(wanted.task.value(), row.key.task)
+                                : row.key.task == wanted.task;
+    const bool is_meant =
+        has_id && (wanted.framework.empty() || row.key.framework == wanted.framework);
     if (is_meant && (found == nullptr || row.launched_at >= found->launched_at)) found = &row;
   }
   return found;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/task/app_task_id.hpp"
 #include "client/jobs/job_finder.hpp"
 #include "client/start.hpp"
 #include "client/tasks/agent_poll.hpp"
@@ -76,7 +77,11 @@ Op<TaskDescription> task_call(Call call, std::string name) {
 }
 
 Op<TaskInfo> kill_task_call(Call call, std::string id, ChangeOptions options) {
-  const wire::GetTask get{task_key_of(id)};
+  wire::GetTask get{task_key_of(id)};
+  if (id.find("-main-") != std::string::npos) {  // Marathon's API may have shown this id.
+    const auto row = co_await look_up_task(call, id, EndedTask::allowed);
+    if (row && row->job && app_task_id(row->key.task) == id) get.task = row->key;
+  }
   const wire::KillTaskRequest request{.framework = get.task.framework, .task = get.task.task};
   const auto killed = co_await call.change<void>(request, options);
   if (!killed) co_return killed.error();

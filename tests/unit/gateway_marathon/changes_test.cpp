@@ -380,8 +380,9 @@ TEST_CASE("a deployment is undone, or left as it is", "[gateway][marathon]") {
   world.update("/web", R"({"cmd": "other"})");
   const std::string id = world.app("/web")["deployments"][0]["id"];
   const bool force = GENERATE(true, false);
-  const HttpResponse response =
-      world.run([&](const Reading& reading) { return plan_deployment_end(reading, id, force); });
+  const HttpResponse response = world.run([&](const Reading& reading) {
+    return plan_deployment_end(reading, id, {.version = world.options().version, .force = force});
+  });
   CHECK(response.status == (force ? 202 : 200));
   CHECK(world.requests() == Ids{"change web"});
   const auto state = world.read(
@@ -421,6 +422,84 @@ TEST_CASE("listeners are told what happened to apps", "[gateway][marathon]") {
   CHECK(look().empty());
   world.update("/web", R"({"instances": 0})");
   CHECK(look() == Ids{"deployment_step_success", "deployment_success", "group_change_success"});
+}
+
+TEST_CASE("each request has its own deployment, and cancelling leaves other apps alone",
+          "[gateway][marathon]") {
+  World world;
+  const auto id_in = [](const HttpResponse& response) {
+    return Json::parse(response.body)["deploymentId"].get<std::string>();
+  };
+  const auto put_group = [&](const char* group) {
+    return id_in(world.run([&](const Reading& reading) {
+      return plan_group_update(reading, "/s", Json::parse(group), world.options());
+    }));
+  };
+  const auto cancel = [&](const std::string& id) {
+    return id_in(world.run(
+        [&](const Reading& reading) { return plan_deployment_end(reading, id, world.options()); }));
+  };
+  const std::string created =
+      put_group(R"({"apps": [{"id": "a", "cmd": "x"}, {"id": "b", "cmd": "x"}]})");
+  world.is_forced = GENERATE(false, true);
+  if (!world.is_forced) world.settle();
+
+  const std::string first = id_in(world.update("/s/a", R"({"instances": 4})"));
+  const std::string second = id_in(world.update("/s/b", R"({"instances": 5})"));
+  const std::string undone = cancel(second);
+  CHECK(world.app("/s/a")["instances"] == 4);
+  CHECK(world.app("/s/b")["instances"] == 1);
+
+  const std::string both = put_group(R"({"scaleBy": 2})");
+  cancel(both);
+  CHECK(world.requests() == Ids{"scale s_a", "scale s_b"});
+
+  const std::string removal = id_in(world.run(
+      [&](const Reading& reading) { return plan_removal(reading, "/s/a", world.options()); }));
+  CHECK(world.read([](const Reading& now) { return now.leaving().front().deployment; }) == removal);
+  CHECK(std::set{created, first, second, undone, both, removal}.size() == 6);
+}
+
+TEST_CASE("published apps are accepted with warnings, without their unknown fields",
+          "[gateway][marathon]") {
+  World world;
+  const char* app = R"({"id": "a", "cmd": "x", "maintainer": "b", "check": {"tcp": {}},
+      "fetch": [{"uri": "http://a/b", "c": 1}], "acceptedResourceRoles": ["slave_public"]})";
+  const Plan plan = world.read([&](const Reading& reading) {
+    return plan_new_app(reading, Json::parse(app), world.options());
+  });
+  CHECK(std::get<Changes>(plan).notes.size() == 4);
+  CHECK(world.create(app).status == 201);
+  CHECK_FALSE(world.app("/a").contains("maintainer"));
+  CHECK_FALSE(world.app("/a")["fetch"][0].contains("c"));
+  CHECK(world.update("/a", app).status == 200);
+  CHECK(world.requests().empty());
+}
+
+TEST_CASE("apps that can serve during a deployment have a stop delay", "[gateway][marathon]") {
+  const auto delay_of = [](const std::string& fields) {
+    World world;
+    REQUIRE(world.create((R"({"id": "a", "cmd": "x", )" + fields + "}").c_str()).status == 201);
+    return world.read([](const Reading& reading) {
+      return reading.find("/a")->job->spec.stages.front().settings.stop_delay /
+             std::chrono::seconds(1);
+    });
+  };
+  CHECK(delay_of(R"("ports": [0])") == 5);
+  CHECK(delay_of(R"("ports": [])") == 0);
+  CHECK(delay_of(R"("ports": [80], "requirePorts": true)") == 0);
+  CHECK(delay_of(R"("labels": {"CLUSTER_STOP_DELAY": "0s"})") == 0);
+  CHECK(delay_of(R"("labels": {"CLUSTER_STOP_DELAY": "1m"})") == 60);
+}
+
+TEST_CASE("an app does not become resident and lose its volume by accident",
+          "[gateway][marathon]") {
+  World world;
+  world.create(R"({"id": "db", "cmd": "x", "constraints": [["hostname", "CLUSTER", "m1"]],
+      "container": {"volumes": [{"containerPath": "data", "persistent": {}}]}})");
+  world.settle();
+  CHECK_THAT(world.update("/db", R"({"constraints": []})").body,
+             Catch::Contains("would begin empty"));
 }
 
 }  // namespace cluster::marathon

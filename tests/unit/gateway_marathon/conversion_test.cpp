@@ -1,5 +1,6 @@
 #include "adapters/marathon/conversion/app_conversion.hpp"
 
+#include "base/task/task_ports.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::marathon {
@@ -137,9 +138,6 @@ TEST_CASE("what cannot be taken over is refused at its place", "[gateway][marath
   CHECK(refused(R"({"id": "a", "cmd": "x", "portDefinitions": [{"port": 0}, {"port": 0}],
                     "healthChecks": [{"protocol": "TCP", "portIndex": 2}]})") ==
         Places{"/healthChecks/0/portIndex"});
-  CHECK(refused(R"({"id": "a", "cmd": "x", "container": {"volumes": [
-                    {"containerPath": "data", "persistent": {}}]}})") ==
-        Places{"/container/volumes/0/persistent"});
 }
 
 TEST_CASE("a single instance that stays on its machine has persistent volumes",
@@ -243,7 +241,7 @@ TEST_CASE("clients use the port of a VIP, or the service port", "[gateway][marat
   const Converted other = app(R"({"id": "/shop/db", "cmd": "x", "networks": [
       {"mode": "container/bridge"}], "container": {"docker": {"image": "i"}, "portMappings": [
         {"containerPort": 5432, "labels": {"VIP_0": "/db:5432", "VIP_1": "/old:1", "a": "b"}},
-        {"containerPort": 80, "servicePort": 9, "labels": {"VIP_0": "10.1.2.3:81"}},
+        {"containerPort": 80, "labels": {"VIP_0": "10.1.2.3:81"}},
         {"containerPort": 53, "protocol": "udp", "labels": {"VIP_0": "/dns:54"}},
         {"containerPort": 1, "labels": {"VIP_0": "/db"}}]}})");
   const auto& ports = other.settings().network.ports;
@@ -347,6 +345,53 @@ TEST_CASE("the labels of marathon-lb publish an app", "[gateway][marathon]") {
   CHECK_FALSE(odd.service.settings.expose);
   REQUIRE(odd.service.findings.size() == 1);
   CHECK_FALSE(odd.service.findings.front().is_refusal);
+}
+
+TEST_CASE("a service port that a VIP replaces is a loss", "[gateway][marathon]") {
+  CHECK(refused(R"({"id": "db", "cmd": "x", "portDefinitions": [
+      {"port": 9, "labels": {"VIP_0": "/db:81"}}, {"port": 82, "labels": {"VIP_0": "/db:82"}}]})") ==
+        Places{"/portDefinitions/0"});
+}
+
+TEST_CASE("a persistent volume implies residency", "[gateway][marathon]") {
+  const Converted db = app(R"({"id": "a", "cmd": "x", "container": {"volumes": [
+      {"containerPath": "data", "persistent": {}}]}})");
+  CHECK(db.service.findings.empty());
+  CHECK(db.settings().ordered);
+}
+
+TEST_CASE("fixed ports keep their positions among free ones", "[gateway][marathon]") {
+  const Converted web =
+      app(R"({"id": "a", "cmd": "x", "requirePorts": true, "ports": [0, 8080, 80, 0]})");
+  CHECK(web.service.findings.empty());
+  const NetworkSettings& network = web.settings().network;
+  const auto taken =
+      with_mapped_ports(web.stage().resources, network, *Resources::parse("ports:[79-9000]"));
+  REQUIRE(taken);
+  CHECK(mapped_ports(*taken, network, 10) == std::vector<std::uint64_t>{79, 8080, 80, 81});
+  CHECK(port_of({.port_index = 3}, network, *taken) == 81);
+  CHECK(problem_of_check_ports(web.settings(), {}) ==
+        "network.ports[1].host_port is 8080; add it to the resource `ports`");
+  const Converted twice =
+      app(R"({"id": "a", "cmd": "x", "requirePorts": true, "ports": [80, 80]})");
+  CHECK(problem_of_check_ports(twice.settings(), twice.stage().resources) ==
+        "network.ports[1].host_port is 80 like that of another port");
+}
+
+TEST_CASE("Docker's parameters are applied, noted or refused", "[gateway][marathon]") {
+  const char* json =
+      R"({"id": "a", "cpus": 0.1, "container": {"docker": {"image": "i", "parameters": [
+      {"key": "gpus", "value": "all"}, {"key": "ulimit", "value": "core=x"},
+      {"key": "memory-swap", "value": "128m"}, {"key": "init", "value": "true"},
+      {"key": "cpu-period", "value": "100000"}, {"key": "cpu-quota", "value": "110000"},
+      {"key": "ulimit", "value": "nofile=10:20"}, {"key": "read-only", "value": "true"}]}}})";
+  CHECK(refused(json) ==
+        Places{"/container/docker/parameters/0", "/container/docker/parameters/1"});
+  const Converted web = app(json);
+  CHECK(web.service.findings.size() == 5);
+  CHECK(web.settings().cpu_burst);
+  CHECK(web.settings().read_only);
+  CHECK(web.settings().limits.at("nofile") == ProcessLimit{10, 20});
 }
 
 }  // namespace cluster::marathon

@@ -2,6 +2,7 @@
 #include "adapters/operator_api/master/master_changes.hpp"
 
 #include "adapters/mesos/codec.hpp"
+#include "gateway/agent_address.hpp"
 #include "tests/unit/master/world.hpp"
 #include "wire/resource_messages.hpp"
 
@@ -51,6 +52,23 @@ TEST_CASE("a maintenance schedule concerns all agents of a machine, and replaces
   REQUIRE(removal.requests.size() == 1);
   CHECK(removal.requests[0].get<AgentChange>() ==
         AgentChange{.agent = AgentId("a"), .to = AgentChange::Window()});
+}
+
+TEST_CASE("either address of an agent selects it for maintenance", "[gateway][operator]") {
+  Machines world;
+  world.apply(RaiseFormat{.format = 8});
+  AgentRecord agent = *world.state.find(AgentId("a"));
+  agent.id = AgentId("c");
+  agent.endpoint.host = "10.7.0.1";
+  agent.attributes[http_attribute] = "10.8.0.1:5051";
+  world.apply(RegisterAgent{agent});
+  for (const char* address : {"10.7.0.1", "10.8.0.1"}) {
+    CHECK(world.changes(schedule_of(address, 1, 1)).requests.size() == 1);
+    MasterCall call = schedule_of("host", 1, 1);
+    auto& schedule = *call.mutable_update_maintenance_schedule()->mutable_schedule();
+    schedule.mutable_windows(0)->mutable_machine_ids(0)->set_ip(address);
+    CHECK(world.changes(call).requests.size() == 1);
+  }
 }
 
 TEST_CASE("invalid maintenance is refused with a reason", "[gateway][operator]") {

@@ -69,22 +69,14 @@ void keep_volumes(FieldReader<app_fields>& app, Conversion& to) {
   };
   const bool is_fixed =
       to.stage.instances <= 1 && std::ranges::any_of(to.stage.settings.placement, is_place);
-  const bool is_resident = app.has("residency") && !to.persistent_places.empty() && !is_fixed;
-  if (is_resident) return keep_instances(app, to);
+  if (to.has_persistent_volume && !is_fixed) return keep_instances(app, to);
   const Json* residency = app.take("residency");
   if (residency != nullptr && !residency->empty()) {
     app.note("residency", "has no effect; the volumes say where an instance may run");
   }
   // The old instance ends before the new one writes to the volume, as with Marathon.
-  if (!to.persistent_places.empty()) {
+  if (to.has_persistent_volume) {
     to.settings.deployment.healthy_min = to.settings.deployment.extra_max = 0;
-  }
-  for (const std::string& place : to.persistent_places) {
-    if (is_fixed) continue;
-    to.findings.push_back(
-        {place,
-         "needs residency, so that each instance returns to its volume; or one instance and the "
-         "constraint [\"hostname\", \"CLUSTER\", \"NAME\"]"});
   }
 }
 
@@ -146,6 +138,7 @@ ConvertedService convert_app(const Json& app, const std::set<std::uint32_t>& ass
   }
   const auto labels = in.map("labels");
   add_label_variables(labels, environment);
+  read_stop_delay(in, labels, to);
   read_published(in, labels, to);
   if (std::string version = in.text("version"); !version.empty()) {
     environment["MARATHON_APP_VERSION"] = std::move(version);

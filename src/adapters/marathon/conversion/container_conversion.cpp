@@ -9,47 +9,12 @@
 
 #include "adapters/marathon/conversion/conversion_parts.hpp"
 #include "adapters/mesos/fetching.hpp"
+#include "base/task/task_ports.hpp"
 
 namespace cluster::marathon {
 namespace {
 
 constexpr std::uint32_t port_max = std::numeric_limits<std::uint16_t>::max();
-
-// The options of `docker run` that apps pass on.
-void read_parameters(FieldReader<docker_fields>& docker, Conversion& to) {
-  TaskSettings& settings = to.stage.settings;
-  docker.each("parameters", [&](const Json& item, const std::string& place) {
-    FieldReader<parameter_fields> parameter(item, place, to.findings);
-    const std::string key = parameter.text("key");
-    const std::string value = parameter.text("value");
-    const std::size_t split = std::min(value.find_first_of("=:"), value.size());
-    const std::string rest = value.substr(std::min(split + 1, value.size()));
-    if (key == "env") {
-      to.stage.command.environment[value.substr(0, split)] = rest;
-    } else if (key == "hostname") {
-      settings.hostname = value;
-    } else if (key == "workdir") {
-      settings.directory = value;
-    } else if (key == "user") {
-      settings.user = value;
-    } else if (key == "cap-add") {
-      settings.add_capabilities.push_back(value);
-    } else if (key == "cap-drop") {
-      settings.drop_capabilities.push_back(value);
-    } else if (key == "add-host") {
-      settings.network.hosts[value.substr(0, split)] = rest;
-    } else if (key == "dns") {
-      settings.network.dns.push_back(value);
-    } else if (key == "device") {
-      settings.devices.push_back(value.substr(0, split));
-    } else if (key == "label" || key == "name") {
-      to.findings.push_back({place, "has no effect", false});
-    } else {
-      to.findings.push_back(
-          {place, "is the option --" + key + " of docker run, which is not supported"});
-    }
-  });
-}
 
 // The sandbox of a task with an image, as the task sees it.
 constexpr const char* mounted_sandbox = "/sandbox/";
@@ -87,7 +52,7 @@ class VolumeReader {
       mount.kind = VolumeKind::persistent;
       // The name follows the path as it is written, because the data is found by it.
       mount.source = to_.service + "." + port_name(path.substr(path.starts_with('/') ? 1 : 0));
-      to_.persistent_places.push_back(volume.place_of("persistent"));
+      to_.has_persistent_volume = true;
       if (!path.starts_with('/')) persistent_.emplace(relative_path(path), mount.target);
       settings_.volumes.push_back(std::move(mount));
     } else if (volume.take("external") != nullptr) {
@@ -213,7 +178,7 @@ void read_definitions(FieldReader<app_fields>& app, Conversion& to) {
     ports.push_back({.name = "default"});
     to.machine_ports.push_back(0);
   }
-  require_ports(app, has_definitions ? "portDefinitions" : "ports", to);
+  require_ports(to);
 }
 
 void read_mappings(ObjectReader& of, Conversion& to) {
@@ -226,7 +191,7 @@ void read_mappings(ObjectReader& of, Conversion& to) {
     read_client_port(port, port.whole("servicePort", 0, port_max), to);
     to.machine_ports.push_back(static_cast<std::uint16_t>(port.whole("hostPort", 0, port_max)));
   });
-  require_ports(of, "portMappings", to);
+  require_ports(to);
 }
 
 void read_linux(FieldReader<container_fields>& container, Conversion& to) {
@@ -245,16 +210,17 @@ std::string port_name(std::string_view name) {
   return plain;
 }
 
-void require_ports(ObjectReader& in, std::string_view field, Conversion& to) {
+void require_ports(Conversion& to) {
   const std::vector<std::uint16_t>& ports = to.machine_ports;
   const auto free = static_cast<std::size_t>(std::ranges::count(ports, 0));
   if (free == ports.size()) return;
-  // The nth port of a task belongs to the nth of its resources, which are sorted.
+  // Ascending ports need no `host_port`, so they also run on agents that do not know it.
   const bool is_ascending =
       std::ranges::adjacent_find(ports, std::ranges::greater_equal()) == ports.end();
   if (free > 0 || !is_ascending) {
-    return in.refuse(field,
-                     "needs ports of the machine; give all of them, in ascending order, or none");
+    NetworkSettings& network = to.stage.settings.network;
+    for (std::size_t i = 0; i < ports.size(); ++i) network.ports[i].host_port = ports[i];
+    return add_host_ports(network, to.stage.resources);
   }
   Ranges ranges;
   for (std::uint16_t port : ports) ranges.push_back({port, port + std::uint64_t{1}});
@@ -271,7 +237,7 @@ void read_downloads(ObjectReader& in, std::string_view field, Conversion& to) {
                              .extract = file.truth("extract", true),
                              .cache = file.truth("cache", false)},
                             downloads);
-    file.finish();
+    file.finish("is not known");
   });
   for (const std::string& url : in.texts("uris")) {  // The form of old versions.
     const bool is_known = std::ranges::find(downloads, url, &Download::url) != downloads.end();

@@ -13,6 +13,13 @@
 
 namespace cluster::marathon {
 
+inline constexpr const char* stop_delay_label = "CLUSTER_STOP_DELAY";
+inline constexpr const char* only_reserved_roles =
+    "has no \"*\", but services get unreserved resources of any agent; select agents by "
+    "constraints";
+inline constexpr std::string_view replaced_by_vip =
+    ", which is not routed; clients use the port of the VIP";
+
 struct Conversion {
   const std::string& service;  // Its name.
   StageSpec& stage;
@@ -21,8 +28,8 @@ struct Conversion {
   std::map<std::string, std::string> secrets{};  // Marathon's names -> names of the cluster.
   // For each port of the task the port of the machine that it needs; 0: any.
   std::vector<std::uint16_t> machine_ports{};
-  std::vector<std::string> persistent_places{};  // These define persistent volumes.
-  std::set<std::uint32_t> assigned_ports{};      // Service ports that no user has chosen.
+  bool has_persistent_volume = false;
+  std::set<std::uint32_t> assigned_ports{};  // Service ports that no user has chosen.
 };
 
 // The fields of apps and pods that say how many instances there are, where they run and how new
@@ -42,6 +49,7 @@ void read_environment(ObjectReader&, std::string_view field, std::map<std::strin
 void add_label_variables(const std::map<std::string, std::string>& labels,
                          std::map<std::string, std::string>& environment);
 
+void read_stop_delay(ObjectReader&, const std::map<std::string, std::string>& labels, Conversion&);
 // Publishes the service as the labels of marathon-lb say. Call it when its ports are known.
 void read_published(ObjectReader&, const std::map<std::string, std::string>& labels, Conversion&);
 
@@ -51,9 +59,10 @@ void read_client_port(ObjectReader& port, std::uint32_t service_port, Conversion
 
 // Reads "container", "networks", and the definitions of ports.
 void read_container(FieldReader<app_fields>&, Conversion&);
+void read_parameters(FieldReader<docker_fields>&, Conversion&);
 void read_downloads(ObjectReader&, std::string_view field, Conversion&);
 // Requires these ports of the machine, if any is given.
-void require_ports(ObjectReader&, std::string_view field, Conversion&);
+void require_ports(Conversion&);
 // The name of a port as it appears in PORT_<NAME>.
 std::string port_name(std::string_view name);
 

@@ -229,7 +229,7 @@ ConvertedService convert_pod(const Json& pod) {
     ObjectReader container(item, place, reported_below);
     read_endpoints(container, to);
   });
-  require_ports(in, "containers", to);
+  require_ports(to);
   const PodVolumes volumes = read_pod_volumes(in, to);
   std::size_t count = 0;
   in.each("containers", [&](const Json& item, const std::string& place) {
@@ -243,7 +243,9 @@ ConvertedService convert_pod(const Json& pod) {
   if (std::string version = in.text("version"); !version.empty()) {
     environment["MARATHON_APP_VERSION"] = std::move(version);
   }
-  add_label_variables(in.map("labels"), environment);
+  const auto labels = in.map("labels");
+  add_label_variables(labels, environment);
+  read_stop_delay(in, labels, to);
   read_environment(in, "environment", environment, to);
   return result;
 }

@@ -117,6 +117,10 @@ void read_client_port(ObjectReader& port, std::uint32_t service_port, Conversion
     } else if (std::exchange(has_vip, true)) {
       port.note("labels", "has " + name + ", but a port has one VIP here, which is the first");
     } else {
+      if (number != 0 && number != its) {
+        port.findings().push_back({port.place(), "has the service port " + std::to_string(number) +
+                                                     std::string(replaced_by_vip)});
+      }
       number = its;
       std::string_view called = std::string_view(vip).substr(0, vip.rfind(':'));
       if (called.starts_with('/')) called.remove_prefix(1);

@@ -9,6 +9,7 @@
 #include "adapters/marathon/conversion/conversion_parts.hpp"
 #include "adapters/marathon/path_id.hpp"
 #include "base/task/secret_name.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::marathon {
 namespace {
@@ -158,7 +159,7 @@ void read_unreachable(ObjectReader& in, Conversion& to) {
 void read_roles(ObjectReader& in) {
   const std::vector<std::string> accepted = in.texts("acceptedResourceRoles");
   if (!accepted.empty() && std::ranges::find(accepted, "*") == accepted.end()) {
-    in.refuse("acceptedResourceRoles", "has no \"*\", but services get unreserved resources only");
+    in.refuse("acceptedResourceRoles", only_reserved_roles);
   }
   if (std::string role = in.text("role", "*"); role != "*") {
     in.note("role", "has no effect: services have no roles");
@@ -212,6 +213,16 @@ void read_environment(ObjectReader& in, std::string_view field,
       to.stage.settings.secrets.push_back({.name = secret->second, .variable = name});
     }
   }
+}
+
+void read_stop_delay(ObjectReader& in, const std::map<std::string, std::string>& labels,
+                     Conversion& to) {
+  const auto label = labels.find(stop_delay_label);
+  if (label == labels.end()) return;
+  const auto delay = parse_duration(label->second);
+  if (!delay)
+    return in.refuse("labels", "has no duration in " + label->first + "; write it as in \"10s\"");
+  to.stage.settings.stop_delay = *delay;
 }
 
 void add_label_variables(const std::map<std::string, std::string>& labels,

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "adapters/operator_api/app_tasks.hpp"
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/task_facts.hpp"
 #include "wire/spec_codec.hpp"
@@ -17,17 +18,23 @@ constexpr std::string_view dot = "_x2E";
 void fill_framework(const FrameworkId& id, AgentFramework& framework) {
   if (framework.info.has_id()) return;
   framework.info.mutable_id()->set_value(mesos_id(id));
-  framework.info.set_name(mesos_id(id));
+  framework.info.set_name(id == marathon::apps_framework() ? marathon::framework_name
+                                                           : mesos_id(id));
   framework.info.set_user("");
 }
 
 AgentTask task_of(const agentlib::TaskRow& row, const TaskSpec& spec, mesos::TaskInfo info) {
+  const bool is_of_app = is_app(row.key, spec);
+  if (is_of_app)
+    describe(app_version_of(spec.command, spec.settings.network), spec.resources, info);
   return {.key = row.key,
           .name = spec.name,
           .resources = spec.resources,
           .status = row.status,
           .kill_requested = row.kill_requested,
-          .info = std::move(info)};
+          .info = std::move(info),
+          .process = TaskId(spec.settings.executor),
+          .is_app = is_of_app};
 }
 
 void add_task(AgentExecutor& executor, AgentTask task) {
@@ -38,9 +45,10 @@ void add_task(AgentExecutor& executor, AgentTask task) {
 // The executor of a task with a process of its own, as Mesos names it.
 AgentExecutor command_executor(const AgentTask& task) {
   AgentExecutor executor{.key = task.key, .resources = task.resources};
-  executor.info.mutable_executor_id()->set_value(mesos_id(task.key.task));
-  executor.info.mutable_framework_id()->set_value(mesos_id(task.key.framework));
-  executor.info.set_name("Command Executor (Task: " + mesos_id(task.key.task) + ")");
+  const TaskKey shown = task.is_app ? app_task_key(task.key) : task.key;
+  executor.info.mutable_executor_id()->set_value(mesos_id(shown.task));
+  executor.info.mutable_framework_id()->set_value(mesos_id(shown.framework));
+  executor.info.set_name("Command Executor (Task: " + mesos_id(shown.task) + ")");
   *executor.info.mutable_command() = task.info.command();
   return executor;
 }
@@ -57,7 +65,9 @@ std::map<FrameworkId, AgentFramework> index_tasks(const std::vector<agentlib::Ta
     if (agentlib::is_hosts(row.key)) continue;
     auto spec = wire::decode_task_spec(row.spec.view());
     if (!spec) continue;
-    AgentFramework& framework = frameworks[whole_framework(row.key.framework)];
+    AgentFramework& framework =
+        frameworks[is_app(row.key, *spec) ? marathon::apps_framework()
+                                          : whole_framework(row.key.framework)];
     Submitted submitted = read_submitted(row.key, row.spec);
     if (submitted.executor) {
       if (submitted.executor->has_framework_info()) {

@@ -20,6 +20,8 @@ struct AgentTask {
   TaskStatus status{};
   bool kill_requested = false;
   mesos::TaskInfo info{};
+  TaskId process{};  // See `TaskFacts`.
+  bool is_app = false;
 };
 
 struct AgentExecutor {

@@ -25,7 +25,9 @@ void append_tasks(const AgentView& view, const std::vector<AgentTask>& tasks, Ta
                     .status = task.status,
                     .steps = no_steps,
                     .address = view.agent.record.endpoint.host,
-                    .info = task.info},
+                    .info = task.info,
+                    .process = task.process,
+                    .is_app = task.is_app},
           *to.Add());
   }
 }

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "adapters/operator_api/app_tasks.hpp"
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/master/master_facts.hpp"
 #include "adapters/operator_api/old_json.hpp"
@@ -28,7 +29,9 @@ void write_agent_task(JsonWriter& out, const AgentView& view, const AgentTask& t
                        .status = task.status,
                        .steps = no_steps,
                        .address = view.agent.record.endpoint.host,
-                       .info = task.info});
+                       .info = task.info,
+                       .process = task.process,
+                       .is_app = task.is_app});
 }
 
 void write_executor(JsonWriter& out, const AgentView& view, const AgentExecutor& executor) {
@@ -78,12 +81,15 @@ void write_agent_framework(JsonWriter& out, const AgentView& view,
 
 // Returns the executor that a task's process belongs to.
 const AgentExecutor* executor_of(const AgentView& view, const TaskUsage& usage) {
-  const auto framework = view.frameworks.find(usage.framework);
-  if (framework == view.frameworks.end()) return nullptr;
-  const auto& executors = framework->second.executors;
-  const auto found =
-      std::ranges::find(executors, TaskKey{usage.framework, usage.task}, &AgentExecutor::key);
-  return found == executors.end() ? nullptr : &*found;
+  const TaskKey key{usage.framework, usage.task};
+  for (const FrameworkId& id : {whole_framework(key.framework), marathon::apps_framework()}) {
+    const auto framework = view.frameworks.find(id);
+    if (framework == view.frameworks.end()) continue;
+    const auto& executors = framework->second.executors;
+    const auto found = std::ranges::find(executors, key, &AgentExecutor::key);
+    if (found != executors.end()) return &*found;
+  }
+  return nullptr;
 }
 
 // Writes an object for each process with its usage, and calls `put_more` for further members.
@@ -96,7 +102,8 @@ std::string usage_page(const AgentView& view, F put_more) {
     const AgentExecutor* executor = executor_of(view, usage);
     if (executor == nullptr) continue;
     out.open_object();
-    out.field("framework_id", mesos_id(usage.framework));
+    const std::string& framework = executor->info.framework_id().value();
+    out.field("framework_id", framework.empty() ? mesos_id(usage.framework) : framework);
     out.field("executor_id", executor->info.executor_id().value());
     out.field("executor_name", executor->info.name());
     out.field("source", executor->info.executor_id().value());

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "adapters/operator_api/convert.hpp"
+#include "model/service.hpp"
 #include "operator/queries/tasks_of_view.hpp"
 
 namespace cluster::gateway {
@@ -22,12 +23,18 @@ auto* find_entry(Entries& entries, const Name& id) {
   return is_there ? &*found : nullptr;
 }
 
+auto framework_position(std::vector<wire::FrameworkRow>& rows, const FrameworkId& id) {
+  return std::ranges::lower_bound(
+      rows, id, {}, [](const auto& one) -> const FrameworkId& { return one.record.id; });
+}
+
 }  // namespace
 
 ClusterIndex::ClusterIndex(const operators::View& view)
     : view_(view),
       agent_rows_(rows_of<wire::AgentRows>(view, wire::GetAgents{})),
       framework_rows_(rows_of<wire::FrameworkRows>(view, wire::GetFrameworks{})) {
+  add_apps();
   frameworks_.reserve(framework_rows_.rows.size());
   for (const wire::FrameworkRow& row : framework_rows_.rows) {
     if (!is_further_role(row.record.id)) frameworks_.push_back({.row = &row});
@@ -55,6 +62,33 @@ const std::string& ClusterIndex::role_of(const FrameworkId& id) const {
   return row != rows.end() && row->record.id == id ? row->record.role : unknown;
 }
 
+// The framework of apps is listed while the cluster has the job of one.
+void ClusterIndex::add_apps() {
+  auto& rows = framework_rows_.rows;
+  const auto jobs = framework_position(rows, jobs_framework());
+  if (jobs == rows.end() || jobs->record.id != jobs_framework()) return;
+  std::map<std::string, const DocumentRecord*> documents;
+  for (const auto& [name, document] : view_.state.documents) documents.emplace(name, &document);
+  for (const auto& [id, job] : view_.state.jobs) {
+    if (is_app(job.spec))
+      apps_.emplace(id, app_version_of(job.spec, documents[document_of_service(job.spec.service)]));
+  }
+  if (apps_.empty()) return;
+  wire::FrameworkRow row;
+  row.record = apps_framework_of(jobs->record);
+  row.connected = jobs->connected;
+  rows.insert(framework_position(rows, row.record.id), row);
+}
+
+void ClusterIndex::move_to_apps(const TaskEntry& task) {
+  if (is_terminal(task.record->status.state)) return;
+  Resources& from = framework_position(framework_rows_.rows, jobs_framework())->used;
+  Resources& to = framework_position(framework_rows_.rows, marathon::apps_framework())->used;
+  const Resources& used = *task.record->resources;
+  if (from.compatible(used)) from -= used;
+  if (to.compatible(used)) to += used;
+}
+
 void ClusterIndex::add_tasks() {
   const registry::CallerRights everything = registry::CallerRights::everything();
   const operators::TasksOfView tasks(view_, everything);
@@ -72,13 +106,19 @@ void ClusterIndex::add_tasks() {
         framework = find(id);
       }
       if (framework == nullptr) return true;
+      const auto app = known.record->job && id == jobs_framework()
+                           ? apps_.find(known.record->job->job)
+                           : apps_.end();
       const TaskEntry task{.record = known.record,
                            .role = role,
                            .status = known.status,
                            .steps = &known.steps(),
-                           .state = known.state()};
-      count(task, *framework);
-      (framework->*list).push_back(task);
+                           .state = known.state(),
+                           .app = app == apps_.end() ? nullptr : &app->second};
+      if (task.app != nullptr) move_to_apps(task);
+      FrameworkEntry& owner = task.app != nullptr ? *find(marathon::apps_framework()) : *framework;
+      count(task, owner);
+      (owner.*list).push_back(task);
       return true;
     });
   };

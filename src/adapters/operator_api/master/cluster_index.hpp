@@ -4,8 +4,10 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <vector>
 
+#include "adapters/operator_api/app_tasks.hpp"
 #include "operator/queries/queries.hpp"
 #include "registry/state/format.hpp"
 #include "wire/admin_body.hpp"
@@ -23,6 +25,7 @@ struct TaskEntry {
   // Its earlier statuses, and the time of the latest.
   const std::vector<TaskDetails::Step>* steps = nullptr;
   TaskState state = TaskState::staging;  // That of `status`, or `killing` after a request to kill.
+  const AppVersion* app = nullptr;       // Null: it is no instance of an app.
 };
 
 struct FrameworkEntry {
@@ -68,13 +71,16 @@ class ClusterIndex {
  private:
   // Finds the framework of Mesos to which one of the cluster belongs.
   FrameworkEntry* find(const FrameworkId&);
+  void add_apps();
+  void move_to_apps(const TaskEntry&);
   void add_tasks();
   void add_offers();
   void count(const TaskEntry&, FrameworkEntry&);
 
   const operators::View& view_;
   const wire::AgentRows agent_rows_;
-  const wire::FrameworkRows framework_rows_;
+  wire::FrameworkRows framework_rows_;
+  std::map<JobId, AppVersion> apps_;
   std::vector<FrameworkEntry> frameworks_;
   std::vector<AgentEntry> agents_;
 };

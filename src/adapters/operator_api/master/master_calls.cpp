@@ -162,6 +162,7 @@ void MasterEndpoints::handle_api(const HttpRequest& request,
 }
 
 void MasterEndpoints::run(const MasterCall& call, const Asked& asked, OnAnswer on_answer) {
+  update_facts();
   MasterResponse about_self;
   if (answer_about_self(call, facts_, about_self)) return on_answer(200, {}, &about_self);
   if (call.type() == MasterCall::LIST_FILES || call.type() == MasterCall::READ_FILE) {

@@ -24,6 +24,10 @@ using AgentChange = wire::ChangeAgentRequest;
 // A maintenance without an end lasts this long.
 constexpr auto endless = std::chrono::hours(24 * 365 * 10);
 
+// With this window, the leader reactivates a draining agent after its last task has ended.
+constexpr MaintenanceWindow past_window{.begins = WallTime(std::chrono::seconds(1)),
+                                        .ends = WallTime(std::chrono::seconds(2))};
+
 Changes refused(int status, std::string problem) {
   return {.status = status, .problem = std::move(problem)};
 }
@@ -34,11 +38,17 @@ Changes change_agent(const mesos::AgentID& id, decltype(AgentChange::to) to) {
   return {.requests = {AgentChange{.agent = agent_named(id), .to = std::move(to)}}};
 }
 
-// The name in lists selects a single agent of a machine that has several.
-bool is_on(const AgentRecord& agent, const mesos::MachineID& machine) {
-  return (!machine.has_hostname() || machine.hostname() == agent.hostname ||
-          machine.hostname() == reachable_hostname(agent)) &&
-         (!machine.has_ip() || machine.ip() == agent.endpoint.host);
+// The name in lists selects a single agent of a machine that has several. `by_address`: the
+// host name may be an address of the agent, and the reverse.
+bool is_on(const AgentRecord& agent, const mesos::MachineID& machine, bool by_address) {
+  const auto is_address = [&](const std::string& host) {
+    return host == agent.endpoint.host || host == http_address(agent).host;
+  };
+  const std::string& name = machine.hostname();
+  const bool is_named = name == agent.hostname || name == reachable_hostname(agent);
+  return (!machine.has_hostname() || is_named || (by_address && is_address(name))) &&
+         (!machine.has_ip() || is_address(machine.ip()) ||
+          (by_address && machine.ip() == reachable_hostname(agent)));
 }
 
 std::string text_of(const mesos::MachineID& machine) {
@@ -55,10 +65,13 @@ std::optional<Changes> for_each_agent(
       return refused(400, "A machine needs a hostname or an ip");
     }
     bool is_known = false;
-    for (const auto& [id, agent] : state.agents()) {
-      if (agent.state == AgentRecord::State::gone || !is_on(agent, machine)) continue;
-      is_known = true;
-      f(agent);
+    for (const bool by_address : {false, true}) {
+      for (const auto& [id, agent] : state.agents()) {
+        if (agent.state == AgentRecord::State::gone || !is_on(agent, machine, by_address)) continue;
+        is_known = true;
+        f(agent);
+      }
+      if (is_known) break;
     }
     if (!is_known) return refused(400, "No agent is known on the machine " + text_of(machine));
   }
@@ -94,7 +107,7 @@ Changes schedule(const mesos::Schedule& schedule, const ClusterState& state) {
   }
   // The new schedule replaces the old one.
   for (const AgentId& agent : state.agents_in_maintenance()) {
-    if (scheduled.contains(agent)) continue;
+    if (scheduled.contains(agent) || state.find(agent)->maintenance == past_window) continue;
     changes.requests.push_back(AgentChange{.agent = agent, .to = AgentChange::Window()});
   }
   return changes;
@@ -106,6 +119,17 @@ Changes start_maintenance(const MasterCall::StartMaintenance& call, const Cluste
   auto problem = for_each_agent(call.machines(), state, [&](const AgentRecord& agent) {
     if (!agent.maintenance) unscheduled = agent.hostname;
     changes.requests.push_back(AgentChange{.agent = agent.id, .to = Service::draining});
+    // A drain lets the instances of services run until they are replaced, but the machine goes
+    // down.
+    const TasksOfAgent* tasks = state.tasks_of(agent.id);
+    if (tasks == nullptr) return;
+    for (const TaskKey& key : tasks->keys) {
+      const TaskRecord& task = *state.find(key);
+      const JobRecord* job = task.job ? state.find(task.job->job) : nullptr;
+      if (job == nullptr || job->spec.service.empty() || is_terminal(task.status.state)) continue;
+      changes.consequences.push_back(
+          wire::KillTaskRequest{.framework = key.framework, .task = key.task});
+    }
   });
   if (problem) return *std::move(problem);
   if (unscheduled.empty()) return changes;
@@ -115,8 +139,14 @@ Changes start_maintenance(const MasterCall::StartMaintenance& call, const Cluste
 Changes stop_maintenance(const MasterCall::StopMaintenance& call, const ClusterState& state) {
   Changes changes;
   auto problem = for_each_agent(call.machines(), state, [&](const AgentRecord& agent) {
-    changes.requests.push_back(AgentChange{.agent = agent.id, .to = Service::active});
+    if (agent.service == Service::draining) {
+      changes.requests.push_back(
+          AgentChange{.agent = agent.id, .to = AgentChange::Window(past_window)});
+      return;
+    }
+    // An agent that is active within its window would be drained again.
     changes.requests.push_back(AgentChange{.agent = agent.id, .to = AgentChange::Window()});
+    changes.requests.push_back(AgentChange{.agent = agent.id, .to = Service::active});
   });
   return problem ? *std::move(problem) : std::move(changes);
 }

@@ -11,6 +11,7 @@
 #include "adapters/operator_api/master/old_pages.hpp"
 #include "adapters/operator_api/page_response.hpp"
 #include "adapters/operator_api/paths.hpp"
+#include "base/text/hex.hpp"
 #include "base/text/json_writer.hpp"
 #include "http/parameters.hpp"
 #include "http/target.hpp"
@@ -207,6 +208,19 @@ void MasterEndpoints::handle_change(std::string_view endpoint, const HttpRequest
   }));
 }
 
+// A new cluster gets its id after the start, and members come and go.
+void MasterEndpoints::update_facts() {
+  const std::uint64_t id = parts_.registry.state().cluster().value();
+  if (facts_.cluster.empty() && id != 0) facts_.cluster = hex_of(id);
+  facts_.flags["cluster"] = facts_.cluster;
+  facts_.flags["hostname"] = facts_.hostname;
+  facts_.flags["port"] = std::to_string(facts_.http.port);
+  if (parts_.log == nullptr) return;
+  const auto voters =
+      std::ranges::count(parts_.log->members().members, MemberRole::voter, &MemberInfo::role);
+  facts_.flags["quorum"] = std::to_string(voters / 2 + 1);
+}
+
 bool MasterEndpoints::is_redirected(const Asked& asked) {
   if (parts_.master.is_leading()) return false;
   asked.reply->respond(parts_.redirect(asked.target));
@@ -215,6 +229,7 @@ bool MasterEndpoints::is_redirected(const Asked& asked) {
 
 void MasterEndpoints::serve_page(std::string_view endpoint, const HttpRequest& request,
                                  std::shared_ptr<HttpReply> reply) {
+  update_facts();
   // Each master answers these about itself.
   if (endpoint == "/health") return reply->respond({});
   if (endpoint == "/version") return reply->respond(page_response(request, version_page()));

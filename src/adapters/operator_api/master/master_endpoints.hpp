@@ -14,6 +14,7 @@
 #include "adapters/operator_api/master/cluster_reader.hpp"
 #include "adapters/operator_api/master/master_events.hpp"
 #include "adapters/operator_api/master/master_facts.hpp"
+#include "cluster/log.hpp"
 #include "cluster/metrics.hpp"
 #include "gateway/http.hpp"
 #include "master/driver.hpp"
@@ -35,6 +36,7 @@ struct MasterEndpointParts {
   std::function<HttpResponse(const std::string& target)> redirect;
   // The leading master has given up an agent; empty: nobody wants to know.
   std::function<void(const AgentId&)> on_agent_lost{};
+  const Log* log = nullptr;  // Null: the flags have no quorum.
 };
 
 class MasterEndpoints {
@@ -68,6 +70,7 @@ class MasterEndpoints {
                      const std::shared_ptr<HttpReply>&);
   // The functions from here on run on the node thread.
   void serve_page(std::string_view endpoint, const HttpRequest&, std::shared_ptr<HttpReply>);
+  void update_facts();
   bool is_redirected(const Asked&);
   void run(const Call&, const Asked&, OnAnswer);
   void change(const Call&, const Asked&, const OnAnswer&);

@@ -7,10 +7,13 @@
 #include <utility>
 
 #include "adapters/mesos/arena.hpp"
+#include "adapters/operator_api/app_tasks.hpp"
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/master/master_messages.hpp"
 #include "adapters/operator_api/task_facts.hpp"
 #include "http/shared_chunks.hpp"
+#include "model/job_task_ids.hpp"
+#include "model/service.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -30,6 +33,13 @@ std::string subscribed_record(const ClusterIndex& cluster, mesos::Format format)
   event.mutable_subscribed()->set_heartbeat_interval_seconds(
       std::chrono::duration<double>(beat_interval).count());
   return mesos::to_record(event, format);
+}
+
+// Returns the task's job if that is a version of an app, and otherwise null.
+const JobSpec* app_job_of(const ClusterState& state, const TaskKey& key) {
+  const JobRecord* job =
+      key.framework == jobs_framework() ? state.find(job_of_task_id(key.task.value())) : nullptr;
+  return job != nullptr && is_app(job->spec) ? &job->spec : nullptr;
 }
 
 }  // namespace
@@ -60,6 +70,11 @@ void MasterEvents::subscribe(const AnswerFormat& format, std::shared_ptr<HttpStr
     }
     alarm_->set(host_.now() + beat_interval);
   }
+  // The first state lists the framework of apps only if there are some.
+  bool has_apps = false;
+  for (const auto& [name, job] : registry_.state().jobs()) has_apps = has_apps || is_app(job.spec);
+  if (!has_apps) frameworks_.erase(marathon::apps_framework());
+  if (has_apps && subscribers_.empty()) frameworks_.insert(marathon::apps_framework());
   const std::uint64_t id = ++last_id_;
   auto on_gone = lifeline_.guard([this, id] { drop(id); });
   stream->on_closed([&host = host_, on_gone = std::move(on_gone)] { host.post(on_gone); });
@@ -188,6 +203,18 @@ void MasterEvents::on_task(Position at, const TaskKey& key) {
   if (record == nullptr || framework == nullptr) return;
   Submitted submitted = read_submitted(key, record->spec);
   if (submitted.executor) return;
+  const JobSpec* app = app_job_of(state, key);
+  if (app != nullptr) {
+    const DocumentRecord* service = state.documents().get(document_of_service(app->service));
+    describe(app_version_of(*app, service), *record->resources, submitted.task);
+    if (frameworks_.insert(marathon::apps_framework()).second) {
+      MasterEvent event;
+      event.set_type(MasterEvent::FRAMEWORK_ADDED);
+      write(apps_framework_of(*framework), true,
+            *event.mutable_framework_added()->mutable_framework());
+      send(at, event);
+    }
+  }
   MasterEvent added;
   added.set_type(MasterEvent::TASK_ADDED);
   write(TaskFacts{.key = record->key,
@@ -199,7 +226,9 @@ void MasterEvents::on_task(Position at, const TaskKey& key) {
                   .status = record->status,
                   .steps = record->details->steps,
                   .address = {},
-                  .info = std::move(submitted.task)},
+                  .info = std::move(submitted.task),
+                  .process = submitted.process,
+                  .is_app = app != nullptr},
         *added.mutable_task_added()->mutable_task());
   send(at, added);
 }
@@ -213,8 +242,10 @@ void MasterEvents::send_status(Position at, const TaskKey& key, const TaskStatus
   MasterEvent updated;
   updated.set_type(MasterEvent::TASK_UPDATED);
   auto& task = *updated.mutable_task_updated();
-  task.mutable_framework_id()->set_value(mesos_id(key.framework));
+  const TaskKey shown = app_job_of(registry_.state(), key) != nullptr ? app_task_key(key) : key;
+  task.mutable_framework_id()->set_value(mesos_id(shown.framework));
   write(status, *task.mutable_status());
+  task.mutable_status()->mutable_task_id()->set_value(mesos_id(shown.task));
   task.set_state(state_of(status.state));
   send(at, updated);
 }

@@ -83,6 +83,7 @@ class TaskLists {
         continue;
       }
       const AgentEntry* agent = cluster_.find(record.agent);
+      if (task.app != nullptr) describe(*task.app, *record.resources, submitted.task);
       write(TaskFacts{.key = record.key,
                       .name = record.name,
                       .agent = record.agent,
@@ -92,7 +93,9 @@ class TaskLists {
                       .status = *task.status,
                       .steps = *task.steps,
                       .address = agent ? agent->row->record.endpoint.host : std::string(),
-                      .info = std::move(submitted.task)},
+                      .info = std::move(submitted.task),
+                      .process = submitted.process,
+                      .is_app = task.app != nullptr},
             *to.Add());
     }
   }

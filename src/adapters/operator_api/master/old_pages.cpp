@@ -10,6 +10,7 @@
 
 #include "adapters/operator_api/convert.hpp"
 #include "adapters/operator_api/master/old_rows.hpp"
+#include "base/task/app_task_id.hpp"
 #include "base/task/spec_rules.hpp"
 
 namespace cluster::gateway {
@@ -168,10 +169,15 @@ std::string tasks_page(const ClusterIndex& cluster, const Parameters& parameters
   const std::string task_id = parameter(parameters, "task_id");
   std::vector<const TaskEntry*> found;
   for (const FrameworkEntry& framework : cluster.frameworks()) {
-    if (!framework_id.empty() && mesos_id(framework.row->record.id) != framework_id) continue;
+    const bool is_named =
+        framework_id.empty() || mesos_id(framework.row->record.id) == framework_id;
     for (const std::vector<TaskEntry>* tasks : {&framework.tasks, &framework.completed}) {
       for (const TaskEntry& task : *tasks) {
-        const bool is_wanted = task_id.empty() || mesos_id(task.record->key.task) == task_id;
+        // The tasks of apps are also found by the cluster's own ids.
+        const TaskKey& key = task.record->key;
+        if (!is_named && (task_id.empty() || mesos_id(key.framework) != framework_id)) continue;
+        const bool is_wanted = task_id.empty() || mesos_id(key.task) == task_id ||
+                               (task.record->job && is_id_of_app_task(task_id, key.task));
         if (is_wanted) found.push_back(&task);
       }
     }

@@ -137,7 +137,7 @@ void write(JsonWriter& out, const AgentEntry& agent, Detail detail) {
   out.field("hostname", reachable_hostname(record));
   out.field("port", http_address(record).port);
   out.key("attributes");
-  write_attributes(out, record.attributes);
+  write_attributes(out, labels_and_attributes(record));
   out.field("pid", agent_pid(record));
   out.field("registered_time", seconds_of(record.since));
   put(out, "resources", record.total);
@@ -197,6 +197,7 @@ void TaskWriter::write_one(const TaskEntry& task) {
     if (!is_terminal(task.state)) executors_.push_back({&record, *std::move(submitted.executor)});
     return;
   }
+  if (task.app != nullptr) describe(*task.app, *record.resources, submitted.task);
   write(out_, TaskFacts{.key = record.key,
                         .name = record.name,
                         .agent = record.agent,
@@ -206,7 +207,9 @@ void TaskWriter::write_one(const TaskEntry& task) {
                         .status = *task.status,
                         .steps = *task.steps,
                         .address = address_of(record.agent),
-                        .info = std::move(submitted.task)});
+                        .info = std::move(submitted.task),
+                        .process = submitted.process,
+                        .is_app = task.app != nullptr});
 }
 
 void TaskWriter::write_executors() {
