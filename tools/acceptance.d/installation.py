@@ -72,6 +72,16 @@ class Cache:
             done.touch()
         return environment
 
+    def old_python(self, name: str, version: str, *packages: str) -> pathlib.Path:
+        """Returns an environment with that version of Python from conda-forge, and packages of PyPI."""
+        environment = self.conda(name, f"python={version}", "pip")
+        done = environment / "packages-complete"
+        if not done.exists():
+            self._run(str(environment / "bin/python"), "-m", "pip", "install", "-q", "--disable-pip-version-check",
+                      "--prefer-binary", *packages)
+            done.touch()
+        return environment
+
     def kernel(self) -> pathlib.Path:
         """Returns a Linux kernel for virtual machines. Its package is unpacked, not installed."""
         path = self.path / "vmlinuz"

@@ -40,6 +40,7 @@ struct UpOptions {
   double agent_mem = 0;
   std::vector<std::string> host_paths;  // Tasks may use these files of the machine.
   std::uint16_t http_port = 0;          // The first master's port; 0: 5050 if it is free, else any.
+  std::string zookeeper;
   Duration agent_timeout = std::chrono::seconds(15);
   Duration timeout = std::chrono::seconds(60);
   std::string log_level = "info";
@@ -130,6 +131,8 @@ Result<LocalCluster> new_cluster(const UpOptions& options, const std::string& di
         master->settings.end(),
         {"--agent-timeout", to_text(options.agent_timeout), "--http",
          to_string(Endpoint{.host = "127.0.0.1", .port = *http}), "--http-optional"});
+    if (!options.zookeeper.empty())
+      master->settings.insert(master->settings.end(), {"--zk", options.zookeeper});
     cluster.masters.push_back(*std::move(master));
   }
   const std::uint64_t first_port = choose_first_port();
@@ -173,7 +176,8 @@ Result<std::optional<LocalCluster>> known_cluster(const std::string& directory) 
 std::vector<std::string> differing_options(const LocalCluster& cluster, const UpOptions& options) {
   std::vector<std::string> differing;
   UpOptions same_agents = options;
-  same_agents.agents = static_cast<std::uint32_t>(cluster.agents.size());
+  same_agents.agents = static_cast<std::uint32_t>(
+      std::ranges::count(cluster.agents, false, &LocalDaemon::is_of_pool));
   auto check = [&](const std::string& name, bool differs) {
     bool is_given =
         std::find(options.given.begin(), options.given.end(), name) != options.given.end();
@@ -185,8 +189,8 @@ std::vector<std::string> differing_options(const LocalCluster& cluster, const Up
   };
   check("--insecure", options.insecure != cluster.insecure);
   check("--masters", options.masters != cluster.masters.size());
-  check("--agents", options.agents != cluster.agents.size());
-  if (!cluster.agents.empty()) {
+  check("--agents", options.agents != same_agents.agents);
+  if (same_agents.agents > 0) {
     auto has = Resources::parse(cluster.agents.front().value_of("--resources"));
     auto wanted = Resources::parse(resources_of(same_agents, 1, cluster.directory, task_port_min));
     check("--agent-cpus", has && wanted && has->cpus() != wanted->cpus());
@@ -194,6 +198,7 @@ std::vector<std::string> differing_options(const LocalCluster& cluster, const Up
   }
   check("--agent-timeout",
         differs_at(cluster.masters, "--agent-timeout", to_text(options.agent_timeout)));
+  check("--zk", differs_at(cluster.masters, "--zk", options.zookeeper));
   check("--log-level", differs_at(cluster.masters, "--log-level", options.log_level));
   return differing;
 }
@@ -268,8 +273,8 @@ std::size_t say_what_starts(const LocalCluster& cluster, bool is_new) {
 
 void say_how_to_use(const LocalCluster& cluster) {
   const std::string context = default_context();
-  const bool is_default = context == local_context && cluster.directory == chosen_directory("");
-  if (context != local_context)
+  const bool is_default = context == Contexts::local && cluster.directory == chosen_directory("");
+  if (context != Contexts::local)
     say("note: commands without --dir still use the context '" + context + "'");
   say("to name them: --master " + to_string(cluster.masters.front().endpoint) +
       (cluster.insecure ? " --insecure" : " --certs " + shell_word(cluster.client_certificate())));
@@ -373,6 +378,9 @@ void add_up(CliCommand program) {
                  "Where the first master serves frameworks and tools of "
                  "Apache Mesos; default: 5050, if it is free",
                  1, 65'535);
+  command.option(
+      "--zk", options->zookeeper,
+      "Register the masters in ZooKeeper, for tools that look there: zk://HOST:PORT/PATH");
   command.duration("--agent-timeout", options->agent_timeout,
                    "How long an agent may be silent before its tasks are rescheduled",
                    {.least = agent_timeout_min});
