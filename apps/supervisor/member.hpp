@@ -21,11 +21,17 @@ class Member {
   enum class Kind { command, init, sidecar, essential_sidecar };
 
   // `run` is the directory of its order. The name is empty for the task's own command.
-  Member(Kind kind, std::string name, std::string run, cluster::agentlib::LaunchOrder order)
-      : kind_(kind), name_(std::move(name)), run_(std::move(run)), order_(std::move(order)) {}
+  Member(Kind kind, std::string name, std::string run, cluster::agentlib::LaunchOrder order,
+         bool ignores_exit = false)
+      : kind_(kind),
+        ignores_exit_(ignores_exit),
+        name_(std::move(name)),
+        run_(std::move(run)),
+        order_(std::move(order)) {}
   Member(const Member&) = delete;
 
   Kind kind() const { return kind_; }
+  bool ignores_exit() const { return ignores_exit_; }
   bool is_sidecar() const { return kind_ == Kind::sidecar || kind_ == Kind::essential_sidecar; }
   const std::string& run() const { return run_; }
   // "" for the task's own command, otherwise "the container proxy ", to begin a sentence.
@@ -35,6 +41,7 @@ class Member {
   void set_input(const InputFiles& input) { input_ = input; }
   // Returns none once the program runs, and otherwise why it does not.
   std::optional<cluster::agentlib::ExitRecord> start(SharedSpaces& shared);
+  void log_terminal(int terminal) { output_->read_from(terminal); }
   pid_t process() const { return process_; }  // 0: it does not run.
   void ask_to_end() const;                    // With the signal of its order.
   void kill() const;                          // Its process group.
@@ -58,6 +65,7 @@ class Member {
   std::optional<cluster::agentlib::ExitRecord> open_outputs();
 
   const Kind kind_;
+  const bool ignores_exit_;
   const std::string name_;
   const std::string run_;
   const cluster::agentlib::LaunchOrder order_;

@@ -113,7 +113,7 @@ bool Supervisor::add_members(const SecretTexts& secrets) {
     }
     const Kind sidecar = one.is_essential ? Kind::essential_sidecar : Kind::sidecar;
     members_.emplace_back(one.is_init ? Kind::init : sidecar, one.name, directory,
-                          *std::move(order));
+                          *std::move(order), one.ignores_exit);
   }
   LaunchOrder own = order_;
   is_complete = add_secrets(own, secrets) && is_complete;
@@ -196,7 +196,8 @@ void Supervisor::start_next() {
   }
   while (!result_ && next_ != members_.end()) {
     const bool is_command = next_->kind() == Member::Kind::command;
-    if (is_command && !input_.is_ready()) return wait_for_input();
+    if (is_command && !input_.is_ready()) wait_for_input();
+    if (is_command && !input_.is_ready()) return;
     Member& member = *next_++;
     if (is_command) member.set_input(input_.files());
     if (auto failed = member.start(shared_)) {
@@ -206,7 +207,8 @@ void Supervisor::start_next() {
     guard_.enter(order_.cgroups);
     const std::string mark = encode(mark_of(member.process()));
     if (is_command) {
-      input_.task_started();
+      input_until_ = 0;
+      if (const int terminal = input_.task_started(); terminal >= 0) member.log_terminal(terminal);
       started_.write(mark);
       return answer();
     }
@@ -266,9 +268,10 @@ void Supervisor::on_ended(Member& member, int status) {
   ExitRecord how = record_of(status);
   switch (member.kind()) {
     case Member::Kind::command: return end(std::move(how));
-    case Member::Kind::sidecar: return is_over ? void() : member.plan_restart(now_ms());
+    case Member::Kind::sidecar:
+      return is_over || member.ignores_exit() ? void() : member.plan_restart(now_ms());
     case Member::Kind::init:
-      if (status == 0) return start_next();
+      if (status == 0 || member.ignores_exit()) return start_next();
       break;
     case Member::Kind::essential_sidecar: break;
   }

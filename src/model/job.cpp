@@ -175,6 +175,7 @@ std::string_view only_for_batches(const TaskSettings& settings) {
   if (!settings.inputs.empty()) return "inputs";
   if (settings.running_max > 0) return "running_max";
   if (settings.keep_going) return "keep_going";
+  if (settings.at_most_once) return "at_most_once";
   if (!settings.retry_on.empty()) return "retry_on";
   if (settings.retry_delay > Duration::zero()) return "retry_delay";
   if (settings.stage_time_max > Duration::zero()) return "stage_time_max";
@@ -194,6 +195,16 @@ std::string problem_of_run_if(const StagesByName& stages, const StageSpec& stage
   return {};
 }
 
+// Such an alias can shadow any name in its segment, and all roles share the default project.
+std::string problem_of_segment_aliases(const TaskSettings& settings) {
+  if (!settings.project.empty() || settings.role.empty() || settings.role == "*") return {};
+  for (const ServiceAlias& alias : settings.network.aliases) {
+    if (alias.name.find("._") != alias.name.npos)
+      return "the alias " + alias.name + " is for a segment, which needs a project or the role *";
+  }
+  return {};
+}
+
 std::string problem_of_batch_stage(const JobSpec& job, const StagesByName& stages,
                                    const StageSpec& stage) {
   const TaskSettings& settings = stage.settings;
@@ -204,6 +215,9 @@ std::string problem_of_batch_stage(const JobSpec& job, const StagesByName& stage
     const std::string_view name = only_for_batches(settings);
     return name.empty() ? "" : std::string(name) + " is only for kind = \"batch\"";
   }
+  if (settings.at_most_once &&
+      (stage.attempts_max > 1 || settings.gang || !settings.outputs.empty()))
+    return "at_most_once excludes attempts, gang and outputs, with which tasks run again";
   if (settings.when != StageCondition::succeeded && stage.after.empty()) {
     return "when is set without `after`; name the stages that it is about";
   }
@@ -272,11 +286,19 @@ TaskSettings without_job_settings(const TaskSettings& all) {
   settings.array.clear();
   settings.running_max = {};
   settings.keep_going = {};
+  settings.at_most_once = {};
   settings.retry_on.clear();
   settings.retry_delay = {};
   settings.retry_delay_max = {};
   settings.stage_time_max = {};
   return settings;
+}
+
+bool is_discoverable(const JobSpec& job) {
+  if (job.kind == JobKind::service) return true;
+  if (job.stages.size() != 1) return false;
+  const NetworkSettings& network = job.stages.front().settings.network;
+  return !network.aliases.empty() || !network.publish.empty();
 }
 
 std::uint32_t format_for(const JobSpec& job) {
@@ -289,7 +311,7 @@ std::uint32_t format_for(const JobSpec& job) {
   }
   for (const StageSpec& stage : job.stages) {
     if (stage.settings.when == StageCondition::none_failed || !stage.settings.uploads.empty() ||
-        !stage.settings.colocate.empty())
+        stage.settings.at_most_once || !stage.settings.colocate.empty())
       return 10;
   }
   if (job.settings != JobSettings{} || job.stages.size() > stages_max_before_9) return 9;
@@ -337,10 +359,11 @@ std::string problem_of(const JobSpec& job) {
     if (problem.empty() && job.kind != JobKind::service && !stage.settings.allow_from.empty()) {
       problem = "allow_from is only for kind = \"service\"";
     }
-    if (problem.empty() && job.kind != JobKind::service &&
+    if (problem.empty() && job.stages.size() != 1 &&
         !(stage.settings.network.publish.empty() && stage.settings.network.aliases.empty())) {
-      problem = "network.publish and network.aliases are only for kind = \"service\"";
+      problem = "network.publish and network.aliases are only for jobs with one stage";
     }
+    if (problem.empty()) problem = problem_of_segment_aliases(stage.settings);
     if (problem.empty()) problem = problem_of_check_ports(stage.settings, stage.resources);
     if (problem.empty()) problem = problem_of_volume_sizes(stage.settings, stage.resources);
     if (problem.empty()) problem = problem_of_executor(stages, stage);

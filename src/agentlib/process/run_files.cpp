@@ -18,6 +18,8 @@ namespace {
 constexpr std::string_view argument_in_container = "container_argument";
 constexpr std::string_view argument_with_others = "argument_with_others";
 constexpr std::string_view argument_with_input = "argument_with_input";
+constexpr std::string_view input_words[] = {"none", "pipe", "terminal", "open_pipe",
+                                            "open_terminal"};
 
 std::string_view argument_name(const LaunchOrder& order) {
   if (order.input != OrderedInput::none) return argument_with_input;
@@ -36,6 +38,7 @@ void put_others(std::string& out, const LaunchOrder& order) {
     put_field(out, "ordered", one.name);
     if (one.is_init) put_field(out, "ordered.init", "1");
     if (one.is_essential) put_field(out, "ordered.essential", "1");
+    if (one.ignores_exit) put_field(out, "ordered.ignore_exit", "1");
   }
   if (order.stop_signal != 0) put_field(out, "stop_signal", std::to_string(order.stop_signal));
   if (order.stop_grace_ms != 0) {
@@ -46,8 +49,9 @@ void put_others(std::string& out, const LaunchOrder& order) {
     put_field(out, "output.files_max", std::to_string(order.output.files_max));
   }
   if (order.input != OrderedInput::none) {
-    put_field(out, "input", order.input == OrderedInput::terminal ? "terminal" : "pipe");
+    put_field(out, "input", input_words[static_cast<int>(order.input)]);
   }
+  if (order.is_builtin) put_field(out, "builtin", "1");
   for (const MountPlan& mount : order.shared_memory) {
     put_field(out, "shared_memory", mount.target);
     put_field(out, "shared_memory.options", mount.options);
@@ -66,8 +70,11 @@ bool take_other(LaunchOrder& order, std::string_view name, std::string_view valu
   if (name == "output.file_bytes_max") return parse_number(value, order.output.file_bytes_max);
   if (name == "output.files_max") return parse_number(value, order.output.files_max);
   if (name == "input") {
-    order.input = value == "terminal" ? OrderedInput::terminal : OrderedInput::pipe;
+    const auto* const word = std::ranges::find(input_words, value);
+    if (word == std::end(input_words)) return false;
+    order.input = static_cast<OrderedInput>(word - input_words);
   }
+  if (name == "builtin") order.is_builtin = true;
   if ((name.starts_with("secret.") && order.secrets.empty()) ||
       (name.starts_with("ordered.") && order.containers.empty()) ||
       (name.starts_with("shared_memory.") && order.shared_memory.empty())) {
@@ -78,6 +85,7 @@ bool take_other(LaunchOrder& order, std::string_view name, std::string_view valu
   if (name == "secret.file") order.secrets.back().file = value;
   if (name == "ordered.init") order.containers.back().is_init = true;
   if (name == "ordered.essential") order.containers.back().is_essential = true;
+  if (name == "ordered.ignore_exit") order.containers.back().ignores_exit = true;
   if (name == "shared_memory.options") order.shared_memory.back().options = value;
   return true;
 }

@@ -79,6 +79,7 @@ struct OrderedContainer {
   std::string name{};
   bool is_init = false;  // Must succeed before the next one starts. False: a sidecar.
   bool is_essential = false;
+  bool ignores_exit = false;
   friend bool operator==(const OrderedContainer&, const OrderedContainer&) = default;
 };
 
@@ -89,9 +90,11 @@ struct OutputLimit {
   friend bool operator==(const OutputLimit&, const OutputLimit&) = default;
 };
 
-// The input of the task's command. All but `none` come from a client: the command starts once the
-// agent has connected it (access/input_socket.hpp), and ends with that connection.
-enum class OrderedInput { none, pipe, terminal };
+// The input of the task's command. `pipe` and `terminal` come from a client: the command starts
+// once the agent has connected it (access/input_socket.hpp), and ends with that connection.
+enum class OrderedInput { none, pipe, terminal, open_pipe, open_terminal };
+
+inline constexpr const char* builtin_pause = "pause";
 
 struct LaunchOrder {
   std::string sandbox;
@@ -121,6 +124,7 @@ struct LaunchOrder {
 
   OutputLimit output{};
   OrderedInput input = OrderedInput::none;
+  bool is_builtin = false;  // The only argument is `builtin_pause`, or a line to print.
 
   friend bool operator==(const LaunchOrder&, const LaunchOrder&) = default;
 };
@@ -137,7 +141,8 @@ enum class OutOfMemory {
 
 // True if the command may start long after its supervisor.
 inline bool starts_later(const LaunchOrder& order) {
-  return !order.containers.empty() || order.input != OrderedInput::none;
+  return !order.containers.empty() || order.input == OrderedInput::pipe ||
+         order.input == OrderedInput::terminal;
 }
 
 struct ExitRecord {

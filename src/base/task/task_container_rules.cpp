@@ -33,6 +33,8 @@ std::string problem_of_container(const std::string& place, const TaskContainer& 
            ".essential is only used with kind \"sidecar\"; the task always needs an init "
            "container to succeed";
   }
+  if (container.essential && container.ignore_exit)
+    return place + ".ignore_exit contradicts `essential`; leave out one of the two";
   if (container.kind == ContainerKind::init && !container.checks.empty()) {
     return place +
            ".checks is only used with kind \"sidecar\"; an init container is checked by its "

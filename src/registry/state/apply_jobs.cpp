@@ -103,6 +103,12 @@ void end_instance(JobTask& instance, const InstanceEnd& end) {
   if (!end.is_active) return;
   const std::uint32_t attempts_max = end.stage.attempts_max;
   const bool is_lost = is_lost_run(status, has_format_8);
+  if (end.format >= 10 && end.stage.settings.at_most_once && (is_evicted || is_lost)) {
+    ++(is_lost ? instance.losses : instance.failures);
+    if (is_lost) ++instance.lost_runs;
+    instance.state = JobTask::State::failed;
+    return;
+  }
   if (is_evicted || is_lost || status.state == TaskState::dropped) {
     ++instance.losses;
     if (!has_format_8 || !is_lost) return;

@@ -78,6 +78,22 @@ TEST_CASE(
   CHECK_FALSE(has_processes_of(sandbox));
 }
 
+TEST_CASE("containers whose exit is ignored run once and may fail", "[images][containers]") {
+  PreparingWorld world;
+  world.open();
+  TaskSpec spec = shell_task("t", await_file("twice") + "cat runs");
+  // The other sidecar ends later, so its restart shows that the backoff has passed.
+  spec.settings.containers = {
+      shell_container("setup", "exit 3", ContainerKind::init),
+      shell_container("once", "echo run >>runs"),
+      shell_container("clock",
+                      await_file("runs") + "sleep 0.2; [ -e first ] && touch twice; touch first")};
+  spec.settings.containers[0].ignore_exit = spec.settings.containers[1].ignore_exit = true;
+  world.launch(spec);
+  CHECK(world.await_end("t") == TaskEnd{.exit = TaskExit{}});
+  CHECK(world.output("t") == "run\n");
+}
+
 TEST_CASE("a container that fails ends the task, which says so", "[images][containers]") {
   PreparingWorld world;
   world.open();

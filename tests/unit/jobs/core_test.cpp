@@ -127,6 +127,28 @@ TEST_CASE("a piece that is lost again and again fails its job", "[scheduler][job
              Catch::Contains("was lost " + std::to_string(allowed) + " times"));
 }
 
+TEST_CASE("a task with at_most_once is launched again only if it never ran", "[scheduler][jobs]") {
+  const bool is_lost = GENERATE(true, false);
+  JobWorld world;
+  world.apply(RaiseFormat{10, "test"});
+  world.add_agent("a1", all_of_agent);
+  StageSpec stage = stage_of("main", 1);
+  stage.attempts_max = 1;
+  stage.settings.at_most_once = true;
+  world.submit(job_of("j", JobKind::batch, {stage}));
+  world.offer("a1", all_of_agent);
+  REQUIRE(world.commit_placed("a1") == Ids{"j.main.0.1"});
+  world.end("j.main.0.1", TaskState::dropped);
+  world.pass(seconds(10));
+  world.offer("a1", all_of_agent);
+  REQUIRE(world.commit_placed("a1") == Ids{"j.main.0.2"});
+
+  world.end("j.main.0.2", is_lost ? TaskState::lost : TaskState::failed, {},
+            is_lost ? "" : "evicted");
+
+  CHECK(world.state_of("j") == JobState::failed);
+}
+
 TEST_CASE("a task that others took the machine's memory from has not failed", "[scheduler][jobs]") {
   JobWorld world;
   world.apply(RaiseFormat{8, "test"});
