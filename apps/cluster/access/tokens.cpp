@@ -20,6 +20,7 @@ struct TokensOptions {
   ConnectOptions client;
   ChangeOptions change;
   bool json = false;
+  bool aws = false;
   TokenOptions token;
   std::string id;  // The token to remove.
 };
@@ -38,8 +39,12 @@ int cmd_make_token(const TokensOptions& options) {
   if (!client) return fail(client.error());
   const auto token = (*client)->create_token(options.token, options.change).get();
   if (!token) return fail(token.error());
+  const std::string text = options.aws
+                               ? fmt::format("export AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={}",
+                                             token->aws_access_key_id, token->token)
+                               : token->token;
   // Only the token goes to standard output, so that a script can store it.
-  std::printf("%s\n", (options.json ? record_to_json(*token, 2) : token->token).c_str());
+  std::printf("%s\n", (options.json ? record_to_json(*token, 2) : text).c_str());
   complain(
       fmt::format("this is {} for {}; it is not shown again. To end it: cluster tokens remove {}",
                   token->principal, to_text(options.token.lifetime), token->id));
@@ -75,6 +80,7 @@ void add_tokens(CliCommand program) {
   make.duration("--for", options->token.lifetime, "How long it is valid",
                 {.least = std::chrono::seconds(1), .most = std::chrono::hours(24 * 3650)});
   make.option("--description", options->token.description, "What it is for, shown in the list");
+  make.flag("--aws", options->aws, "Print it as keys for clients of the ECS API");
   const CliCommand remove =
       tokens.add("remove", "Revoke a token", [options] { return cmd_remove_token(*options); });
   remove.option("id", options->id, "Its id, from the list").required();

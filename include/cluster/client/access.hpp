@@ -61,7 +61,9 @@ struct NewToken {
   std::string id{};
   std::string principal{};
   std::string token{};  // The secret text. The masters store only its hash.
-  CLUSTER_FIELDS(id, principal, token)
+  // Clients of the ECS API use this as their access key id, and `token` as their secret key.
+  std::string aws_access_key_id{};
+  CLUSTER_FIELDS(id, principal, token, aws_access_key_id)
   friend bool operator==(const NewToken&, const NewToken&) = default;
 };
 

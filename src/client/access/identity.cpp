@@ -7,6 +7,7 @@
 
 #include "client/agents/plain_calls.hpp"
 #include "client/start.hpp"
+#include "model/aws_access_key.hpp"
 #include "operator/queries/group_names.hpp"
 
 namespace cluster::calls {
@@ -66,7 +67,10 @@ Op<NewToken> issue_token(Call call, TokenOptions settings, ChangeOptions options
                                        .description = settings.description};
   const auto token = co_await call.change<wire::TokenAnswer>(request, options);
   if (!token) co_return token.error();
-  co_return NewToken{.id = token->id, .principal = settings.principal, .token = token->token};
+  co_return NewToken{.id = token->id,
+                     .principal = settings.principal,
+                     .token = token->token,
+                     .aws_access_key_id = aws_access_key_id(token->token)};
 }
 
 Op<std::vector<AuditEntry>> read_audit(Call call, AuditOptions filter) {
