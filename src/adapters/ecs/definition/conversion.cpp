@@ -1,0 +1,290 @@
+#include "adapters/ecs/definition/conversion.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "adapters/ecs/definition/fields.hpp"
+#include "adapters/ecs/definition/placement.hpp"
+#include "adapters/ecs/definition/shared_settings.hpp"
+#include "adapters/marathon/field_reader.hpp"
+#include "base/bytes/sha256.hpp"
+#include "base/text/lower_case.hpp"
+#include "cluster/project_names.hpp"
+#include "cluster/rules.hpp"
+#include "cluster/text.hpp"
+
+namespace cluster::ecs {
+namespace {
+
+constexpr std::size_t containers_max = 10;
+constexpr double units_per_cpu = 1024;
+
+struct DefinedContainer {
+  std::string name{};
+  std::string place{};
+  TaskContainer native{};
+  std::map<std::string, std::string> depends_on{};  // Maps containers to conditions.
+  bool restarts = false;
+};
+
+std::vector<HealthCheck> checks_of(ContainerFields& container) {
+  ObjectReader in(container, "healthCheck");
+  if (in.is_missing()) return {};
+  HealthCheck check{.purpose = CheckPurpose::readiness,
+                    .command = in.texts("command"),
+                    .grace = in.seconds("startPeriod", 0),
+                    .interval = in.seconds("interval", 30),
+                    .timeout = in.seconds("timeout", 5),
+                    .failures_max = in.whole("retries", 3, 10),
+                    .start_interval = std::chrono::seconds(1)};
+  in.finish();
+  // Docker's first check comes after one interval. Here, that time passes with quicker ones.
+  check.grace = std::max(check.grace, check.interval);
+  const std::string kind = check.command.empty() ? "" : check.command.front();
+  if (kind == "NONE") return {};
+  if (check.command.size() < 2 || (kind != "CMD" && kind != "CMD-SHELL")) {
+    in.fatal("command", "is a list that begins with CMD or CMD-SHELL");
+    return {};
+  }
+  check.command.erase(check.command.begin());
+  if (kind == "CMD-SHELL") check.command.insert(check.command.begin(), {"/bin/sh", "-c"});
+  return {check};
+}
+
+// Returns an init container that repeats the health check of `other` until it passes.
+TaskContainer health_gate(TaskContainer other) {
+  const HealthCheck check = std::exchange(other.checks, {}).front();
+  const auto tries = (check.grace + check.interval * check.failures_max) / std::chrono::seconds(1);
+  other.name = label_of(other.name + "-healthy");
+  other.kind = ContainerKind::init;
+  other.command = {
+      "/bin/sh", "-c",
+      fmt::format("n={}; until \"$@\"; do [ $((n -= 1)) -gt 0 ] || exit 1; sleep 1; done", tries),
+      "sh"};
+  other.command.insert(other.command.end(), check.command.begin(), check.command.end());
+  other.essential = other.ignore_exit = other.image_entrypoint = false;
+  return other;
+}
+
+class DefinitionReader {
+ public:
+  DefinitionReader(const Json& definition, const std::string& place, Findings& findings)
+      : in_(definition, place, findings), shared_(in_, stage_) {}
+
+  ConvertedDefinition read() {
+    result_.job.name = in_.text("family");
+    if (!is_ecs_name(result_.job.name))
+      in_.fatal("family", "has 1 to 255 letters, digits, hyphens and underscores");
+    in_.each("containerDefinitions", [&](const Json& item, const std::string& at) {
+      if (containers_.size() <= containers_max) read_container(item, at);
+    });
+    if (containers_.size() > containers_max)
+      in_.fatal("containerDefinitions", "has at most 10 containers");
+    shared_.finish();
+    read_size();
+    read_placement(in_, stage_.settings.placement);
+    ObjectReader platform(in_, "runtimePlatform");
+    if (platform.text("operatingSystemFamily", "LINUX") != "LINUX")
+      platform.fatal("operatingSystemFamily", "is not supported: agents run LINUX");
+    arrange();
+    if (stage_.settings.network.mode == NetworkMode::host)
+      result_.job.host_network_stages = {stage_.name};
+    result_.job.stages.push_back(stage_);
+    return std::move(result_);
+  }
+
+ private:
+  void read_container(const Json& item, const std::string& place) {
+    ContainerFields in(item, place, in_.findings());
+    DefinedContainer one{.name = in.text("name"), .place = place};
+    if (!is_ecs_name(one.name) || !result_.containers.emplace(one.name, label_of(one.name)).second)
+      in.fatal("name", "is unique, and has 1 to 255 letters, digits, hyphens and underscores");
+    one.native = {.name = label_of(one.name),
+                  .image = in.text("image"),
+                  .command = in.texts("entryPoint"),
+                  .user = in.text("user"),
+                  .directory = in.text("workingDirectory"),
+                  .essential = in.truth("essential", true),
+                  .checks = checks_of(in)};
+    if (one.native.image.empty()) in.fatal("image", "is missing");
+    one.native.image_entrypoint = one.native.command.empty();
+    for (std::string& word : in.texts("command")) one.native.command.push_back(std::move(word));
+    one.native.environment = pairs_of(in, "environment", "name", "value");
+    one.depends_on = pairs_of(in, "dependsOn", "containerName", "condition");
+    ObjectReader restart(in, "restartPolicy");
+    one.restarts = restart.truth("enabled", false);
+    restart.skip({"restartAttemptPeriod"});
+    if (one.restarts) restart.finish();
+    ObjectReader log(in, "logConfiguration");
+    if (log.text("logDriver", "json-file") != "json-file")
+      log.refuse("logDriver",
+                 "is not supported: use json-file, and read the output with `cluster logs`");
+    if (in.text("versionConsistency") == "disabled") result_.pins_images = false;
+    stage_.kill_grace =
+        std::clamp(in.seconds("stopTimeout", 30), stage_.kill_grace, rules::kill_grace_max);
+    add_size(in);
+    shared_.add(in);
+    containers_.push_back(std::move(one));
+  }
+
+  void add_size(ContainerFields& in) {
+    cpu_ += in.whole("cpu", 0, INT32_MAX);
+    const std::uint32_t limit = in.whole("memory", 0, INT32_MAX);
+    const std::uint32_t reserved = in.whole("memoryReservation", 0, INT32_MAX);
+    memory_ += std::max(limit, reserved);
+    if (limit == 0 && in_.text("memory").empty()) {
+      if (reserved == 0)
+        in.fatal("memory", "is missing; set it, memoryReservation or the task's memory");
+      if (reserved > 0) in.note("memoryReservation", "is also the limit");
+    }
+    for (const auto& [type, value] : pairs_of(in, "resourceRequirements", "type", "value")) {
+      const auto count = parse_whole_number(value, 0, 1000);
+      if (type != "GPU" || !count)
+        return in.fatal("resourceRequirements", "takes only a number of the type GPU");
+      stage_.resources.set("gpus", stage_.resources.scalar("gpus") +
+                                       Scalar::whole(static_cast<std::int64_t>(*count)));
+    }
+  }
+
+  void read_size() {
+    const std::string cpu = lower_case(in_.text("cpu"));
+    const std::string memory = in_.text("memory");
+    if (!cpu.empty()) {
+      const std::string number =
+          (cpu.starts_with('.') ? "0" : "") + cpu.substr(0, cpu.find("vcpu"));
+      const auto amount = parse_amount(without_spaces(number), {}, Scalar::whole(1'000'000));
+      if (!amount)
+        return in_.fatal("cpu", "is a number of CPU units, or of cores as in \"1 vCPU\"");
+      cpu_ = amount->to_double() * (cpu.ends_with("vcpu") ? units_per_cpu : 1);
+    }
+    if (!memory.empty()) {
+      const auto amount = parse_space(memory, Scalar::whole(1), Scalar::whole(INT32_MAX));
+      if (!amount) return in_.fatal("memory", "is a number of MiB, or a size such as \"1 GB\"");
+      memory_ = amount->to_double();
+    }
+    stage_.settings.cpu_burst = cpu.empty();  // The `cpu` of containers is a share, not a limit.
+    stage_.resources.set(
+        "cpus", std::max(Scalar::from_double(cpu_ / units_per_cpu), Scalar::thousandths(10)));
+    stage_.resources.set("mem", Scalar::from_double(memory_));
+  }
+
+  // Returns the conditions under which other containers wait for this one.
+  std::set<std::string> conditions_on(const DefinedContainer& one) const {
+    std::set<std::string> conditions;
+    for (const DefinedContainer& other : containers_) {
+      if (other.depends_on.contains(one.name)) conditions.insert(other.depends_on.at(one.name));
+    }
+    return conditions;
+  }
+
+  // The task's own command starts last, so it is an essential container that no other waits for.
+  void arrange() {
+    const auto main = std::ranges::find_if(containers_, [&](const DefinedContainer& one) {
+      return one.native.essential && conditions_on(one).empty();
+    });
+    if (main == containers_.end())
+      return in_.fatal("containerDefinitions",
+                       "needs an essential container on which no other container depends");
+    std::set<std::string> started;
+    for (std::size_t round = 0; round < containers_.size(); ++round) {
+      for (const DefinedContainer& one : containers_) {
+        const bool may_start = std::ranges::all_of(
+            one.depends_on, [&](const auto& other) { return started.contains(other.first); });
+        if (may_start && started.insert(one.name).second && &one != &*main) add_container(one);
+      }
+    }
+    for (const DefinedContainer& one : containers_) {
+      if (!started.contains(one.name))
+        reject(one, "dependsOn", "has a cycle or an unknown container");
+      for (const auto& [name, condition] : one.depends_on) {
+        if (!marathon::has_word("START COMPLETE SUCCESS HEALTHY", condition))
+          reject(one, "dependsOn", "takes the conditions START, COMPLETE, SUCCESS and HEALTHY");
+      }
+    }
+    set_command(*main);
+  }
+
+  void add_container(const DefinedContainer& one) {
+    const std::set<std::string> conditions = conditions_on(one);
+    TaskContainer native = one.native;
+    // Only essential containers decide about a task's health.
+    if (!native.essential) native.checks.clear();
+    native.ignore_exit = !native.essential && !one.restarts;
+    native.essential = native.essential && !one.restarts;
+    if (conditions.contains("SUCCESS") || conditions.contains("COMPLETE")) {
+      if (one.native.essential)
+        return reject(one, "essential",
+                      "must be false, because another container waits for its end");
+      native.kind = ContainerKind::init;
+      native.ignore_exit = !conditions.contains("SUCCESS");
+    }
+    stage_.settings.containers.push_back(std::move(native));
+    if (!conditions.contains("HEALTHY")) return;
+    if (one.native.checks.empty())
+      return reject(one, "healthCheck", "is missing, but another container waits for it");
+    stage_.settings.containers.push_back(health_gate(one.native));
+  }
+
+  void set_command(const DefinedContainer& main) {
+    result_.containers[main.name].clear();
+    stage_.command = {.argv = main.native.command, .environment = main.native.environment};
+    TaskSettings& settings = stage_.settings;
+    settings.image = main.native.image;
+    settings.image_entrypoint = main.native.image_entrypoint;
+    settings.user = main.native.user;
+    settings.directory = main.native.directory;
+    settings.checks = main.native.checks;
+    if (main.restarts) settings.restart = {.restarts_max = 1000, .on_success = true};
+  }
+
+  void reject(const DefinedContainer& one, std::string_view field, std::string what) {
+    in_.findings().push_back(
+        marathon::fatal_finding(marathon::pointer(one.place, field), std::move(what)));
+  }
+
+  DefinitionFields in_;
+  StageSpec stage_{.name = "main", .kill_grace = {}};
+  SharedSettings shared_;
+  ConvertedDefinition result_;
+  std::vector<DefinedContainer> containers_;
+  double cpu_ = 0;
+  double memory_ = 0;
+};
+
+}  // namespace
+
+ConvertedDefinition convert_definition(const Json& definition, const std::string& place,
+                                       Findings& findings) {
+  return DefinitionReader(definition, place, findings).read();
+}
+
+JobSpec service_of(ConvertedDefinition converted) {
+  JobSpec job = std::move(converted.job);
+  job.kind = JobKind::service;
+  job.service_settings.pin_images = converted.pins_images;
+  TaskSettings& settings = job.stages.front().settings;
+  for (HealthCheck& check : settings.checks) check.purpose = CheckPurpose::liveness;
+  for (TaskContainer& container : settings.containers) {
+    for (HealthCheck& check : container.checks) check.purpose = CheckPurpose::liveness;
+  }
+  return job;
+}
+
+bool is_ecs_name(std::string_view name) {
+  return rules::is_id(name) && name.find('.') == name.npos;
+}
+
+std::string label_of(std::string_view name) {
+  if (is_project_name(name)) return std::string(name);
+  std::string label = lower_case(name.substr(0, 50)) + "-" + sha256_hex(name).substr(0, 12);
+  std::ranges::replace_if(
+      label, [](unsigned char c) { return std::isalnum(c) == 0; }, '-');
+  return label.substr(label.find_first_not_of('-'));
+}
+
+}  // namespace cluster::ecs

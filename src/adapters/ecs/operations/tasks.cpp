@@ -1,0 +1,169 @@
+// Finds, lists and stops tasks. Those of services have their native ids, which contain dots.
+#include <algorithm>
+#include <utility>
+
+#include "adapters/ecs/operations.hpp"
+#include "cluster/rules.hpp"
+
+namespace cluster::ecs {
+namespace {
+
+struct FoundTask {
+  TaskDescription description{};
+  Json fixed{};
+};
+
+Error unknown_task() { return {Errc::not_found, "The referenced task was not found."}; }
+
+bool is_standalone(const std::string& id) { return id.find('.') == id.npos; }
+
+Result<FoundTask> find_standalone_task(const EcsCluster& cluster, const std::string& id) {
+  const auto run = load(*cluster.records, "run/" + id.substr(0, run_id_size));
+  if (!run) return run.error();
+  FoundTask task{.fixed = object_in(field(run->value, "tasks"), id)};
+  if (task.fixed.empty()) return unknown_task();
+  const auto job = cluster.client.job(job_of_task(id)).get();
+  if (!job) return job.error();
+  if (job->stages.empty() || job->stages.front().tasks.empty()) return unknown_task();
+  const JobTaskInfo& only = job->stages.front().tasks.front();
+  const bool has_ended = is_terminal(job->state);
+  // The job also knows about a task that was never launched, or that the masters have forgotten.
+  task.description.info = {.state = has_ended ? TaskState::failed : TaskState::staging,
+                           .exit = only.exit,
+                           .message = job->message,
+                           .launched_at = job->submitted_at,
+                           .updated_at = job->ended_at};
+  if (only.task.empty()) return task;
+  const auto launched = cluster.client.task(only.task).get();
+  if (!launched && launched.error().code != Errc::not_found) return launched.error();
+  if (launched && (has_ended || launched->info.state != TaskState::dropped))
+    task.description = *launched;
+  return task;
+}
+
+Result<FoundTask> find_service_task(const EcsCluster& cluster, const std::string& id) {
+  if (split(id, ".").size() != 5) return unknown_task();
+  const auto task = cluster.client.task(id).get();
+  if (!task) return task.error();
+  const std::string name = id.substr(0, id.find('.'));
+  const auto service = cluster.client.service(name).get();
+  if (service) {
+    const auto version = std::ranges::find(service->versions, task->info.job, &ServiceVersion::job);
+    if (version != service->versions.end() && version->settings.notes.contains(ecs_note))
+      return FoundTask{*task, task_of_version(*version)};
+  } else if (service.error().code != Errc::not_found) {
+    return service.error();
+  }
+  const auto deleted = load(*cluster.records, "service/" + name);
+  if (!deleted) return deleted.error();
+  const Json fixed = object_in(field(deleted->value, "versions"), task->info.job);
+  if (fixed.empty()) return unknown_task();
+  return FoundTask{*task, fixed};
+}
+
+// Returns `Launch::task` for each job of ECS in the cluster.
+Result<std::map<std::string, Json>> tasks_by_job(const EcsCluster& cluster) {
+  std::map<std::string, Json> jobs;
+  for (const char* prefix : {"run/", "service/"}) {
+    const auto found = cluster.records->list(prefix);
+    if (!found) return found.error();
+    for (const hosting::Record& record : found->records) {
+      const Json value = parse_object(record.value);
+      for (const auto& task : field(value, "tasks").items()) {
+        Json& fixed = jobs[qualified_name(cluster.project.name, job_of_task(task.key()))] =
+            task.value();
+        fixed["id"] = task.key();
+      }
+      for (const auto& version : field(value, "versions").items())
+        jobs[version.key()] = version.value();
+    }
+  }
+  const auto services = cluster.client.services().get();
+  if (!services) return services.error();
+  for (const ServiceInfo& service : *services) {
+    for (const ServiceVersion& version : service.versions) {
+      if (version.settings.notes.contains(ecs_note)) jobs[version.job] = task_of_version(version);
+    }
+  }
+  return jobs;
+}
+
+}  // namespace
+
+Result<Json> describe_task(const EcsCluster& cluster, const std::string& id) {
+  if (!rules::is_id(id)) return unknown_task();
+  auto task =
+      is_standalone(id) ? find_standalone_task(cluster, id) : find_service_task(cluster, id);
+  if (!task) return task.error();
+  const auto changes = load(*cluster.records, "task/" + id);
+  if (!changes) return changes.error();
+  task->fixed.update(changes->value);
+  return task_json(cluster, id, task->description, task->fixed);
+}
+
+Result<Json> describe_tasks(const Call& call) {
+  return describe_all(call, "tasks", "task", 100, describe_task);
+}
+
+Result<Json> stop_task(const Call& call) {
+  const auto cluster = open_cluster(call);
+  if (!cluster) return cluster.error();
+  const std::string id = last_part(call.in.text("task"));
+  const std::string reason = call.in.text("reason", "Task stopped by user").substr(0, 255);
+  if (auto valid = call.validate(); !valid) return valid.error();
+  auto task = describe_task(*cluster, id);
+  if (!task)
+    return task.error().code == Errc::not_found ? invalid(unknown_task().context) : task.error();
+  if ((*task)["lastStatus"] == "STOPPED") return Json{{"task", *task}};
+  if (is_standalone(id)) {
+    if (auto stopped = cluster->client.stop_job(job_of_task(id)).get(); !stopped)
+      return stopped.error();
+  } else if (auto killed = cluster->client.kill_task(id).get(); !killed) {
+    return killed.error();
+  }
+  auto changes = load(*cluster->records, "task/" + id);
+  if (!changes) return changes.error();
+  changes->value.emplace("stoppedReason", reason);
+  // A caller who may only kill tasks leaves no reason.
+  if (auto saved = save(*cluster->records, *changes, call.now);
+      !saved && saved.error().code != Errc::permission)
+    return saved.error();
+  task = describe_task(*cluster, id);
+  if (!task) return task;
+  return Json{{"task", *task}};
+}
+
+Result<Json> list_tasks(const Call& call) {
+  const auto cluster = open_cluster(call);
+  if (!cluster) return cluster.error();
+  const std::string agent = last_part(call.in.text("containerInstance"));
+  const std::string service = last_part(call.in.text("serviceName"));
+  const std::string family = call.in.text("family");
+  const std::string status = call.in.text("desiredStatus", "RUNNING");
+  const Tags wanted{{"startedBy", call.in.text("startedBy")},
+                    {"launchType", call.in.text("launchType")},
+                    {"group", service.empty() ? "" : "service:" + service}};
+  const auto tasks = cluster->client.tasks({.open_only = status != "STOPPED"}).get();
+  if (!tasks) return tasks.error();
+  const auto jobs = tasks_by_job(*cluster);
+  if (!jobs) return jobs.error();
+  std::map<std::string, Json> arns;
+  for (const TaskInfo& task : *tasks) {
+    if (!jobs->contains(task.job) || task.state == TaskState::dropped) continue;
+    const Json& fixed = jobs->at(task.job);
+    const bool matches =
+        (!task.agent.empty() || fixed.contains("id")) && (agent.empty() || agent == task.agent) &&
+        status == (is_stopping(task) ? "STOPPED" : "RUNNING") &&
+        (family.empty() ||
+         last_part(text_in(fixed, "taskDefinitionArn")).starts_with(family + ":")) &&
+        std::ranges::all_of(wanted, [&](const auto& one) {
+          return one.second.empty() || text_in(fixed, one.first) == one.second;
+        });
+    const std::string id =
+        fixed.contains("id") ? text_in(fixed, "id") : std::string(unqualified_name(task.id));
+    if (matches) arns[id] = cluster->arn("task", id);
+  }
+  return page(call.in, "taskArns", arns);
+}
+
+}  // namespace cluster::ecs

@@ -1,0 +1,156 @@
+#include "adapters/ecs/protocol.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "adapters/ecs/definition/shared_settings.hpp"
+#include "base/text/hex.hpp"
+
+namespace cluster::ecs {
+
+Error fault(std::string_view type, const std::string& message) {
+  return {Errc::failed, std::string(type) + ": " + message};
+}
+
+Result<void> check_findings(const Findings& findings) {
+  constexpr std::size_t message_size_max = 2000;
+  std::string message;
+  for (const marathon::Finding& finding : findings) {
+    if (!finding.is_refusal || message.size() > message_size_max) continue;
+    std::string place = finding.place.empty() ? "the request" : finding.place.substr(1);
+    std::ranges::replace(place, '/', '.');
+    message += (message.empty() ? "" : ". ") + place + " " + finding.what;
+  }
+  return message.empty() ? Result<void>() : invalid(message);
+}
+
+ErrorResponse response_of(const Error& error) {
+  const std::string& text = error.context;
+  const std::string first = text.substr(0, text.find(": "));
+  if (error.code == Errc::failed && first != text && first.ends_with("Exception") &&
+      is_ecs_name(first))
+    return {.type = first, .message = text.substr(first.size() + 2)};
+  static const std::map<Errc, const char*> types{
+      {Errc::permission, "AccessDeniedException"},
+      {Errc::overloaded, "ThrottlingException"},
+      {Errc::invalid_argument, "InvalidParameterException"},
+      {Errc::already_exists, "InvalidParameterException"},
+      {Errc::too_large, "InvalidParameterException"},
+      {Errc::unsupported, "UnsupportedFeatureException"},
+      {Errc::not_found, "ClientException"},
+      {Errc::insufficient, "ClientException"},
+      {Errc::failed, "ClientException"}};
+  if (types.contains(error.code)) return {.type = types.at(error.code), .message = text};
+  return {.status = 500, .type = "ServerException", .message = text};
+}
+
+const Json& field(const Json& object, std::string_view name) {
+  static const Json null;
+  const auto found = object.find(name);
+  return found == object.end() ? null : *found;
+}
+
+std::string text_in(const Json& object, std::string_view name) {
+  return field(object, name).is_string() ? field(object, name).get<std::string>() : "";
+}
+
+Json list_in(const Json& object, std::string_view name) {
+  return field(object, name).is_array() ? field(object, name) : Json::array();
+}
+
+Json object_in(const Json& object, std::string_view name) {
+  return field(object, name).is_object() ? field(object, name) : Json::object();
+}
+
+Json parse_object(std::string_view text) {
+  auto json = marathon::parse_json(text);
+  return json && json->is_object() ? *std::move(json) : Json::object();
+}
+
+Json pick(const Json& object, std::string_view names) {
+  Json picked = Json::object();
+  for (const std::string& name : split(names, " ")) {
+    if (!field(object, name).is_null()) picked[name] = field(object, name);
+  }
+  return picked;
+}
+
+std::vector<std::string> split(std::string_view text, std::string_view separators) {
+  std::vector<std::string> parts;
+  for (std::size_t at = text.find_first_not_of(separators); at != text.npos;) {
+    const std::size_t end = text.find_first_of(separators, at);
+    parts.emplace_back(text.substr(at, end - at));
+    at = text.find_first_not_of(separators, end);
+  }
+  return parts;
+}
+
+std::string last_part(const std::string& name_or_arn) {
+  return name_or_arn.substr(name_or_arn.rfind('/') + 1);
+}
+
+double seconds_of(WallTime time) {
+  return std::chrono::duration<double>(time.time_since_epoch()).count();
+}
+
+std::int64_t cpu_units(const Resources& resources) {
+  return std::llround(resources.cpus().to_double() * 1024);
+}
+
+std::int64_t mebibytes(const Resources& resources) {
+  return resources.mem().in_thousandths() / 1000;
+}
+
+Json failure(const std::string& arn, const std::string& reason) {
+  return {{"arn", arn}, {"reason", reason}};
+}
+
+Result<Json> page(ObjectReader& request, const char* name, const std::map<std::string, Json>& items,
+                  PageOptions options) {
+  const std::uint32_t size = request.whole("maxResults", options.size, 100);
+  const std::string after = request.text("nextToken");
+  if (size == 0) request.fatal("maxResults", "is from 1 to 100");
+  if (after.find_first_not_of(hex_digits) != after.npos)
+    request.fatal("nextToken", "is not from an earlier response");
+  request.finish();
+  if (auto valid = check_findings(request.findings()); !valid) return valid.error();
+  // Hexadecimal texts sort like the keys that they encode.
+  std::vector<std::pair<std::string, const Json*>> rest;
+  for (const auto& [key, item] : items) {
+    std::string token = hex_of(key);
+    if (after.empty() || (options.is_descending ? token < after : token > after))
+      rest.emplace_back(std::move(token), &item);
+  }
+  if (options.is_descending) std::ranges::reverse(rest);
+  Json response = {{name, Json::array()}};
+  if (rest.size() > size) {
+    rest.resize(size);
+    response["nextToken"] = rest.back().first;
+  }
+  for (const auto& [token, item] : rest) response[name].push_back(*item);
+  return response;
+}
+
+Tags read_tags(ObjectReader& in) {
+  Tags tags = pairs_of(in, "tags", "key", "value");
+  const bool is_long = std::ranges::any_of(
+      tags, [](const auto& tag) { return tag.first.size() > 128 || tag.second.size() > 256; });
+  if (is_long || tags.size() > 50)
+    in.fatal("tags", "has at most 50 keys of 128 bytes with values of 256");
+  return tags;
+}
+
+Tags tags_in(const Json& object) {
+  Tags tags;
+  for (const Json& tag : list_in(object, "tags")) tags[text_in(tag, "key")] = text_in(tag, "value");
+  return tags;
+}
+
+Json json_of(const Tags& tags) {
+  Json list = Json::array();
+  for (const auto& [key, value] : tags) list.push_back({{"key", key}, {"value", value}});
+  return list;
+}
+
+}  // namespace cluster::ecs

@@ -1,0 +1,131 @@
+"""The ECS API: keys, permissions and repeated requests. `tools/acceptance ecs` runs real clients and containers."""
+import hashlib
+import hmac
+import json
+import os
+import pathlib
+import shutil
+import time
+import unittest
+import urllib.error
+import urllib.request
+
+from harness import ClusterTest, program, until
+from optional_apis import enable_api
+
+ANONYMOUS = {"aws_access_key_id": "invented", "token": "invented"}
+
+
+def signed(headers, body, keys):
+    now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    headers = dict(sorted({**headers, "x-amz-date": now}.items()))
+    lines = ["POST", "/", "", *map(":".join, headers.items()), "", ";".join(headers), hashlib.sha256(body).hexdigest()]
+    scope = f"{now[:8]}/eu-west-1/ecs/aws4_request"
+    digest = hashlib.sha256("\n".join(lines).encode()).hexdigest()
+    key = f"AWS4{keys['token']}".encode()
+    for part in [*scope.split("/"), f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{digest}"]:
+        key = hmac.digest(key, part.encode(), "sha256")
+    return headers | {"authorization": f"AWS4-HMAC-SHA256 Credential={keys['aws_access_key_id']}/{scope}, "
+                                       f"SignedHeaders={';'.join(headers)}, Signature={key.hex()}"}
+
+
+class EcsTest(ClusterTest):
+    up = ("--masters", "3", "--agents", "1")
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.api = enable_api(cls.cluster, "ecs")
+
+    def call(self, operation, keys=ANONYMOUS, fails=None, retry="", **request):
+        body = json.dumps(request).encode()
+        headers = {"host": self.api.url.split("/")[2], "content-type": "application/x-amz-json-1.1",
+                   "x-amz-target": f"AmazonEC2ContainerServiceV20141113.{operation}", "amz-sdk-invocation-id": retry}
+        try:
+            response = urllib.request.urlopen(urllib.request.Request(self.api.url, body, signed(headers, body, keys)))
+        except urllib.error.HTTPError as error:
+            response = error
+        with response:
+            found = json.load(response)
+        self.assertEqual(found.get("__type"), fails and f"{fails}Exception", found)
+        return found
+
+    def register(self, family, keys=ANONYMOUS, **more):
+        container = {"name": "app", "image": f"oci:{self.cluster.base}/missing:1", "memory": 32}
+        return self.call("RegisterTaskDefinition", keys, family=family, networkMode="host",
+                         containerDefinitions=[container], **more).get("taskDefinition")
+
+    def test_revisions_are_paged_and_never_reused(self):
+        self.assertEqual([self.register("a", retry=one)["revision"] for one in "xxyz"], [1, 1, 2, 3])
+        self.call("DeregisterTaskDefinition", taskDefinition="a:3")
+        self.assertEqual(self.call("DescribeTaskDefinition", taskDefinition="a")["taskDefinition"]["revision"], 2)
+        self.call("RunTask", fails="InvalidParameter", taskDefinition="a:3")
+        self.call("DeleteTaskDefinitions", taskDefinitions=["a:3"])
+        self.register("a")
+        first = self.call("ListTaskDefinitions", familyPrefix="a", sort="DESC", maxResults=2)
+        rest = self.call("ListTaskDefinitions", familyPrefix="a", sort="DESC", nextToken=first["nextToken"])
+        self.assertEqual([arn[-1] for one in (first, rest) for arn in one["taskDefinitionArns"]], list("421"))
+
+    def test_what_cannot_be_done_is_an_error(self):
+        self.register("b", fails="Client", pidMode="host")
+        self.register("b", memory="9999 GB")
+        self.assertEqual(self.call("RunTask", taskDefinition="b")["failures"][0]["reason"], "RESOURCE:MEMORY")
+        self.call("CreateService", fails="InvalidParameter", serviceName="b", taskDefinition="b", loadBalancers=[{}])
+        self.call("ListTasks", fails="ClusterNotFound", cluster="none")
+        self.call("CreateTaskSet", fails="UnknownOperation")
+        missing = self.call("DescribeTasks", tasks=["x", "x.1.main.0.1"])["failures"]
+        self.assertEqual([one["reason"] for one in missing], ["MISSING"] * 2)
+
+    @unittest.skipUnless(os.getuid() == 0 and shutil.which("skopeo"), "needs root and skopeo")
+    def test_client_tokens_survive_the_leader(self):
+        self.register("c")
+        service = {"serviceName": "c", "taskDefinition": "c", "desiredCount": 0}
+
+        def start():
+            tasks = self.call("RunTask", taskDefinition="c", clientToken="1")["tasks"]
+            return tasks[0]["taskArn"], self.call("CreateService", clientToken="1", **service)["service"]["createdAt"]
+
+        first = start()
+        self.register("c")
+        self.cluster.kill(self.cluster.leader())
+        self.api.wait()
+        self.assertEqual(start(), first)
+        self.call("RunTask", fails="Conflict", taskDefinition="c", count=2, clientToken="1")
+        self.call("CreateService", fails="InvalidParameter", clientToken="2", **service)
+        self.call("DeleteService", service="c")
+        until(lambda: self.call("DescribeServices", services=["c"])["services"][0]["status"] == "INACTIVE", 20,
+              "the service is inactive")
+        until(lambda: self.call("DescribeTasks", tasks=first[:1])["tasks"][0].get("stopCode") == "TaskFailedToStart",
+              20, "the missing image has stopped the task")
+
+    def test_keys_have_the_permissions_of_their_user(self):
+        keys = {name: json.loads(program("tokens", "make", name, "--json", "--dir", self.cluster.directory,
+                                         check=True).stdout) for name in ("root", "red", "blue")}
+        token = pathlib.Path(self.cluster.base, "token")
+        token.write_text(keys["root"]["token"])
+
+        def as_root(words):
+            program(*words.split(), "--dir", self.cluster.directory, check=True,
+                    env=dict(os.environ, CLUSTER_TOKEN=str(token)))
+
+        for grant in ("root admin", "red developer --role red", "blue developer --role blue"):
+            as_root(f"rights grant {grant}")
+            self.addCleanup(as_root, f"rights revoke {grant}")
+        arns = {}
+        for team in ("red", "blue"):
+            self.assertEqual(self.call("ListTaskDefinitions", keys[team])["taskDefinitionArns"], [])
+            arns[team] = self.register("web", keys[team])["taskDefinitionArn"]
+            self.assertTrue(arns[team].endswith("/web:1"))
+            self.call("CreateCluster", keys[team], clusterName=team)
+            self.call("CreateService", keys[team], cluster=team, serviceName="web", taskDefinition="web")
+        self.call("DescribeTaskDefinition", keys["root"], taskDefinition=arns["red"])
+        self.call("DescribeTaskDefinition", keys["blue"], "Client", taskDefinition=arns["red"])
+        self.call("DeleteService", keys["blue"], "ClusterNotFound", cluster="red", service="web")
+        self.register("web", fails="AccessDenied")
+        self.call("ListClusters", keys["red"] | {"token": "mistyped"}, "InvalidSignature")
+        as_root(f"tokens remove {keys['red']['id']}")
+        self.call("ListClusters", keys["red"], "UnrecognizedClient")
+
+
+if __name__ == "__main__":
+    unittest.main()
