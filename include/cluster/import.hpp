@@ -1,6 +1,6 @@
 // Converts files of other systems to jobs: apps, pods and groups of Marathon, jobs of Nomad,
-// manifests of Kubernetes, services of Docker Compose, crontabs, scripts of Slurm, and jobs of
-// Chronos. docs/import.md describes them.
+// manifests of Kubernetes, services of Docker Compose, crontabs, scripts of Slurm, jobs of
+// Chronos and Aurora, and task definitions of Amazon ECS. docs/import.md describes them.
 //
 // A field of such a file is converted, or a remark names it with its line. Every job that is
 // returned can be submitted.
@@ -30,6 +30,8 @@ enum class ImportFormat {
   slurm,
   chronos,
   system_crontab,  // It has a column of users, as in /etc/cron.d.
+  ecs,
+  aurora,
 };
 
 struct ImportFile {
@@ -109,5 +111,10 @@ ImportedApplication import_application(const ImportRequest&);
 // Makes a request with these files and folders of this machine, and with this program's
 // environment. A folder that has a compose.yaml stands for that file alone.
 Result<ImportRequest> read_import_files(const std::vector<std::string>& paths);
+
+// Replaces the contents of the request's ".aurora" files by the JSON of their jobs. These files are
+// Python programs, which this call runs, so use it only for trusted ones. It needs `python3` with
+// pystachio in PATH. `variables` are bound as by Aurora's `--bind`.
+Result<void> evaluate_aurora_files(ImportRequest&);
 
 }  // namespace cluster

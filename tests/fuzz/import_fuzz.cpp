@@ -23,7 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::size_t feed = text.find('\f');
   const importing::Imported imported = importing::import_files(
       {.files = {{.name = "a", .bytes = text.substr(0, feed), .directory = "/a"}},
-       .format = static_cast<importing::Format>(data[0] % 8),
+       .format = static_cast<importing::Format>(data[0] % 11),
        .variables = {{"a", text.substr(0, 20)}},
        .variable_files = {{.name = "b", .bytes = text}},
        .read_file = [&](const std::string&, const std::string& path) -> Result<std::string> {
@@ -88,5 +88,13 @@ std::vector<std::string> fuzz_corpus() {
           "containerPath": "/e", "mode": "RO"}]}, "constraints": [["f", "EQUALS", "g"]]},
          {"name": "h", "parents": ["a"], "command": "i", "shell": false, "arguments": ["j"],
           "fetch": [{"uri": "http://k/l"}], "environmentVariables": [{"name": "M", "value": 1}]}])");
+  add(9, R"({"family": "a", "cpu": "1 vCPU", "volumes": [{"name": "v"}], "containerDefinitions": [
+      {"name": "b", "image": "c", "memory": 8, "portMappings": [{"containerPort": 1, "hostPort": 2}],
+       "mountPoints": [{"sourceVolume": "v", "containerPath": "/v"}]}]})");
+  add(10, R"({"role": "r", "service": true, "instances": 4, "constraints": {"host": "limit:1"},
+      "announce": {"portmap": {"health": "http"}}, "container": {"docker": {"image": "i"}},
+      "update_config": {"update_strategy": {"batch_sizes": [1, 2]}},
+      "task": {"resources": {"ram": 1}, "constraints": [{"order": ["a", "b"]}], "processes": [
+      {"name": "a", "cmdline": "{{mesos.instance}}"}, {"name": "b", "cmdline": "{{thermos.ports[x]}}"}]}})");
   return corpus;
 }

@@ -24,6 +24,7 @@ struct ImportOptions {
   std::string project;
   std::string format;     // Empty: the files' contents say it.
   std::string directory;  // For a file of each job; empty: standard output.
+  bool runs_aurora = false;
 };
 
 namespace fs = std::filesystem;
@@ -36,11 +37,16 @@ Result<ImportRequest> request_of(const ImportOptions& options) {
       {"kubernetes", ImportFormat::kubernetes},
       {"compose", ImportFormat::compose},
       {"crontab", ImportFormat::crontab},
+      {"ecs", ImportFormat::ecs},
+      {"aurora", ImportFormat::aurora},
       {"slurm", ImportFormat::slurm},
       {"chronos", ImportFormat::chronos},
       {"system-crontab", ImportFormat::system_crontab}};
   auto request = import_request_of(options.input);
   if (!request) return request;
+  if (options.runs_aurora) {
+    if (auto evaluated = evaluate_aurora_files(*request); !evaluated) return evaluated.error();
+  }
   request->format = formats.at(options.format);
   request->project = options.project;
   if (request->project.empty() || is_project_name(request->project)) return request;
@@ -175,18 +181,20 @@ int cmd_import(const ImportOptions& options) {
 
 void add_import(CliCommand program) {
   const auto options = std::make_shared<ImportOptions>();
-  const CliCommand command =
-      program.add("import",
-                  "Convert files of Kubernetes, Docker Compose, Nomad, Marathon, Chronos or Slurm, "
-                  "and crontabs, to job files",
-                  [options] { return cmd_import(*options); });
+  const CliCommand command = program.add("import",
+                                         "Convert files of Kubernetes, Docker Compose, Nomad, "
+                                         "Marathon, Chronos, Aurora, ECS or Slurm, "
+                                         "and crontabs, to job files",
+                                         [options] { return cmd_import(*options); });
   command
       .option("files", options->input.files,
               "Files or folders of JSON, YAML, HCL or scripts; -: standard input")
       .required();
   command.option("--format", options->format, "Only needed if the files do not show it")
       .one_of({"marathon", "nomad", "kubernetes", "compose", "crontab", "system-crontab", "slurm",
-               "chronos"});
+               "chronos", "ecs", "aurora"});
+  command.flag("--run-aurora", options->runs_aurora,
+               "Run .aurora files, which are Python programs; needs pystachio");
   add_import_input(command, options->input);
   command
       .option("--project", options->project,

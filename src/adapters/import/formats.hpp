@@ -42,6 +42,8 @@ void import_kubernetes(std::vector<Source*>&, std::vector<ImportedJob>&);
 void import_crontab(Source&, std::vector<ImportedJob>&);
 void import_slurm(Source&, std::vector<ImportedJob>&);
 void import_chronos(Source&, std::vector<ImportedJob>&);
+void import_ecs(Source&, std::vector<ImportedJob>&);
+void import_aurora(Source&, std::vector<ImportedJob>&);
 
 // Merges the files into one project, and also adds its remarks and errors.
 void import_compose(const std::vector<const Source*>&, const ImportRequest&, bool is_application,

@@ -42,6 +42,9 @@ Format format_of(const Json& value) {
   if (has_any(value, {"apiVersion", "kind", "secretGenerator", "configMapGenerator"}))
     return Format::kubernetes;
   if (has_any(value, {"Job", "TaskGroups", "job"})) return Format::nomad;
+  if (has_any(value, {"containerDefinitions", "taskDefinition"})) return Format::ecs;
+  if (value.contains("task") && value["task"].contains("processes")) return Format::aurora;
+  if (value.contains("jobs") && format_of(value["jobs"]) == Format::aurora) return Format::aurora;
   if (value.contains("crontab")) return Format::crontab;
   if (value.contains("sbatch")) return Format::slurm;
   if (value.contains("services") && value["services"].is_object()) return Format::compose;
@@ -100,6 +103,8 @@ class Importer {
         import_crontab(source, result_.jobs);
       if (format == Format::slurm) import_slurm(source, result_.jobs);
       if (format == Format::chronos) import_chronos(source, result_.jobs);
+      if (format == Format::ecs) import_ecs(source, result_.jobs);
+      if (format == Format::aurora) import_aurora(source, result_.jobs);
     }
     for (const auto& files : compose_projects_)
       import_compose(files, request_, is_application_, result_);
@@ -185,6 +190,11 @@ class Importer {
       // YAML may begin like this, too, and so do templates.
       return fail(file.name, document.error().context);
     }
+    if (file.name.ends_with(".aurora") || request_.format == Format::aurora) {
+      return fail(file.name,
+                  "1:1: an .aurora file is a Python program; if you trust it, run it with `cluster "
+                  "import --run-aurora FILE.aurora`");
+    }
     const bool is_slurm = request_.format == Format::slurm ||
                           (request_.format == Format::unknown && is_slurm_script(text));
     if (is_slurm) return add(file, read_slurm_script(text));
@@ -267,7 +277,8 @@ class Importer {
       }
       return fail(file.name,
                   std::to_string(document.line_of("")) +
-                      ":1: this is no app or group of Marathon, no job of Nomad or Chronos, no "
+                      ":1: this is no app or group of Marathon, no job of Nomad, Chronos or "
+                      "Aurora, no task definition of ECS, no "
                       "manifest of Kubernetes, no file of Docker Compose, no crontab and no script "
                       "of Slurm");
     }

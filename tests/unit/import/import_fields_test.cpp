@@ -4,6 +4,8 @@
 #include <sstream>
 
 #include "adapters/chronos/job_fields.hpp"
+#include "adapters/ecs/definition/fields.hpp"
+#include "adapters/import/aurora/aurora_fields.hpp"
 #include "adapters/import/compose/compose_fields.hpp"
 #include "adapters/import/kubernetes/kubernetes_fields.hpp"
 #include "adapters/import/nomad/nomad_fields.hpp"
@@ -49,7 +51,8 @@ TEST_CASE("the documentation lists the fields that are not converted", "[import]
       section("Kubernetes", kubernetes::all) + "\n" +
       section("Docker Compose", compose::all_fields) + "\n" + section("Nomad", nomad::all_fields) +
       "\n" + section("Marathon", marathon::all_fields) + "\n" +
-      section("Chronos", chronos::all_fields) + "\n" + section("Slurm", slurm::all_fields);
+      section("Chronos", chronos::all_fields) + "\n" + section("Slurm", slurm::all_fields) + "\n" +
+      section("Amazon ECS", ecs::all_fields) + "\n" + section("Aurora", aurora::all_fields);
   const std::size_t begin = docs.find("### Kubernetes");
   REQUIRE(begin != docs.npos);
   CHECK(docs.substr(begin) == expected);
@@ -62,7 +65,9 @@ TEST_CASE("each field belongs to one group of its table", "[import]") {
         std::span<const FieldTable* const>(nomad::all_fields),
         std::span<const FieldTable* const>(marathon::all_fields),
         std::span<const FieldTable* const>(chronos::all_fields),
-        std::span<const FieldTable* const>(slurm::all_fields)}) {
+        std::span<const FieldTable* const>(slurm::all_fields),
+        std::span<const FieldTable* const>(ecs::all_fields),
+        std::span<const FieldTable* const>(aurora::all_fields)}) {
     for (const FieldTable* table : tables) {
       for (const FieldGroup& group : table->groups) {
         std::istringstream words{std::string(group.names)};
