@@ -81,7 +81,8 @@ def use(cluster: local_mesos.Cluster, visitor: Visitor) -> None:
     for instances in (3, 2):
         call(cluster, path, "PUT", {"instances": instances})
         expect_routes(cluster, visitor, instances, f"after scaling to {instances}")
-    local_mesos.Operator(cluster).run("agents", "drain", call(cluster, f"{path}/tasks")["tasks"][0]["slaveId"], "--wait")
+    agent = call(cluster, f"{path}/tasks")["tasks"][0]["slaveId"]
+    local_mesos.Operator(cluster).run("agents", "drain", agent, "--wait")
     expect_routes(cluster, visitor, 2, "after a drain")
     cluster.kill(cluster.leader())
     local_mesos.until(lambda: call(cluster, path, "PUT", {"env": {"COLOUR": "red"}}), 60, "the next leader deploys")
