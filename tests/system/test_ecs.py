@@ -100,7 +100,7 @@ class EcsTest(ClusterTest):
 
     def test_keys_have_the_permissions_of_their_user(self):
         keys = {name: json.loads(program("tokens", "make", name, "--json", "--dir", self.cluster.directory,
-                                         check=True).stdout) for name in ("root", "red", "blue")}
+                                         check=True).stdout) for name in ("root", "red", "blue", "guest")}
         token = pathlib.Path(self.cluster.base, "token")
         token.write_text(keys["root"]["token"])
 
@@ -121,6 +121,12 @@ class EcsTest(ClusterTest):
         self.call("DescribeTaskDefinition", keys["root"], taskDefinition=arns["red"])
         self.call("DescribeTaskDefinition", keys["blue"], "Client", taskDefinition=arns["red"])
         self.call("DeleteService", keys["blue"], "ClusterNotFound", cluster="red", service="web")
+        self.call("CreateCluster", keys["root"], clusterName="own")
+        as_root("rights grant guest developer --project own")
+        self.addCleanup(as_root, "rights revoke guest developer --project own")
+        self.register("web", keys["guest"])
+        self.assertIn("task definitions",
+                      self.call("DeleteCluster", keys["root"], "InvalidParameter", cluster="own")["message"])
         self.register("web", fails="AccessDenied")
         self.call("ListClusters", keys["red"] | {"token": "mistyped"}, "InvalidSignature")
         as_root(f"tokens remove {keys['red']['id']}")

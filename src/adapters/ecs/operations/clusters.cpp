@@ -74,6 +74,13 @@ Result<Json> delete_cluster(const Call& call) {
     return invalid(
         "only clusters from CreateCluster can be deleted; for others use `cluster projects "
         "remove`");
+  // The project is also the account of users whose grants are limited to it.
+  const auto definitions = cluster->records->list("definition/");
+  if (!definitions) return definitions.error();
+  if (!definitions->records.empty())
+    return invalid(
+        "the cluster stores task definitions of its users; delete them first, or use `cluster "
+        "projects remove`");
   auto last = describe_cluster(call, cluster->name);
   if (!last) return last;
   if (auto removed =
