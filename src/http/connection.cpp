@@ -31,6 +31,14 @@ void lose_body(Exchange& exchange) {
   if (auto take = std::exchange(exchange.on_part, {})) take({.state = HttpBodyState::lost});
 }
 
+bool allows_half_close(const Exchange& exchange) { return exchange.is_upgrade || exchange.is_raw; }
+
+bool has_failed(int socket) {
+  int number = 0;
+  socklen_t size = sizeof number;
+  return ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &number, &size) != 0 || number != 0;
+}
+
 }  // namespace
 
 Connection::Connection(ServerContext& context, net::WatchedSocket socket)
@@ -46,6 +54,7 @@ void Connection::start() {
     if (!certificates) return finish();
     tls_ = std::make_unique<net::TlsStream>(*std::move(certificates), context_.cipher_spare,
                                             context_.needs_certificate);
+    if (context_.limits.allows_upgrades) tls_->allow_half_close();
   }
   wait_readable();
 }
@@ -94,6 +103,7 @@ void Connection::on_cipher(ByteView cipher) {
     if (received.plain_size > 0) {
       on_plain(ByteView(context_.plain_buffer.data(), received.plain_size));
     }
+    if (received.is_half_closed) on_input_end();
     if (received.failure) {
       context_.logger.debug("TLS failed", "peer", peer_, "why", received.failure->context);
       flush();  // Tells the client the reason.
@@ -150,6 +160,7 @@ void Connection::begin(ReceivedRequest received) {
   exchange->takes_chunks = received.takes_chunks;
   exchange->wants_only_head = received.wants_only_head;
   exchange->is_expecting = received.is_expecting;
+  exchange->is_upgrade = received.is_upgrade;
   exchange->body = std::move(received.incoming);
   exchanges_.push_back(exchange);
   if (exchange->body) {
@@ -165,13 +176,14 @@ void Connection::begin(ReceivedRequest received) {
 }
 
 // A client that only closes its sending side still gets the responses that it waits for. A client
-// of a stream has nothing more to say, so it has left.
+// of a stream has nothing more to say, so it has left, unless the stream is raw.
 void Connection::on_input_end() {
   is_input_over_ = true;
   reader_.end();
   for (const auto& exchange : exchanges_) pass_body(*exchange);
-  const bool is_watched = std::ranges::any_of(
-      exchanges_, [](const auto& one) { return one->is_stream || one->on_closed; });
+  const bool is_watched = std::ranges::any_of(exchanges_, [](const auto& one) {
+    return (one->is_stream || one->on_closed) && !allows_half_close(*one);
+  });
   if (is_watched || is_parting_ || (exchanges_.empty() && queue_.is_empty())) return finish();
 }
 
@@ -204,7 +216,7 @@ void Connection::read_body(const std::shared_ptr<Exchange>& exchange,
 
 void Connection::begin_stream(const std::shared_ptr<Exchange>& exchange, const HttpResponse& head) {
   exchange->is_stream = true;
-  if (is_over_ || is_input_over_) return finish();
+  if (is_over_ || (is_input_over_ && !allows_half_close(*exchange))) return finish();
   add(*exchange, stream_head_text(head, *exchange));
 }
 
@@ -228,7 +240,10 @@ void Connection::end_stream(const std::shared_ptr<Exchange>& exchange) {
   if (is_over_ || exchange->is_complete) return;
   exchange->on_closed = {};
   if (exchange->takes_chunks) add(*exchange, "0\r\n\r\n");
-  exchange->keeps_alive = false;
+  const bool has_whole_body = !exchange->body || exchange->body->state == HttpBodyState::complete;
+  if (!context_.limits.keeps_alive_after_streams || !exchange->takes_chunks || !has_whole_body ||
+      exchange->wants_only_head)
+    exchange->keeps_alive = false;
   exchange->is_complete = true;
   lose_body(*exchange);
   send_responses();
@@ -238,7 +253,13 @@ void Connection::watch(const std::shared_ptr<Exchange>& exchange, std::function<
   if (exchange->is_complete) return;
   if (is_over_) return observer();
   exchange->on_closed = std::move(observer);
-  if (is_input_over_) finish();
+  if (is_input_over_ && !allows_half_close(*exchange)) finish();
+}
+
+void Connection::watch_drain(const std::shared_ptr<Exchange>& exchange,
+                             std::function<void()> observer) {
+  exchange->on_drained = std::move(observer);
+  flush_later();
 }
 
 void Connection::abort_stream() {
@@ -306,6 +327,9 @@ void Connection::flush() {
   if (is_over_ || is_blocked_) return;
   if (!(tls_ ? flush_tls() : flush_plain())) return;
   if (is_last_) return begin_parting();
+  if (!exchanges_.empty()) {
+    if (auto observer = std::exchange(exchanges_.front()->on_drained, {})) observer();
+  }
   if (is_input_over_ && exchanges_.empty()) finish();
 }
 
@@ -365,19 +389,21 @@ bool Connection::on_blocked(int number) {
 
 // Closing a socket with unread input resets the connection, and the client could lose the response.
 void Connection::begin_parting() {
-  if (is_input_over_) return finish();
   if (std::exchange(is_parting_, true)) return;
   active_ = net::steady_now();
   if (tls_) {
     tls_->end();
     static_cast<void>(flush_tls());
   }
+  if (is_input_over_) return finish();
   if (!is_over_) ::shutdown(socket_.get(), SHUT_WR);
 }
 
 void Connection::check(Time now) {
   if (is_over_) return;
   if (tls_ && !context_.tls->revocation_of(*tls_).empty()) return finish();
+  // While nothing is read, only the socket knows that the client is gone.
+  if ((is_input_over_ || is_paused_) && has_failed(socket_.get())) return finish();
   if (is_parting_) {
     if (active_ + parting_max <= now) finish();
   } else if (is_blocked_ && progress_ + context_.limits.stalled_max <= now) {

@@ -56,12 +56,15 @@ struct Exchange {
   bool takes_chunks = true;
   bool wants_only_head = false;
   bool is_stream = false;
+  bool is_upgrade = false;  // The request has asked for one.
+  bool is_raw = false;      // See `HttpReply::raw_stream`.
   bool is_complete = false;
   std::string text{};                       // The response, while earlier ones are not complete.
   std::shared_ptr<IncomingBody> body{};     // Null: the handler got the whole body.
   std::function<void(HttpPart)> on_part{};  // Waits for the next part of the body.
   bool is_expecting = false;                // The client waits until somebody reads the body.
   std::function<void()> on_closed{};
+  std::function<void()> on_drained{};
   std::atomic<bool> is_closed = false;  // The client is gone, or the stream was closed.
   std::atomic<std::size_t> waiting = 0;
   std::atomic<std::size_t> largest = 0;  // The largest chunk.
@@ -83,6 +86,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void add_chunks(const std::shared_ptr<Exchange>&, const SharedChunks&);
   void end_stream(const std::shared_ptr<Exchange>&);
   void watch(const std::shared_ptr<Exchange>&, std::function<void()> observer);
+  void watch_drain(const std::shared_ptr<Exchange>&, std::function<void()> observer);
   void abort_stream();
   void drop_slow(const std::shared_ptr<Exchange>&);
   void read_body(const std::shared_ptr<Exchange>&, std::function<void(HttpPart)> take);

@@ -98,6 +98,9 @@ class HttpStream {
   virtual void on_closed(std::function<void()> observer) = 0;
   // Returns how much was written and is not sent yet.
   virtual std::size_t waiting_bytes() const = 0;
+  // Calls `observer` on the server's thread when all that was written has been sent, and never if
+  // the client leaves before. It replaces an earlier observer.
+  virtual void on_drained(std::function<void()> observer) = 0;
 
  private:
   virtual void run(std::function<void()>) = 0;  // On the server's thread.
@@ -112,6 +115,9 @@ class HttpReply {
   virtual ~HttpReply() = default;
   virtual void respond(HttpResponse response) = 0;
   virtual std::shared_ptr<HttpStream> stream(HttpResponse head) = 0;  // The head has no body.
+  // Like `stream`, but the body is sent without chunks, and the client may close its sending side.
+  // If the request has asked for an upgrade (`HttpLimits::allows_upgrades`), the status is 101.
+  virtual std::shared_ptr<HttpStream> raw_stream(HttpResponse head) = 0;
   // Like `HttpStream::on_closed`, but from now until the response is complete. A client that closes
   // only its sending side then counts as gone.
   virtual void on_closed(std::function<void()> observer) = 0;

@@ -22,6 +22,9 @@ struct HttpLimits {
   Duration stalled_max = std::chrono::seconds(60);       // Time in which a client accepts no data.
   Duration request_time_max = std::chrono::seconds(60);  // For receiving a request; then 408.
   Duration idle_max = std::chrono::minutes(10);          // A connection without a request.
+  // True: after a request with "Upgrade: tcp", all further input is its `HttpRequest::incoming`.
+  bool allows_upgrades = false;
+  bool keeps_alive_after_streams = false;  // The connection outlasts `HttpStream::close`.
 };
 
 }  // namespace cluster::http

@@ -63,6 +63,12 @@ class Stream final : public HttpStream {
 
   void on_closed(std::function<void()> observer) override { way_.watch(observer); }
 
+  void on_drained(std::function<void()> observer) override {
+    way_.run([observer = std::move(observer)](Connection& open, const auto& its) {
+      open.watch_drain(its, observer);
+    });
+  }
+
   std::size_t waiting_bytes() const override { return way_.exchange->waiting; }
 
  private:
@@ -105,6 +111,14 @@ class Reply final : public HttpReply {
     way_.run([response = std::move(response)](Connection& open, const auto& its) {
       open.respond(its, response);
     });
+  }
+
+  std::shared_ptr<HttpStream> raw_stream(HttpResponse head) override {
+    way_.run([](Connection&, const auto& its) {
+      its->takes_chunks = false;
+      its->is_raw = true;
+    });
+    return stream(std::move(head));
   }
 
   std::shared_ptr<HttpStream> stream(HttpResponse head) override {

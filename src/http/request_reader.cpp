@@ -97,6 +97,7 @@ RequestReader::~RequestReader() = default;
 
 void RequestReader::read(ByteView bytes) {
   while (!refusal_ && !bytes.empty()) {
+    if (is_upgraded_) return void(incoming_->bytes.append(bytes));
     if (!is_in_first_line_ && (has_headers_ || !has_plain_ends_)) {
       bytes.remove_prefix(parse(bytes));
       continue;
@@ -142,7 +143,10 @@ std::size_t RequestReader::parse(ByteView bytes) {
   return bytes.size();
 }
 
-void RequestReader::end() { lose_body(); }
+void RequestReader::end() {
+  if (!is_upgraded_) return lose_body();
+  incoming_->state = HttpBodyState::complete;
+}
 
 std::optional<ReceivedRequest> RequestReader::next() {
   if (complete_.empty()) return std::nullopt;
@@ -179,7 +183,8 @@ bool RequestReader::on_headers() {
   current_.wants_only_head = method == HTTP_HEAD;
   split_target(current_.request);
   const bool is_expecting = current_.request.header("expect") == "100-continue";
-  if (is_streamed_ && is_streamed_(current_.request)) {
+  current_.is_upgrade = limits_.allows_upgrades && current_.request.header("upgrade") == "tcp";
+  if (!current_.is_upgrade && is_streamed_ && is_streamed_(current_.request)) {
     incoming_ = std::make_shared<IncomingBody>();
     current_.incoming = incoming_;
     current_.is_expecting = is_expecting;
@@ -219,9 +224,14 @@ void RequestReader::on_complete() {
   is_expecting_ = false;
   if (const auto incoming = std::exchange(incoming_, nullptr)) {
     incoming->state = HttpBodyState::complete;
-  } else {
-    complete_.push_back(std::exchange(current_, {}));
+    return;
   }
+  if (current_.is_upgrade) {
+    is_upgraded_ = true;
+    current_.keeps_alive = false;
+    current_.incoming = incoming_ = std::make_shared<IncomingBody>();
+  }
+  complete_.push_back(std::exchange(current_, {}));
 }
 
 void RequestReader::lose_body() {

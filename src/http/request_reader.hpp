@@ -27,6 +27,7 @@ struct ReceivedRequest {
   bool wants_only_head = false;              // The method is HEAD.
   std::shared_ptr<IncomingBody> incoming{};  // Null: the request contains its whole body.
   bool is_expecting = false;  // The client waits for permission to send the incoming body.
+  bool is_upgrade = false;    // `incoming` has all input after the request and its body.
 };
 
 class RequestReader {
@@ -77,6 +78,7 @@ class RequestReader {
   bool has_headers_ = false;      // All headers of `current_` were read.
   bool is_within_ = false;
   bool is_expecting_ = false;
+  bool is_upgraded_ = false;
   std::shared_ptr<IncomingBody> incoming_;  // The body that arrives now, if `next` returned it.
   std::deque<ReceivedRequest> complete_;
   std::optional<HttpResponse> refusal_;

@@ -16,7 +16,8 @@ struct Reason {
   const char* phrase = "";
 };
 // Only people read the phrases, so those of other statuses may be missing.
-constexpr Reason reasons[] = {{200, "OK"},
+constexpr Reason reasons[] = {{101, "Switching Protocols"},
+                              {200, "OK"},
                               {201, "Created"},
                               {202, "Accepted"},
                               {204, "No Content"},
@@ -82,6 +83,11 @@ std::string response_text(const HttpResponse& response, const Exchange& exchange
 }
 
 std::string stream_head_text(const HttpResponse& head, const Exchange& exchange) {
+  if (exchange.is_upgrade && exchange.is_raw) {
+    HttpResponse switching = head;
+    switching.status = 101;
+    return begin_head(switching) + "Connection: Upgrade\r\nUpgrade: tcp\r\n\r\n";
+  }
   return begin_head(head) + (exchange.takes_chunks
                                  ? "Transfer-Encoding: chunked\r\nConnection: keep-alive\r\n\r\n"
                                  : "Connection: close\r\n\r\n");

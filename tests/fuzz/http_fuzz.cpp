@@ -17,7 +17,8 @@ namespace {
 using namespace cluster;
 
 std::string read_parts(ByteView first, ByteView second) {
-  const http::HttpLimits limits{.header_size_max = 1000, .body_size_max = 1000};
+  const http::HttpLimits limits{
+      .header_size_max = 1000, .body_size_max = 1000, .allows_upgrades = true};
   http::RequestReader reader(limits,
                              [](const http::HttpRequest& head) { return head.path == "/stream"; });
   std::vector<http::ReceivedRequest> requests;
@@ -57,5 +58,6 @@ std::vector<std::string> fuzz_corpus() {
           "0GET /\xc3\xa4 HTTP/1.1\r\nA: b\r\n c\r\n\r\n\r\nGET / HTTP/1.1\r\nConnection: "
           "close\r\n\r\nx",
           ",POST / HTTP/1.1\nA: b\nContent-Length: 2\r\n\n\nxGET / HTTP/1.0\r\nA: b\n\n",
+          "@POST / HTTP/1.1\r\nUpgrade: tcp\r\nContent-Length: 2\r\n\r\n{}raw\r\n",
           " CONNECT h:1 HTTP/1.1\r\nUpgrade: h2c\r\nConnection: Upgrade\r\n\r\n"};
 }

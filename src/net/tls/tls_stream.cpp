@@ -156,7 +156,8 @@ TlsStream::Received TlsStream::receive(ByteView cipher, std::span<char> plain) {
       continue;
     }
     int why = SSL_get_error(ssl_.get(), size);
-    if (why == SSL_ERROR_WANT_READ) return received;
+    received.is_half_closed = why == SSL_ERROR_ZERO_RETURN && allows_half_close_;
+    if (why == SSL_ERROR_WANT_READ || received.is_half_closed) return received;
     is_over_ = true;
     // Otherwise the peer has closed the TLS connection; the session learns that from the end of
     // TCP.

@@ -33,6 +33,7 @@ class TlsStream {
     // The buffer was too small: call `receive` again without new ciphertext.
     bool has_more = false;
     std::optional<Error> failure;  // Applies after that plaintext; the stream has ended.
+    bool is_half_closed = false;   // See `allow_half_close`.
   };
   // Continues the handshake, and decrypts complete records.
   Received receive(ByteView cipher, std::span<char> plain);
@@ -40,6 +41,8 @@ class TlsStream {
   // True once the handshake is complete: `encrypt` may be called, and the peer is known.
   bool is_ready() const { return is_ready_; }
   bool is_over() const { return is_over_; }
+  // Keeps the stream open for sending after the peer has closed its side.
+  void allow_half_close() { allows_half_close_ = true; }
   // Keeps the buffers between records, because a busy stream must not allocate for each record.
   void keep_buffers() { SSL_clear_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS); }
   bool is_resumed() const { return SSL_session_reused(ssl_.get()) == 1; }
@@ -89,6 +92,7 @@ class TlsStream {
   bool is_enrollment_ = false;
   bool is_ready_ = false;
   bool is_over_ = false;
+  bool allows_half_close_ = false;
 };
 
 }  // namespace cluster::net

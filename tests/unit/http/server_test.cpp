@@ -49,6 +49,7 @@ class Client {
     return text;
   }
   std::string read_all() { return read_until("\x01no such mark\x01"); }
+  void end_sending() const { ::shutdown(socket_, SHUT_WR); }
   void close() {
     if (socket_ >= 0) ::close(std::exchange(socket_, -1));
   }
@@ -76,6 +77,51 @@ constexpr std::string_view stream_head =
     "POST /stream HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
 
 }  // namespace
+
+TEST_CASE("an upgraded connection carries raw bytes, also after the client's half-close",
+          "[http][server]") {
+  std::promise<std::pair<HttpRequest, std::shared_ptr<HttpReply>>> received;
+  auto server = server_with(
+      [&](const HttpRequest& request, const std::shared_ptr<HttpReply>& reply) {
+        reply->on_closed([] {});
+        received.set_value({request, reply});
+      },
+      {.allows_upgrades = true});
+  Client client(server->endpoint());
+
+  client.send(
+      "POST / HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 2\r\n\r\n{}in\n");
+  client.end_sending();
+  const auto [request, reply] = received.get_future().get();
+  std::string input;
+  for (HttpPart part; part.state == HttpBodyState::open; input += part.bytes) {
+    const auto next = std::make_shared<std::promise<HttpPart>>();
+    request.incoming->read([next](const HttpPart& one) { next->set_value(one); });
+    part = next->get_future().get();
+    CHECK(part.state != HttpBodyState::lost);
+  }
+  const auto stream = reply->raw_stream({});
+  stream->write("out");
+  stream->close();
+
+  CHECK(request.body == "{}");
+  CHECK(input == "in\n");
+  CHECK(client.read_until("\r\n\r\n").starts_with("HTTP/1.1 101 "));
+  CHECK(client.read_all() == "out");
+}
+
+TEST_CASE("a connection can outlast its streams", "[http][server]") {
+  auto server =
+      server_with([](const HttpRequest&,
+                     const std::shared_ptr<HttpReply>& reply) { reply->stream({})->close(); },
+                  {.keeps_alive_after_streams = true});
+  Client client(server->endpoint());
+
+  for (int i = 0; i < 2; ++i) {
+    client.send("GET / HTTP/1.1\r\n\r\n");
+    CHECK(client.read_until("\r\n0\r\n\r\n").starts_with("HTTP/1.1 200 "));
+  }
+}
 
 TEST_CASE("a handler reads a body while the client still sends it", "[http][server]") {
   // Returns each part in the stream of the response, until the body ends.
