@@ -54,6 +54,7 @@ void AccessGate::check(wire::AccessQuery question, OnVerdict on_verdict) {
   if (std::string why = refusal_of_removed(caller, removed_members_); !why.empty()) {
     return on_verdict(std::move(why));
   }
+  if (auto user = impersonated_caller(caller)) question.caller = *std::move(user);
   const bool is_open = is_told_ && is_enforced_ == false;
   // A token replaces the certificate, even that of a master.
   const bool is_trusted = caller.is_trusted && caller.token.empty();

@@ -8,6 +8,8 @@
 namespace cluster {
 namespace {
 
+constexpr std::string_view impersonation_prefix = "for:";
+
 // Returns alice for "cluster:client:alice". Nobody is called like a group or an agent, so a name
 // with a colon is none.
 std::string name_in(std::string_view certificate_name) {
@@ -39,6 +41,18 @@ Caller caller_of(const std::vector<std::string>& certificate_names, bool is_mast
     if (id != 0) caller.members.emplace_back(id);
   }
   return caller;
+}
+
+std::string impersonation_token(const Caller& caller) {
+  return std::string(impersonation_prefix) + caller.name + '@' + caller.from;
+}
+
+std::optional<Caller> impersonated_caller(const Caller& sender) {
+  if (!sender.is_trusted || !sender.token.starts_with(impersonation_prefix)) return std::nullopt;
+  const std::string text = sender.token.substr(impersonation_prefix.size());
+  const std::size_t at = text.rfind('@');
+  if (at == std::string::npos) return std::nullopt;
+  return Caller{.name = text.substr(0, at), .from = text.substr(at + 1), .members = sender.members};
 }
 
 std::string refusal_of_removed(const Caller& caller, const std::vector<NodeId>& removed) {

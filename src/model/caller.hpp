@@ -1,6 +1,7 @@
 // Reads from a certificate who is at the other end of a connection. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,12 @@ Caller caller_of(const std::vector<std::string>& certificate_names, bool is_mast
 // Returns why the caller has no permissions if its certificate names only members in `removed`,
 // which is sorted; otherwise "".
 std::string refusal_of_removed(const Caller&, const std::vector<NodeId>& removed);
+
+// Returns the token with which a master acts for a caller who has none. It is no secret: it counts
+// only together with a master's certificate, and can only reduce that master's permissions.
+std::string impersonation_token(const Caller&);
+// Returns the caller for whom a master acts with such a token, and none for all other senders.
+std::optional<Caller> impersonated_caller(const Caller& sender);
 
 // True if the caller has the certificate of an agent.
 inline bool is_agent(const Caller& caller) { return caller.name.starts_with("agent:"); }
