@@ -9,6 +9,10 @@
 
 #ifdef CLUSTER_HAS_ADAPTERS
 #include "adapters/chronos/http_api.hpp"
+#include "adapters/dcos/api.hpp"
+#include "adapters/docker/api.hpp"
+#include "adapters/ecs/api.hpp"
+#include "adapters/hosting/api_host.hpp"
 #include "adapters/marathon/http_api.hpp"
 #include "adapters/mesos_gateway/agent_api.hpp"
 #include "adapters/mesos_gateway/master_api.hpp"
@@ -20,6 +24,11 @@ namespace {
 std::vector<std::unique_ptr<gateway::HttpApi>> master_apis() {
   std::vector<std::unique_ptr<gateway::HttpApi>> apis;
 #ifdef CLUSTER_HAS_ADAPTERS
+  hosting::OptionalApis optional;
+  optional["dcos"] = dcos::make_api();
+  optional["docker"] = docker::make_api();
+  optional["ecs"] = ecs::make_api();
+  apis.push_back(hosting::make_api_host(std::move(optional)));
   apis.push_back(marathon::make_http_api());
   apis.push_back(chronos::make_http_api());
   apis.push_back(gateway::make_mesos_master_api());  // The last one: it serves every path.

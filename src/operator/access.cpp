@@ -1,15 +1,35 @@
 #include "operator/access.hpp"
 
+#include <string>
 #include <utility>
+#include <variant>
 
+#include "model/api_setting.hpp"
+#include "model/caller.hpp"
 #include "operator/changes/instance_waits.hpp"
 #include "operator/project_admission.hpp"
 #include "operator/queries/queries.hpp"
 #include "operator/requests/request_kinds.hpp"
+#include "registry/client/remote_keys.hpp"
 #include "wire/admin_messages.hpp"
 
 namespace cluster::operators {
 namespace {
+
+// Returns the namespace that a request about keys uses or changes.
+std::string namespace_of(const wire::AskKeys& ask) {
+  const auto command = registry::decode_key_command(ask.command);
+  if (!command) return {};
+  if (const auto* set = std::get_if<registry::SetNamespace>(&command->body)) return set->name;
+  if (const auto* remove = std::get_if<registry::RemoveNamespace>(&command->body))
+    return remove->name;
+  return command->space;
+}
+
+std::string namespace_of(const wire::WatchKeys& watch) {
+  const auto request = registry::decode_key_watch_request(watch.what.view());
+  return request ? request->space : std::string();
+}
 
 // The requests that have no `RequestKind`: plain queries, and those that other parts answer.
 struct Table {
@@ -47,7 +67,10 @@ struct Table {
     return needs_some("see services", Right::view);
   }
 
-  RequestNeeds operator()(const In<TypeList<wire::AskKeys, wire::WatchKeys>> auto&) const {
+  RequestNeeds operator()(const In<TypeList<wire::AskKeys, wire::WatchKeys>> auto& use) const {
+    // The APIs act on these records with the permissions of other callers.
+    if (namespace_of(use).starts_with(api_namespace_prefix))
+      return needs("use the records of an API", Right::permissions);
     return needs("use keys", Right::keys);
   }
 
@@ -91,6 +114,8 @@ Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& 
     request.token = token->id;
     request.who = caller->name + " (token " + request.token + ")";
   }
+  if (impersonated_caller(request.caller))
+    request.who = caller->name.empty() ? caller->from : caller->name;
   request.caller = *std::move(caller);
   assign_project_roles(request, state);
   const registry::AccessControl access(state);

@@ -60,11 +60,17 @@ std::vector<std::string> missing_keys_of(const ClusterState& state, SecretBox* b
   return missing;
 }
 
-std::vector<Endpoint> master_listeners(Service& service, const std::vector<Peer>& members) {
+std::vector<Endpoint> master_listeners(Service& service, const std::vector<Peer>& members,
+                                       const std::vector<wire::ApiListener>& apis) {
   std::vector<Endpoint> endpoints;
   for (const Peer& member : members) {
     endpoints.push_back(member.endpoint);
-    if (const auto http = parse_endpoint(service.http_of(member.id))) endpoints.push_back(*http);
+    const auto http = parse_endpoint(service.http_of(member.id));
+    if (!http) continue;
+    endpoints.push_back(*http);
+    for (const wire::ApiListener& api : apis) {
+      if (api.port != 0) endpoints.push_back({http->host, static_cast<std::uint16_t>(api.port)});
+    }
   }
   return endpoints;
 }
@@ -147,7 +153,8 @@ void Service::handle(Request request, Reply reply) {
         if (auto fits = check_own_certificates(host_, request.body); !fits)
           return reply(wire::Failure{fits.error()});
         const auto ports = check_published_ports(request, parts_.registry.state(), [this] {
-          return master_listeners(*this, parts_.master.members());
+          return master_listeners(*this, parts_.master.members(),
+                                  apis_ ? apis_() : std::vector<wire::ApiListener>());
         });
         if (!ports && ports.error().code == Errc::permission)
           return refuse(request, ports.error(), reply);
@@ -263,6 +270,7 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
                             .http = http_,
                             .format = state.format()};
   status.is_https = is_https_;
+  if (apis_) status.apis = apis_();
   if (knows_rights && registry::AccessControl(state).allows(*caller, Right::view, {})) {
     status.missing_keys = missing_keys_of(state, std::to_address(parts_.secrets));
   }

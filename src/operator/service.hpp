@@ -35,6 +35,7 @@
 #include "operator/request_listener.hpp"
 #include "registry/driver.hpp"
 #include "runtime/host.hpp"
+#include "wire/member_messages.hpp"
 
 namespace cluster::registry {
 class KeyService;
@@ -103,6 +104,8 @@ class Service {
   // Tells the other masters where this one serves HTTP.
   void set_http(std::string endpoint) { http_ = std::move(endpoint); }
   void set_https(bool is_https) { is_https_ = is_https; }
+  // Sets the source of `MasterStatus::apis`. Null: this master has none.
+  void set_apis(std::function<std::vector<wire::ApiListener>()> apis) { apis_ = std::move(apis); }
   // Returns where a master serves HTTP; "" if it does not, or is not connected to this one.
   std::string http_of(NodeId member);
   // Called when a result of `http_of` has changed. Null: nobody observes it.
@@ -145,6 +148,7 @@ class Service {
   ImageResolver images_;
   std::string http_;
   bool is_https_ = false;
+  std::function<std::vector<wire::ApiListener>()> apis_;
   std::unique_ptr<Requests> requests_;  // Set while this master leads.
   std::vector<std::function<void(const View*)>> readers_;
   bool want_waiting_tasks_ = false;  // One of the readers does.

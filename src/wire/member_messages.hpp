@@ -100,6 +100,25 @@ struct MasterRow {
   CLUSTER_FIELDS(id, endpoint, reachable, certificate)
   friend bool operator==(const MasterRow&, const MasterRow&) = default;
 };
+// Describes an optional API at one master.
+struct ApiListener {
+  std::string name{};
+  std::uint32_t port = 0;  // 0: it is disabled.
+  std::string url{};       // If it is set, this master listens there, or waits for the port.
+  std::string problem{};
+  bool is_port_taken = false;
+  CLUSTER_FIELDS(name, port, url, problem, is_port_taken)
+  friend bool operator==(const ApiListener&, const ApiListener&) = default;
+};
+// The response is Done. Masters know it once the state has format 10.
+struct SetApiRequest {
+  std::string name{};
+  std::uint32_t port = 0;  // 0 disables the API.
+  bool sets_packages = false;
+  std::string packages{};
+  CLUSTER_FIELDS(name, port, sets_packages, packages)
+  friend bool operator==(const SetApiRequest&, const SetApiRequest&) = default;
+};
 struct MasterStatus {
   NodeId self;
   ClusterUid cluster;
@@ -118,10 +137,11 @@ struct MasterStatus {
   std::string http{};  // Where it serves HTTP: "10.0.0.1:5050". Empty: nowhere.
   // The names of the keys that stored secrets need and this master does not have.
   std::vector<std::string> missing_keys{};
-  std::uint32_t format = 0;  // The format of its state. 0: this version does not say.
-  bool is_https = false;     // `http` uses TLS.
+  std::uint32_t format = 0;         // The format of its state. 0: this version does not say.
+  bool is_https = false;            // `http` uses TLS.
+  std::vector<ApiListener> apis{};  // It can serve these.
   CLUSTER_FIELDS(self, cluster, term, leader, log_end, applied, digest, agents, frameworks, tasks,
-                 jobs, members, version, process, http, missing_keys, format, is_https)
+                 jobs, members, version, process, http, missing_keys, format, is_https, apis)
   friend bool operator==(const MasterStatus&, const MasterStatus&) = default;
 };
 struct MetricsAnswer {
@@ -192,7 +212,7 @@ using MemberRequests =
                Named<"transferLeadership", TransferLeadershipRequest>,
                ReadOnly<"beginBackup", BeginBackup>, ReadOnly<"readSnapshot", ReadSnapshot>,
                ReadOnly<"readEntries", ReadEntries>, Named<"askKeys", AskKeys>,
-               ReadOnly<"watchKeys", WatchKeys>>;
+               ReadOnly<"watchKeys", WatchKeys>, Named<"setApi", SetApiRequest>>;
 using MemberAnswers =
     NamedTypes<Named<"masterStatus", MasterStatus>, Named<"metrics", MetricsAnswer>,
                Named<"node", NodeAnswer>, Named<"members", MembersAnswer>,

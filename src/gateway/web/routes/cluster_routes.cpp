@@ -37,6 +37,14 @@ void add_master_routes(RouteTable& table) {
       .offers("beginBackup readSnapshot readEntries")
       .by(WebHandler::backup)
       .returns("binary");
+  table.get("apis", "apis", "List the optional APIs").calls();
+  table.post("apis/{name}/enable", "enable_api", "Serve the API of Docker, ECS or DC/OS")
+      .needs_everywhere(Right::members)
+      .offers("setApi")
+      .calls("port");
+  table.post("apis/{name}/disable", "disable_api", "Stop serving an optional API")
+      .needs_everywhere(Right::members)
+      .calls();
   table.get("backup-schedule", "backup_schedule", "Describe the schedule of backups")
       .note("It includes the result of the latest attempt.")
       .needs_everywhere(Right::view)

@@ -1,0 +1,1 @@
+cluster_layer(hosting COLD LINK cluster_gateway_base NEEDS fmt)

@@ -1,0 +1,50 @@
+// Implements `Records` in one namespace of the cluster's keys (docs/PROTOCOL.md).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "adapters/hosting/records.hpp"
+#include "client/call.hpp"
+#include "model/access.hpp"
+#include "registry/keys/keys_command.hpp"
+
+namespace cluster::hosting {
+
+class KeyRecords final : public Records {
+ public:
+  using Require = std::function<Result<void>(Right)>;
+
+  // `keys` has all permissions, so each method calls `require` first. `stop` ends only `changes`:
+  // a handler may still record what it has done after its client has left.
+  KeyRecords(calls::Call keys, std::string space, Require require, std::stop_token stop);
+
+  Result<std::optional<Record>> get(const std::string& key) override;
+  Result<RecordList> list(const std::string& prefix) override;
+  Result<std::uint64_t> write(std::vector<RecordWrite>) override;
+  Result<RecordChanges> changes(const std::string& prefix, std::uint64_t after,
+                                Duration timeout) override;
+
+  // These do a bounded part of their work, so the leader calls them repeatedly.
+  Result<void> expire_receipts();
+  Result<void> remove_namespace();
+
+ private:
+  Result<registry::KeyAnswer> send(const decltype(registry::KeyCommand::body)&);
+  Result<registry::KeyAnswer> transact(const Transaction&);  // Creates a missing namespace.
+  Result<RangeResult> read(KeyRange, RangeOptions = {});
+  Result<void> remove_some(const KeyRange&);
+
+  const calls::Call keys_;
+  const std::string space_;
+  const Require require_;
+  const std::stop_token stop_;
+};
+
+Result<std::vector<NamespaceInfo>> list_namespaces(const calls::Call& keys);
+
+}  // namespace cluster::hosting

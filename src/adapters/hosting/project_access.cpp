@@ -1,0 +1,101 @@
+#include "adapters/hosting/project_access.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "model/api_setting.hpp"
+#include "registry/state/access_control.hpp"
+#include "registry/state/access_objects.hpp"
+#include "wire/admin_messages.hpp"
+
+namespace cluster::hosting {
+namespace {
+
+ProjectRecord default_record() { return {.name = std::string(default_project), .role = "*"}; }
+
+Result<ProjectRecord> implied_project(const ClusterState& state, const Caller& caller) {
+  for (const Right right : {Right::run, Right::view}) {
+    if (check_project_right(state, caller, right, default_record())) return default_record();
+    std::vector<ProjectRecord> usable = registry::all_projects(state.tables());
+    std::erase_if(usable, [&](const ProjectRecord& project) {
+      return project.is_removed || !check_project_right(state, caller, right, project);
+    });
+    if (usable.size() == 1) return usable.front();
+    if (usable.empty()) continue;
+    const std::string& first = usable.front().name;
+    return Error{Errc::invalid_argument,
+                 "you may use several projects; select one with the header `Cluster-Project: " +
+                     first + "`, or append /projects/" + first + " to the API's address"};
+  }
+  if (caller.name.empty())
+    return Error{Errc::permission,
+                 "this cluster requires an access token; `cluster tokens make NAME` creates one"};
+  return Error{Errc::permission,
+               caller.name +
+                   " has no project: this API needs the right \"view\" for all jobs of one; "
+                   "`cluster projects create NAME` creates a project in your role"};
+}
+
+}  // namespace
+
+std::string take_project(http::HttpRequest& request) {
+  constexpr std::string_view prefix = "/projects/";
+  if (!request.path.starts_with(prefix)) return std::string(request.header("cluster-project"));
+  const std::size_t end = std::min(request.path.find('/', prefix.size()), request.path.size());
+  std::string name = request.path.substr(prefix.size(), end - prefix.size());
+  request.path = end == request.path.size() ? "/" : request.path.substr(end);
+  return name;
+}
+
+Result<ProjectRecord> select_project(const ClusterState& state, const Caller& caller,
+                                     const std::string& name) {
+  Result<ProjectRecord> project = name.empty() ? implied_project(state, caller) : default_record();
+  if (!project) return project;
+  bool exists = true;
+  if (!name.empty() && name != default_project) {
+    if (std::string problem = problem_of_project_name(name); !problem.empty())
+      return Error{Errc::invalid_argument, std::move(problem)};
+    const auto found = registry::find_project(state.tables(), name);
+    exists = found && !found->is_removed;
+    project = found.value_or(ProjectRecord{.name = name});
+  }
+  const auto allowed = check_project_right(state, caller, Right::view, *project);
+  if (!exists && registry::AccessControl(state).rights_of(caller).allows_some(Right::view)) {
+    return Error{Errc::not_found, "there is no project " + name + "; `cluster projects create " +
+                                      name + "` creates it"};
+  }
+  if (!allowed) return allowed.error();
+  return project;
+}
+
+Result<void> check_project_right(const ClusterState& state, const Caller& caller, Right right,
+                                 const ProjectRecord& project) {
+  // The default project has jobs of all roles, and their names have no prefix.
+  const AccessObject object = project.name == default_project
+                                  ? AccessObject{.role = "*", .job = "*", .is_job = true}
+                                  : registry::object_of(project);
+  std::string refusal = registry::AccessControl(state).refusal(caller, right, object);
+  if (refusal.empty()) return {};
+  return Error{Errc::permission, std::move(refusal)};
+}
+
+std::string records_namespace(const std::string& api, const ProjectRecord& project) {
+  return std::string(api_namespace_prefix) + api + '/' + project.name + '/' + project.role;
+}
+
+bool is_clean_up(const wire::AdminBody& request, const std::string& project) {
+  if (const auto* stop = request.get_if<wire::StopJobRequest>())
+    return is_in_project(project, stop->job.value());
+  if (const auto* change = request.get_if<wire::ChangeServiceRequest>()) {
+    return is_in_project(project, change->name) &&
+           (change->action == wire::ServiceAction::remove ||
+            change->action == wire::ServiceAction::forget_volume);
+  }
+  if (const auto* remove = request.get_if<wire::RemoveVolume>())
+    return is_in_project(project, remove->name);
+  return wire::is_read_only(request);
+}
+
+}  // namespace cluster::hosting

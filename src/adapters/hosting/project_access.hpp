@@ -1,0 +1,28 @@
+// Decides which project a request to an optional API concerns, and who may use it. Pure.
+#pragma once
+
+#include <string>
+
+#include "http/http.hpp"
+#include "model/access.hpp"
+#include "model/project.hpp"
+#include "registry/state/cluster_state.hpp"
+#include "wire/admin_body.hpp"
+
+namespace cluster::hosting {
+
+// Returns the project that the request names, and removes the prefix /projects/NAME from its path.
+std::string take_project(http::HttpRequest&);
+
+// Returns the project with this name if the caller may view it. For an empty name it prefers one in
+// which the caller may run jobs, and among those the default project.
+Result<ProjectRecord> select_project(const ClusterState&, const Caller&, const std::string& name);
+Result<void> check_project_right(const ClusterState&, const Caller&, Right, const ProjectRecord&);
+
+// The name includes the role, so that a team which reuses a project's name inherits no records.
+std::string records_namespace(const std::string& api, const ProjectRecord&);
+
+// True if the request only reads, or stops or removes something of the project.
+bool is_clean_up(const wire::AdminBody&, const std::string& project);
+
+}  // namespace cluster::hosting

@@ -1,0 +1,211 @@
+// Serves one request of an optional API on its own thread.
+#include <array>
+#include <exception>
+#include <utility>
+
+#include "adapters/hosting/enabled_api.hpp"
+#include "adapters/hosting/key_records.hpp"
+#include "adapters/hosting/project_access.hpp"
+#include "adapters/hosting/transfer.hpp"
+#include "cluster/text.hpp"
+#include "gateway/agent_address.hpp"
+#include "gateway/authentication.hpp"
+#include "master/driver.hpp"
+#include "model/caller.hpp"
+#include "operator/service.hpp"
+#include "registry/driver.hpp"
+
+namespace cluster::hosting {
+namespace {
+
+using gateway::MasterParts;
+
+class ServedRequest final : public Exchange {
+ public:
+  ServedRequest(EnabledApi& enabled, http::HttpRequest request,
+                std::shared_ptr<http::HttpReply> reply)
+      : enabled_(enabled),
+        master_(enabled.master),
+        request_(std::move(request)),
+        transfer_(std::make_shared<Transfer>(std::move(reply), request_.incoming, stop_)) {}
+
+  void run() {
+    const std::stop_callback on_disabled(enabled_.stop.get_token(), [&] { stop_.request_stop(); });
+    try {
+      if (const auto served = serve(); !served) {
+        const bool needs_login = served.error().code == Errc::permission && !is_authenticated_;
+        fail(needs_login ? 401 : http_status_of(served.error()), served.error());
+      }
+    } catch (const std::exception& error) {
+      master_.logger().warning("a request failed", "api", enabled_.name, "why", error.what());
+      fail(500,
+           {Errc::failed, "the request has caused an internal error; the master's log has it"});
+    }
+    transfer_->finish();
+    if (is_stream_) --enabled_.streams;
+  }
+
+  const http::HttpRequest& request() const override { return request_; }
+  const ApiSetting& setting() const override { return enabled_.setting; }
+  Result<void> require(Right right) const override { return require_for(project_, right); }
+
+  Result<std::shared_ptr<Records>> records_of(const std::string& name) override {
+    const auto select = [&](const MasterParts& parts) -> Result<ProjectRecord> {
+      const auto caller = parts.master.identify(sender_);
+      if (!caller) return caller.error();
+      return select_project(parts.registry.state(), *caller, name);
+    };
+    auto project = master_.with_master(select);
+    if (!project && master_.catch_up(stop_.get_token())) project = master_.with_master(select);
+    if (!project) return project.error();
+    return open_records(*project);
+  }
+
+  Result<GatewayAccess> gateway_of(const std::string& agent) const override {
+    return master_.with_master([&](const MasterParts& parts) -> Result<GatewayAccess> {
+      GatewayAccess access{.tls = master_.tls(),
+                           .token = master_.tls() ? token_over_tls(sender_) : sender_.token};
+      if (agent.empty()) {
+        const auto http = parse_endpoint(parts.operators.http_of(parts.log.leadership().leader));
+        if (!http) return Error{Errc::no_leader, "no leading master serves HTTP"};
+        access.endpoint = *http;
+        return access;
+      }
+      const AgentRecord* record = parts.registry.state().find(AgentId(agent));
+      if (record == nullptr) return Error{Errc::not_found, "there is no agent " + agent};
+      access.endpoint = gateway::http_address(*record);
+      if (access.endpoint.port != 0) return access;
+      return Error{Errc::unreachable, "agent " + agent + " serves no HTTP; start it with --http"};
+    });
+  }
+
+  void respond(http::HttpResponse response) override { transfer_->respond(std::move(response)); }
+  void begin_stream(http::HttpResponse head) override { begin(std::move(head), false); }
+  void upgrade(http::HttpResponse head) override { begin(std::move(head), true); }
+  bool write(std::string_view data) override { return transfer_->write(data); }
+  Result<std::string> read(std::stop_token cancel) override { return transfer_->read(cancel); }
+  void abort() override { transfer_->abort(); }
+
+ private:
+  Result<void> serve() {
+    const std::string named = take_project(request_);
+    if (auto response = enabled_.api.respond_to_anyone(request_)) {
+      respond(*std::move(response));
+      return {};
+    }
+    if (auto current = master_.catch_up(stop_.get_token()); !current) return current;
+    auto identity =
+        enabled_.api.identify(request_, [this](const std::string& id) { return token_hash(id); });
+    if (!identity) return identity.error();
+    if (identity->project.empty()) identity->project = named;
+    const auto client =
+        master_.with_master([&](const MasterParts& parts) { return admit(parts, *identity); });
+    if (!client) return client.error();
+    const auto records = open_records(project_);
+    enabled_.api.handle(*this,
+                        {(*client)->with_project(project_.name).with({.cancel = stop_.get_token()}),
+                         *records, project_.name, stop_.get_token()});
+    return {};
+  }
+
+  std::optional<std::array<std::uint8_t, 32>> token_hash(const std::string& id) const {
+    const auto token = master_.with_master([&](const MasterParts& parts) -> Result<TokenRecord> {
+      const TokenRecord* found = parts.registry.state().tokens().get(id);
+      if (found == nullptr) return Error{Errc::not_found, "no token " + id};
+      return *found;
+    });
+    return token ? std::optional(token->hash) : std::nullopt;
+  }
+
+  Result<std::shared_ptr<Client>> admit(const MasterParts& parts, const RequestIdentity& identity) {
+    // Browsers send the web UI's cookie to all ports of a host, so it does not count here.
+    http::HttpRequest shown{.address = request_.address, .names = request_.names};
+    shown.headers.emplace_back("authorization",
+                               identity.token ? "Bearer " + *identity.token
+                                              : std::string(request_.header("authorization")));
+    const ClusterState& state = parts.registry.state();
+    auto caller = gateway::admit(shown, master_.rules(), state, parts.host.wall_now());
+    sender_ = gateway::caller_of(shown);
+    if (caller) caller = parts.master.identify(sender_);  // This rejects removed masters.
+    if (!caller) return audited(parts, sender_, caller.error());
+    is_authenticated_ = !caller->name.empty();
+    if (!identity.is_unscoped) {
+      auto project = select_project(state, *caller, identity.project);
+      if (!project) return audited(parts, *caller, project.error());
+      project_ = *std::move(project);
+    }
+    return master_.client_for(sender_,
+                              !master_.tls() && !is_loopback(Endpoint{request_.address, 0}));
+  }
+
+  // The token is verified each time, so that removing it also ends streams.
+  Result<void> require_for(const ProjectRecord& project, Right right) const {
+    if (project.name.empty()) return Error{Errc::permission, "this request concerns no project"};
+    return master_.with_master([&](const MasterParts& parts) -> Result<void> {
+      const auto caller = parts.master.identify(sender_);
+      if (!caller) return caller.error();
+      const auto allowed = check_project_right(parts.registry.state(), *caller, right, project);
+      if (!allowed) return audited(parts, *caller, allowed.error());
+      return {};
+    });
+  }
+
+  Error audited(const MasterParts& parts, const Caller& caller, Error error) const {
+    if (error.code == Errc::permission) {
+      parts.operators.record_refusal(
+          {.body = {}, .who = gateway::audit_name(caller), .cancel = {}, .caller = caller},
+          "use the API " + enabled_.name, error.context);
+    }
+    return error;
+  }
+
+  std::shared_ptr<Records> open_records(const ProjectRecord& project) const {
+    return std::make_shared<KeyRecords>(
+        master_.keys(), records_namespace(enabled_.name, project),
+        [this, project](Right right) { return require_for(project, right); }, stop_.get_token());
+  }
+
+  void begin(http::HttpResponse head, bool is_raw) {
+    if (std::exchange(is_stream_, true)) return;
+    if (++enabled_.streams <= streams_max) return transfer_->begin_stream(std::move(head), is_raw);
+    fail(503, {Errc::overloaded,
+               "this master has too many open streams; use another one, or try later"});
+    stop_.request_stop();
+  }
+
+  void fail(int status, const Error& error) { respond(enabled_.api.error_response(status, error)); }
+
+  EnabledApi& enabled_;
+  MasterAccess& master_;
+  http::HttpRequest request_;
+  std::stop_source stop_;
+  const std::shared_ptr<Transfer> transfer_;
+  Caller sender_;  // It still has its token.
+  ProjectRecord project_;
+  bool is_authenticated_ = false;
+  bool is_stream_ = false;
+};
+
+}  // namespace
+
+void serve_request(EnabledApi& enabled, http::HttpRequest request,
+                   std::shared_ptr<http::HttpReply> reply) {
+  ServedRequest(enabled, std::move(request), std::move(reply)).run();
+}
+
+int http_status_of(const Error& error) {
+  switch (error.code) {
+    case Errc::invalid_argument:
+    case Errc::too_large: return 400;
+    case Errc::permission: return 403;
+    case Errc::not_found: return 404;
+    case Errc::already_exists:
+    case Errc::conflict: return 409;
+    case Errc::failed: return 500;
+    case Errc::unsupported: return 501;
+    case Errc::unreachable: return 502;
+    default: return 503;
+  }
+}
+
+}  // namespace cluster::hosting
