@@ -157,8 +157,10 @@ struct ServiceSettings {
   bool pin_images = true;  // False: each new instance gets what the tags mean at that time.
   // The routes after `expose`. A job file writes all of them as `[[expose]]`.
   std::vector<ExposeSettings> more_routes{};
+  // One instance runs on each agent that suits the service, whatever `instances` says.
+  bool every_agent = false;
   CLUSTER_FIELDS(deployment, scaling, depends_on, moves_max, notes, expose, volume_lost,
-                 volume_moves, parallel_start, pin_images, more_routes)
+                 volume_moves, parallel_start, pin_images, more_routes, every_agent)
   friend bool operator==(const ServiceSettings&, const ServiceSettings&) = default;
 };
 

@@ -36,6 +36,8 @@ const std::string* other_hostname(const AgentRecord& agent, const std::string& a
 const std::string* attribute_of(const AgentRecord& agent, const std::string& name) {
   if (name == "hostname") return &agent.hostname;
   if (name == "agent") return &agent.id.value();
+  if (const auto label = agent.labels.find(name); label != agent.labels.end())
+    return &label->second;
   const auto found = agent.attributes.find(name);
   return found == agent.attributes.end() ? nullptr : &found->second;
 }

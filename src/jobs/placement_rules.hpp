@@ -23,8 +23,8 @@
 
 namespace cluster::jobs {
 
-// Returns the value of "hostname", of "agent", or of one of the agent's own attributes; null if it
-// has none with this name.
+// Returns the value of "hostname", of "agent", or of one of the agent's labels or attributes; null
+// if it has none with this name.
 const std::string* attribute_of(const AgentRecord&, const std::string& name);
 
 class PlacementRules {

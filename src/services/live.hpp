@@ -57,6 +57,7 @@ struct LiveService {
   std::uint32_t instances = 0;  // Includes those that are being stopped.
   bool is_healthy = false;      // Enough of them were ready.
   bool is_ordered = false;
+  bool follows_agents = false;
   bool has_volumes = false;
   Time supersede_at{};  // Stale copies are not told again before.
 

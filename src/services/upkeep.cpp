@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "model/evacuation.hpp"
 #include "services/balance.hpp"
 #include "services/departures.hpp"
 #include "services/round.hpp"
@@ -30,7 +31,7 @@ void ServiceCore::end_drains(Time now, ServiceEffects& effects) {
     if (end > now) continue;
     end = now + kill_interval;
     const TasksOfAgent* its = state_.tasks_of(agent);
-    if (its == nullptr) continue;
+    if (its == nullptr || is_evacuated(*state_.find(agent))) continue;
     for (const TaskKey& key : its->keys) {
       const TaskRecord& task = *state_.find(key);
       if (is_terminal(task.status.state) || task.kill_requested || is_moving(task)) continue;
@@ -66,7 +67,7 @@ void ServiceCore::mark_moves(Round& round, Instances& now) {
 // Moves instances to better places. Returns true if it has chosen some. Those with volumes of their
 // own stay with them.
 bool ServiceCore::plan_moves(Round& round) {
-  if (round.is_ordered || round.is_alone) return false;
+  if (round.is_ordered || round.is_alone || round.live.follows_agents) return false;
   Live& live = round.live;
   const Instances* now = round.find(round.service.current);
   if (now != nullptr && !now->job->spec.stages.front().settings.colocate.empty()) return false;

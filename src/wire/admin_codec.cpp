@@ -55,6 +55,8 @@ void write_change(admin::ChangeAgent::Builder out, const ChangeAgentRequest& val
     out.setService(static_cast<schema::registry::AgentRecord::Service>(*service));
   } else if (std::holds_alternative<ChangeAgentRequest::Gone>(value.to)) {
     out.setGone();
+  } else if (const auto* labels = std::get_if<AgentLabelChange>(&value.to)) {
+    write_fields(out.initLabels(), *labels);
   } else if (const auto& window = std::get<ChangeAgentRequest::Window>(value.to)) {
     write_fields(out.initMaintenance(), *window);
   } else {
@@ -74,6 +76,9 @@ ChangeAgentRequest read_change(Decoding& decoding, admin::ChangeAgent::Reader in
     case Wire::MAINTENANCE:
       request.to =
           ChangeAgentRequest::Window(read_fields<MaintenanceWindow>(decoding, in.getMaintenance()));
+      return request;
+    case Wire::LABELS:
+      request.to = read_fields<AgentLabelChange>(decoding, in.getLabels());
       return request;
     case Wire::NO_MAINTENANCE: return request;
     case Wire::NONE: break;
@@ -153,6 +158,15 @@ std::span<const CustomForm> admin_forms() {
       json_form<GetProjects>(),
       json_form<ChangeProjectRequest>(),
       json_form<ProjectRows>(),
+      json_form<GetPools>(),
+      json_form<ChangePoolRequest>(),
+      json_form<PoolRows>(),
+      json_form<GetMigrations>(),
+      json_form<DescribeProject>(),
+      json_form<PlanMigration>(),
+      json_form<ChangeMigration>(),
+      json_form<MigrationRows>(),
+      json_form<ProjectReport>(),
       json_form<GetBookings>(),
       json_form<ChangeBookingRequest>(),
       json_form<BookingRows>()};

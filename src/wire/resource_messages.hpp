@@ -38,7 +38,7 @@ struct ChangeAgentRequest {
   using Window = std::optional<MaintenanceWindow>;  // None: removes the maintenance window.
 
   AgentId agent;
-  std::variant<AgentRecord::Service, Gone, Window> to;
+  std::variant<AgentRecord::Service, Gone, Window, AgentLabelChange> to;
   CLUSTER_FIELDS(agent, to)
   friend bool operator==(const ChangeAgentRequest&, const ChangeAgentRequest&) = default;
 };

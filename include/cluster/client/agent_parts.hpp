@@ -20,6 +20,14 @@ struct MaintenanceWindow {
   friend bool operator==(const MaintenanceWindow&, const MaintenanceWindow&) = default;
 };
 
+// Changes some labels of an agent, and leaves the others as they are.
+struct AgentLabelChange {
+  std::map<std::string, std::string> labels{};  // These are added or replaced.
+  std::vector<std::string> remove{};            // The labels with these names are removed.
+  CLUSTER_FIELDS(labels, remove)
+  friend bool operator==(const AgentLabelChange&, const AgentLabelChange&) = default;
+};
+
 // Says why an agent cannot run tasks at present, or should get fewer of them.
 struct AgentProblem {
   // "disk", "supervisor", "memory", "scope", "shutdown" or "launches". Readers must accept others.

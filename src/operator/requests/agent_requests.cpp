@@ -21,7 +21,7 @@ bool is_done(const AgentRecord* agent, const Change& change) {
   if (std::holds_alternative<Change::Gone>(change.to)) {
     return !agent || agent->state == AgentRecord::State::gone;
   }
-  if (!agent) return false;
+  if (!agent || std::holds_alternative<AgentLabelChange>(change.to)) return false;
   if (const auto* window = std::get_if<Change::Window>(&change.to)) {
     return agent->maintenance == *window;
   }
@@ -37,6 +37,9 @@ ClusterCommand command_of(const Change& change, WallTime at) {
   if (const auto* window = std::get_if<Change::Window>(&change.to)) {
     return ScheduleMaintenance{.agent = change.agent, .window = *window};
   }
+  if (const auto* labels = std::get_if<AgentLabelChange>(&change.to)) {
+    return LabelAgent{.agent = change.agent, .change = *labels};
+  }
   return SetService{.agent = change.agent, .service = std::get<ServiceState>(change.to), .at = at};
 }
 
@@ -46,6 +49,7 @@ std::string text_of(const Change& change) {
   if (const auto* window = std::get_if<Change::Window>(&change.to)) {
     return (*window ? "schedule maintenance of " : "cancel maintenance of ") + agent;
   }
+  if (std::holds_alternative<AgentLabelChange>(change.to)) return "label " + agent;
   switch (std::get<ServiceState>(change.to)) {
     case ServiceState::active: return "reactivate " + agent;
     case ServiceState::deactivated: return "deactivate " + agent;
@@ -59,9 +63,28 @@ RequestNeeds needs_for(const Context&, const Change& change) {
   return needs(text_of(change), Right::agents);
 }
 
+std::string problem_of_labels(const AgentLabelChange& change) {
+  if (change.labels.size() + change.remove.size() > 200) return "an agent has at most 100 labels";
+  const auto is_name = [](const std::string& name) { return !name.empty() && name.size() <= 255; };
+  for (const std::string& name : change.remove) {
+    if (!is_name(name)) return "the name of a label has 1 to 255 characters";
+  }
+  for (const auto& [name, value] : change.labels) {
+    if (!is_name(name)) return "the name of a label has 1 to 255 characters";
+    if (value.size() > 255) return "the value of the label " + name + " has over 255 characters";
+    if (name == "hostname" || name == "agent")
+      return "placement rules reserve the name " + name + "; give the label another one";
+  }
+  return {};
+}
+
 void change_agent(const Call& call, const Change& change) {
   const AgentRecord* agent = call.state.find(change.agent);
   if (agent == nullptr) return call.fail(Errc::not_found, "no agent " + change.agent.value());
+  if (const auto* labels = std::get_if<AgentLabelChange>(&change.to)) {
+    if (!call.is_valid(problem_of_labels(*labels))) return;
+    if (!call.has_format(registry::format_of_agent_labels)) return;
+  }
   if (is_done(agent, change)) return call.reply(wire::Done{});
   call.propose(text_of(change), command_of(change, call.at.wall),
                [&state = call.state, change](const std::string& why) -> wire::AdminBody {

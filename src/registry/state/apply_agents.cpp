@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "model/evacuation.hpp"
 #include "registry/state/apply.hpp"
 #include "registry/state/holdings.hpp"
 #include "registry/state/task_network.hpp"
@@ -52,6 +53,7 @@ void RegistryApply::on(const RegisterAgent& command) {
   row.state = State::registered;
   row.service = known == nullptr ? Service::active : known->service;
   row.maintenance = known == nullptr ? std::nullopt : known->maintenance;
+  row.labels = known == nullptr ? std::map<std::string, std::string>() : known->labels;
   row.volumes = known == nullptr ? std::vector<Volume>() : known->volumes;
   const auto is_static = [](const Reservation& one) {
     return one.holders.size() == 1 && one.holders.front().is_static;
@@ -144,13 +146,18 @@ void RegistryApply::on(const SetService& command) {
   const Service now = agent->service;
   if (command.service == Service::drained) return refuse_it("an agent is drained by draining it");
   if (now == command.service) return refuse_it("the agent is " + to_string(now) + " already");
-  if (now == Service::draining) {
+  const bool ends_evacuation = command.service == Service::active && is_evacuated(*agent);
+  if (now == Service::draining && !ends_evacuation) {
     return refuse_it("the agent is draining; it can serve again once it is drained");
   }
   if (now == Service::drained && command.service != Service::active) {
     return refuse_it("the agent is drained already");
   }
-  change_agent(command.agent, [&](AgentRecord& row) { row.service = command.service; });
+  if (ends_evacuation) state_.draining_.erase(command.agent);
+  change_agent(command.agent, [&](AgentRecord& row) {
+    row.service = command.service;
+    if (ends_evacuation) row.labels.erase(evacuation_label);
+  });
   tell(Kind::agent_changed, command.agent);
   if (command.service != Service::draining) {
     const bool is_active = command.service == Service::active;
@@ -190,6 +197,23 @@ void RegistryApply::count_drained(const AgentId& agent, WallTime at) {
   change_agent(agent, [](AgentRecord& row) { row.service = Service::drained; });
   record_agent(agent, "agent_drained", at);
   tell(Kind::agent_changed, agent);
+}
+
+void RegistryApply::on(const LabelAgent& command) {
+  constexpr std::size_t labels_max = 100;
+  if (!has_format_10()) return refuse({.agent = command.agent}, "labels need format 10");
+  const AgentRecord* agent = state_.find(command.agent);
+  if (agent == nullptr || agent->state == State::gone) {
+    return refuse({.agent = command.agent}, "no such agent is known");
+  }
+  std::map<std::string, std::string> labels = agent->labels;
+  for (const std::string& name : command.change.remove) labels.erase(name);
+  for (const auto& [name, value] : command.change.labels) labels[name] = value;
+  if (labels.size() > labels_max) {
+    return refuse({.agent = command.agent}, "an agent has at most 100 labels");
+  }
+  change_agent(command.agent, [&](AgentRecord& row) { row.labels = std::move(labels); });
+  tell(Kind::agent_changed, command.agent);
 }
 
 void RegistryApply::on(const ScheduleMaintenance& command) {

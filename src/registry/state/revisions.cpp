@@ -46,6 +46,7 @@ std::uint64_t revision_of(const AgentRecord& agent) {
   settings.reservations = agent.reservations;
   settings.volumes = agent.volumes;
   settings.maintenance = agent.maintenance;
+  settings.labels = agent.labels;
   return revision_from(row_of(settings));
 }
 
