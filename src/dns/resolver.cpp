@@ -282,6 +282,7 @@ ResolverOptions parse_resolver_options(std::string_view text) {
     if (key == "directory") options.directory = value;
     if (key == "project") options.scope.project = value;
     if (key == "own") options.scope.own_names.emplace_back(value);
+    if (key == "segment") options.scope.segments.emplace_back(value);
     if (key == "internal") options.forwards = false;
     if (key == "nameserver") {
       options.servers.emplace_back(value.substr(0, value.find_first_of(" \t\r#;")));

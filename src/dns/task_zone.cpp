@@ -36,6 +36,19 @@ std::optional<std::string_view> find_line(std::string_view table, std::string_vi
   return {};
 }
 
+std::optional<std::string_view> find_in_segments(std::string_view name, const TaskScope& scope,
+                                                 std::string_view table) {
+  for (const std::string& segment : scope.segments) {
+    if (!segment.starts_with('_')) continue;
+    std::string key = qualified_name(scope.project, name);
+    if (const auto found = find_line(table, key + "." + segment)) return found;
+    if (!key.ends_with("." + segment.substr(1))) continue;
+    key.resize(key.size() - segment.size());
+    if (const auto found = find_line(table, key + "." + segment)) return found;
+  }
+  return {};
+}
+
 std::optional<std::string_view> find_name(std::string_view name, std::string_view domain,
                                           const TaskScope& scope, std::string_view table) {
   if (name.empty() || name.find(project_separator) != name.npos) return {};
@@ -45,6 +58,12 @@ std::optional<std::string_view> find_name(std::string_view name, std::string_vie
     return is_self ? std::optional<std::string_view>(scope.own_address)
                    : find_line(table, qualified_name(project, plain));
   };
+  // The search domain appends the project to a short name.
+  const bool is_searched = !domain.empty() && name.ends_with("." + std::string(own));
+  if (domain.empty() || is_searched) {
+    const std::string_view plain = is_searched ? name.substr(0, name.rfind('.')) : name;
+    if (const auto found = find_in_segments(plain, scope, table)) return found;
+  }
   // Neither the default project, which all roles share, nor the name of another project may shadow
   // an external domain. Nor may the default project's "db.shop" answer for "db.shop.svc".
   const std::size_t dot = name.rfind('.');

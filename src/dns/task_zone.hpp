@@ -24,6 +24,8 @@ struct TaskScope {
   // These names within the project resolve to `own_address`, even before the table has them.
   std::vector<std::string> own_names{};
   std::string own_address{};
+  // For a task in the segment "_back", "db" and "db.back" first mean the alias "db._back".
+  std::vector<std::string> segments{};
 };
 
 // Returns nothing if the query is for an upstream server.

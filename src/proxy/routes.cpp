@@ -201,7 +201,9 @@ void RouteTable::add(const wire::InstanceRow& listed, std::set<std::string>& tou
       add_names(lower_case(alias.name), Member::Kind::alias, &alias);
     }
   }
-  add_names(own, Member::Kind::service, own_alias);
+  // Only aliases name something within a segment, because the masters check who may have those.
+  const std::size_t dot = own.rfind('.');
+  if (dot == own.npos || own[dot + 1] != '_') add_names(own, Member::Kind::service, own_alias);
   const auto address = has_own_address(row) ? parse_ipv4(row.address) : std::nullopt;
   if (address && task_subnets_.insert(*address & ~0xffu).second) ++records_version_;
 }

@@ -35,6 +35,9 @@ std::string resolver_configuration(const TaskSpec& task) {
   const TaskSettings& settings = task.settings;
   std::string text = "project " + settings.project + "\n";
   if (settings.network.internal) text += "internal\n";
+  for (const std::string& segment : settings.network.segments) {
+    text += "segment " + lower_case(segment) + "\n";
+  }
   for (const std::string& server : settings.network.dns) {
     if (server != resolver_address) text += "nameserver " + server + "\n";
   }

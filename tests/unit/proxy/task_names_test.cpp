@@ -60,6 +60,20 @@ TEST_CASE("a task resolves the services of its project in all forms", "[proxy][n
   CHECK(names.ask("9.0.0.10.in-addr.arpa") == "forwarded");
 }
 
+TEST_CASE("an alias that ends in a segment is a short name within that segment", "[proxy][names]") {
+  std::vector rows{task_row("shop~one", 2), task_row("shop~two", 3), task_row("db._blue", 4)};
+  rows[0].aliases = {{.name = "db._red"}};
+  rows[1].aliases = {{.name = "db._blue"}};
+  TaskNames names(rows);
+  CHECK(names.ask("db") == "forwarded");
+  names.scope.segments = {"green", "_blue"};
+  CHECK(names.ask("db") == names.address("shop~db._blue"));
+  CHECK(names.ask("db.shop.svc.cluster.local") == names.address("shop~db._blue"));
+  CHECK(names.ask("db.blue") == names.address("shop~db._blue"));
+  names.scope.project.clear();  // There, a service only has the form of such an alias.
+  CHECK(names.ask("db") == "forwarded");
+}
+
 TEST_CASE("only a task's own project can shadow an external domain", "[proxy][names]") {
   wire::InstanceRow mock = task_row("shop~mock", 2);
   mock.aliases = {{.name = "api.example.org"}};
