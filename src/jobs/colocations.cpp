@@ -1,10 +1,13 @@
 #include "jobs/colocations.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "base/task/external_volumes.hpp"
+#include "base/task/task_needs.hpp"
 #include "cluster/project_names.hpp"
 #include "model/colocation.hpp"
 
@@ -39,8 +42,9 @@ AgentId recorded_agent(const ClusterState& state, const std::map<std::string, st
   return AgentId(found->second);
 }
 
+// A writable layer is never shared, so it needs no entry.
 bool is_on_agent_disk(const VolumeMount& volume) {
-  return volume.kind == VolumeKind::persistent && !is_external(volume);
+  return volume.kind == VolumeKind::persistent && !is_external(volume) && !is_root_volume(volume);
 }
 
 }  // namespace
@@ -87,6 +91,35 @@ std::optional<SetDocument> record_group_home(const ClusterState& state,
   }
   if (next == stored->record) return std::nullopt;
   return SetDocument{.name = document_of_groups(settings.project),
+                     .value = Bytes(to_json(next)),
+                     .replaces = stored->revision,
+                     .jobs = {},
+                     .at = {}};
+}
+
+std::optional<SetDocument> forget_group_volume(const ClusterState& state, const std::string& volume,
+                                               const std::string& agent) {
+  const std::string project(project_of_name(volume));
+  auto stored = read_groups(state, project);
+  if (!stored) return std::nullopt;
+  ColocationRecord& next = stored->record;
+  const auto is_there = [&](const auto& entry) { return entry.second == agent; };
+  const auto found = next.volumes.find(volume);
+  if (found == next.volumes.end() || !is_there(*found)) return std::nullopt;
+  next.volumes.erase(found);
+  if (std::ranges::none_of(next.volumes, is_there)) {
+    std::set<std::string> used;
+    for (const auto& [id, job] : state.jobs()) {
+      for (const StageSpec& stage : job.spec.stages) {
+        if (!is_terminal(job.state) && stage.settings.project == project)
+          used.insert(stage.settings.colocate);
+      }
+    }
+    std::erase_if(next.groups, [&](const auto& group) {
+      return is_there(group) && !used.contains(group.first);
+    });
+  }
+  return SetDocument{.name = document_of_groups(project),
                      .value = Bytes(to_json(next)),
                      .replaces = stored->revision,
                      .jobs = {},

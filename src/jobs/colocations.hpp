@@ -22,4 +22,9 @@ std::optional<GroupHome> find_group_home(const ClusterState&, const TaskSettings
 std::optional<SetDocument> record_group_home(const ClusterState&, const TaskSettings&,
                                              const AgentId& agent);
 
+// Returns the document without a volume that was deleted on `agent`, so that a new one of that name
+// may be anywhere. The agent's last volume takes its idle groups along. None: nothing changes.
+std::optional<SetDocument> forget_group_volume(const ClusterState&, const std::string& volume,
+                                               const std::string& agent);
+
 }  // namespace cluster::jobs

@@ -123,6 +123,11 @@ Result<std::vector<VolumeRef>> remove_volume_call(const Call& call, const std::s
   }
   const auto removed = remove_at(call, place->agent, name);
   if (!removed) return removed.error();
+  // Older masters refuse this, but have no co-location groups either.
+  wire::ChangeServiceRequest release{.name = {}, .action = wire::ServiceAction::forget_volume};
+  release.volume.volume = name;
+  release.volume.agent = place->agent.id.value();
+  static_cast<void>(call.change<void>(release, {}).get());
   return std::vector{ref_of(*place)};
 }
 

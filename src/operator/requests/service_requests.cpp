@@ -1,5 +1,6 @@
 // Changes of services: operators change a service's record, and the engine (src/services) follows.
 #include "operator/requests/service_requests.hpp"
+#include "jobs/colocations.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -154,6 +155,7 @@ void deploy_job(const Call& call, const wire::DeployRequest& deploy) {
   const bool has_basic_routes =
       deploy.settings.more_routes.empty() &&
       (!deploy.settings.expose || is_basic_route(*deploy.settings.expose));
+  if (deploy.settings.every_agent && !call.has_format(registry::format_of_every_agent)) return;
   if (!has_basic_routes && !call.has_format(registry::format_of_routes)) return;
   if (!deploy.settings.pin_images && !call.has_format(registry::format_of_image_pins)) return;
   if (auto stored = registry::check_uploads(call.state, deploy.job); !stored) {
@@ -176,7 +178,26 @@ RequestNeeds needs_for(const Context& context, const wire::PlanRequest& plan) {
 
 void make_plan(const Call& call, const wire::PlanRequest&) { call.query(); }
 
+// Without a service, `forget_volume` means the co-location group of a deleted volume.
+bool is_about_group_volume(const wire::ChangeServiceRequest& change) {
+  return change.action == wire::ServiceAction::forget_volume && change.name.empty();
+}
+
+void release_group_volume(const Call& call, const VolumeHome& home) {
+  const auto needed = jobs::forget_group_volume(call.state, home.volume, home.agent);
+  if (!needed) return call.reply(wire::Done{});
+  call.change_document(
+      needed->name, "forget volume " + home.volume,
+      [&state = call.state, home](const DocumentRecord*) -> Result<ChangedDocument> {
+        const auto next = jobs::forget_group_volume(state, home.volume, home.agent);
+        if (!next) return Error{Errc::not_found, "no group has the volume " + home.volume};
+        return ChangedDocument{.value = next->value};
+      });
+}
+
 RequestNeeds needs_for(const Context& context, const wire::ChangeServiceRequest& change) {
+  if (is_about_group_volume(change))
+    return needs("forget volume " + change.volume.volume, Right::agents);
   RequestNeeds all = needs(audit_text(change), Right::run,
                            registry::object_of_service(context.state, change.name));
   if (change.action != wire::ServiceAction::rollback) return all;
@@ -209,6 +230,7 @@ void get_services(const Call& call, const wire::GetServices& get) {
 
 void change_service(const Call& call, const wire::ChangeServiceRequest& change) {
   if (!call.has_format(registry::format_of_documents) || !call.has_room()) return;
+  if (is_about_group_volume(change)) return release_group_volume(call, change.volume);
   if (services::changes_volumes(change.action)) {
     const bool is_choice = change.action == wire::ServiceAction::use_volume;
     if (is_choice && !call.has_format(registry::format_of_volume_identities)) return;
