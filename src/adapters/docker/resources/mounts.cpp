@@ -1,0 +1,220 @@
+// Converts the mounts of containers and services.
+#include <algorithm>
+#include <cstdint>
+#include <filesystem>
+#include <sstream>
+#include <utility>
+
+#include "adapters/docker/resources/attachments.hpp"
+#include "base/bytes/sha256.hpp"
+#include "cluster/text.hpp"
+#include "model/colocation.hpp"
+
+namespace cluster::docker {
+namespace {
+
+std::vector<std::string> mount_words(const std::string& text, char separator) {
+  std::vector<std::string> words;
+  std::istringstream in(text);
+  for (std::string word; std::getline(in, word, separator);) words.push_back(word);
+  return words;
+}
+
+std::string clean_mount_path(const std::string& path) {
+  std::string clean = std::filesystem::path(path).lexically_normal().string();
+  if (clean.size() > 1 && clean.ends_with('/')) clean.pop_back();
+  return clean;
+}
+
+// Mounts are `shared`, because Docker leaves it to its users how many containers write at a time.
+void make_bind_mount(VolumeMount& mount, const std::string& path) {
+  mount.kind = VolumeKind::host;
+  mount.source = clean_mount_path(path);
+  mount.map_ids = true;
+  mount.shared = true;
+}
+
+// Returns the options that have no effect.
+std::string make_tmpfs_mount(VolumeMount& mount, const std::string& options) {
+  mount = {.kind = VolumeKind::tmpfs, .target = mount.target, .read_only = mount.read_only};
+  std::string ignored;
+  for (const std::string& option : mount_words(options, ',')) {
+    const auto size = parse_size(option.starts_with("size=") ? option.substr(5) : "");
+    if (size) {
+      mount.size_max = *size;
+    } else if (option == "ro" || option == "rw") {
+      mount.read_only = option == "ro";
+    } else if (!marathon::has_word("exec nosuid nodev mode=1777", option)) {
+      ignored += " " + option;
+    }
+  }
+  return ignored;
+}
+
+void make_volume_mount(VolumeMount& mount, const std::string& name, const std::string& owner_id) {
+  mount.shared = !name.empty() || !owner_id.empty();
+  mount.kind = mount.shared ? VolumeKind::persistent : VolumeKind::sandbox;
+  mount.source = name;
+  if (name.empty())
+    mount.source =
+        mount.shared ? sha256_hex(owner_id + mount.target) : volume_named_after(mount.target);
+}
+
+// The mounts stay sorted, so that none hides another. Returns false if the target is taken.
+bool insert_mount(VolumeMount mount, std::vector<VolumeMount>& mounts) {
+  if (std::ranges::count(mounts, mount.target, &VolumeMount::target) > 0) return false;
+  const auto next = std::ranges::find_if(
+      mounts, [&](const VolumeMount& one) { return one.target > mount.target; });
+  mounts.insert(next, std::move(mount));
+  return true;
+}
+
+class MountReader {
+ public:
+  MountReader(Findings& findings, const std::string& owner_id, TaskSettings& settings)
+      : findings_(findings), owner_id_(owner_id), settings_(settings) {}
+
+  VolumeDefinitions read(ObjectReader& in) {
+    for (const std::string& bind : in.texts("Binds")) read_bind(bind, in.place_of("Binds"));
+    in.each("Mounts", [&](const Json& item, const std::string& place) { read_mount(item, place); });
+    for (const auto& [target, options] : in.map("Tmpfs")) {
+      VolumeMount mount{.target = clean_mount_path(target)};
+      const std::string ignored = make_tmpfs_mount(mount, options);
+      if (!ignored.empty()) in.note("Tmpfs", "has options without an effect:" + ignored);
+      add(std::move(mount), in.place_of("Tmpfs"));
+    }
+    return std::move(definitions_);
+  }
+
+ private:
+  void read_bind(const std::string& text, const std::string& place) {
+    std::vector<std::string> parts = mount_words(text, ':');
+    if (parts.size() == 1) parts.insert(parts.begin(), "");
+    if (parts.size() == 2) parts.emplace_back();
+    if (parts.size() != 3)
+      return findings_.push_back({place, "has '" + text + "'; write [SOURCE:]TARGET[:ro]"});
+    VolumeMount mount{.target = clean_mount_path(parts[1])};
+    for (const std::string& option : mount_words(parts[2], ',')) {
+      if (option == "ro") mount.read_only = true;
+      if (marathon::has_word("ro rw z Z private rprivate cached delegated consistent", option))
+        continue;
+      const bool is_known = marathon::has_word("nocopy shared rshared slave rslave", option);
+      findings_.push_back(
+          {place, "has the option " + option + ", which is not supported", !is_known});
+    }
+    mount.create = parts[0].starts_with('/');
+    if (mount.create) {
+      make_bind_mount(mount, parts[0]);
+    } else {
+      make_volume_mount(mount, parts[0], owner_id_);
+    }
+    add(std::move(mount), place);
+  }
+
+  void read_mount(const Json& item, const std::string& place) {
+    ObjectReader in(item, place, findings_);
+    VolumeMount mount{.target = clean_mount_path(in.text("Target")),
+                      .read_only = in.truth("ReadOnly", false)};
+    const std::string type = in.text("Type");
+    if (type == "bind") {
+      ObjectReader options(in, "BindOptions");
+      make_bind_mount(mount, in.text("Source"));
+      mount.create = options.truth("CreateMountpoint", false);
+      if (!options.text("Propagation").ends_with("private")) warn_if_set(options, {"Propagation"});
+      warn_if_set(options, {"NonRecursive", "ReadOnlyNonRecursive"});
+      options.finish();
+    } else if (type == "tmpfs") {
+      ObjectReader options(in, "TmpfsOptions");
+      mount.kind = VolumeKind::tmpfs;
+      mount.size_max =
+          static_cast<std::uint64_t>(std::clamp(options.number("SizeBytes", 0), 0.0, 1e15));
+      warn_if_set(options, {"Mode", "Options"});
+      options.finish();
+    } else if (type == "volume" || type.empty()) {
+      ObjectReader options(in, "VolumeOptions");
+      ObjectReader driver(options, "DriverConfig");
+      make_volume_mount(mount, in.text("Source"), owner_id_);
+      definitions_[mount.source] = {{"Labels", options.map("Labels")},
+                                    {"Driver", driver.text("Name")},
+                                    {"DriverOpts", driver.map("Options")}};
+      warn_if_set(options, {"NoCopy"});
+      options.finish();
+    } else {
+      return in.fatal("Type", "is " + type + "; write volume, bind or tmpfs");
+    }
+    in.skip({"Consistency"});
+    in.finish();
+    add(std::move(mount), place);
+  }
+
+  void add(VolumeMount mount, const std::string& place) {
+    const std::string target = mount.target;
+    if (!target.starts_with('/') || target == "/") {
+      findings_.push_back(
+          {place, "has the target '" + target + "'; write an absolute path below /"});
+    } else if (mount.kind == VolumeKind::host && mount.source.ends_with("/docker.sock")) {
+      findings_.push_back(
+          {place, "mounts the Docker socket, which agents do not have; set DOCKER_HOST instead"});
+    } else if (mount.kind == VolumeKind::persistent && !is_object_name(mount.source)) {
+      findings_.push_back({place, "has the source '" + mount.source +
+                                      "'; write the name of a volume, or an absolute path"});
+    } else if (!insert_mount(std::move(mount), settings_.volumes)) {
+      findings_.push_back({place, "has the duplicate mount point " + target});
+    }
+  }
+
+  Findings& findings_;
+  const std::string& owner_id_;
+  TaskSettings& settings_;
+  VolumeDefinitions definitions_;
+};
+
+}  // namespace
+
+VolumeDefinitions read_mounts(ObjectReader& in, const std::string& owner_id,
+                              TaskSettings& settings) {
+  return MountReader(in.findings(), owner_id, settings).read(in);
+}
+
+void add_anonymous_volume(const std::string& owner_id, const std::string& target,
+                          TaskSettings& settings) {
+  VolumeMount mount{.target = clean_mount_path("/" + target)};
+  make_volume_mount(mount, "", owner_id);
+  if (mount.target != "/") insert_mount(std::move(mount), settings.volumes);
+}
+
+Result<void> apply_volume_driver(const Json& volume, VolumeMount& mount) {
+  const std::string driver = text_at(volume, "Driver");
+  if (driver != "local")
+    return Error{Errc::invalid_argument,
+                 "the volume driver " + driver +
+                     " is not supported; use local, or a CSI volume in a job file"};
+  Labels options = labels_at(volume, "Options");
+  if (options.empty()) return {};
+  const std::vector<std::string> flags = mount_words(options["o"], ',');
+  if (std::ranges::count(flags, "bind") == 0 || !options["device"].starts_with('/'))
+    return Error{Errc::invalid_argument,
+                 "the only supported volume options are o=bind with device=PATH"};
+  make_bind_mount(mount, options["device"]);
+  if (std::ranges::count(flags, "ro") > 0) mount.read_only = true;
+  return {};
+}
+
+Json mounts_json(const TaskSettings& settings) {
+  Json all = Json::array();
+  for (const VolumeMount& mount : settings.volumes) {
+    if (mount.target == "/" || mount.kind == VolumeKind::sandbox) continue;
+    Json one = {{"Type", mount.kind == VolumeKind::host ? "bind" : "tmpfs"},
+                {"Source", mount.source},
+                {"Destination", mount.target},
+                {"Mode", mount.read_only ? "ro" : "rw"},
+                {"RW", !mount.read_only},
+                {"Propagation", mount.kind == VolumeKind::host ? "rprivate" : ""}};
+    if (mount.kind == VolumeKind::persistent)
+      one.update({{"Type", "volume"}, {"Name", mount.source}, {"Driver", "local"}});
+    all.push_back(std::move(one));
+  }
+  return all;
+}
+
+}  // namespace cluster::docker

@@ -1,0 +1,179 @@
+// The routes below /networks.
+#include <algorithm>
+#include <utility>
+
+#include "adapters/docker/engine/container_store.hpp"
+#include "adapters/docker/resources/resources.hpp"
+#include "base/bytes/sha256.hpp"
+#include "base/text/text_pattern.hpp"
+
+namespace cluster::docker {
+namespace {
+
+StoredObject new_network(const std::string& id, const std::string& name, const std::string& driver,
+                         WallTime at) {
+  return {
+      .kind = "network",
+      .id = id,
+      .name = name,
+      .json = {{"Name", name},
+               {"Id", id},
+               {"Created", time_text(at)},
+               {"Scope", driver == "overlay" ? "swarm" : "local"},
+               {"Driver", driver},
+               {"EnableIPv6", false},
+               {"IPAM", {{"Driver", "default"}, {"Options", nullptr}, {"Config", Json::array()}}},
+               {"Internal", false},
+               {"Attachable", false},
+               {"Ingress", false},
+               {"ConfigOnly", false},
+               {"ConfigFrom", {{"Network", ""}}},
+               {"Containers", Json::object()},
+               {"Options", Json::object()},
+               {"Labels", Json::object()}}};
+}
+
+std::vector<StoredObject> predefined_networks() {
+  std::vector<StoredObject> all;
+  for (const std::string name : {"bridge", "host", "none"})
+    all.push_back(new_network(sha256_hex(name), name, name == "none" ? "null" : name, {}));
+  return all;
+}
+
+Result<StoredObject> select_network(const Scope& scope, const std::string& name) {
+  for (StoredObject& one : predefined_networks()) {
+    if (name == one.name || name == one.id || name.empty() || name == "default")
+      return std::move(one);
+  }
+  return select_object(list_networks(scope), "network", name);
+}
+
+Result<Reply> get_networks(Request& request) {
+  const auto filters =
+      Filters::parse(request.query, {"dangling", "driver", "id", "label", "name", "scope", "type"});
+  if (!filters) return filters.error();
+  auto networks = list_networks(request);
+  if (!networks) return networks.error();
+  if (const auto done = filter_dangling(request, *filters, *networks); !done) return done.error();
+  Json list = Json::array();
+  for (const StoredObject& one : *networks) {
+    if (filters->any("name",
+                     [&](const std::string& part) {
+                       return TextPattern(".*(" + part + ").*").matches(one.name);
+                     }) &&
+        filters->is_prefix_of("id", one.id) &&
+        filters->match_labels(labels_at(one.json, "Labels")) &&
+        filters->equals("driver", text_at(one.json, "Driver")) &&
+        filters->equals("scope", text_at(one.json, "Scope")) &&
+        filters->equals("type", one.revision == 0 ? "builtin" : "custom"))
+      list.push_back(one.json);
+  }
+  return json_reply(list);
+}
+
+Result<Reply> inspect_network(Request& request) {
+  auto network = select_network(request, request.name);
+  if (!network) return network.error();
+  const auto containers = list_containers(request);
+  if (!containers) return containers.error();
+  for (const Container& one : *containers) {
+    if (!one.is_running() ||
+        std::ranges::count(one.networks, network->id, &ContainerNetwork::id) == 0)
+      continue;
+    network->json["Containers"][one.id] = {
+        {"Name", one.name},
+        {"EndpointID", one.id},
+        {"MacAddress", ""},
+        {"IPv4Address", one.address.empty() ? "" : one.address + "/32"},
+        {"IPv6Address", ""}};
+  }
+  return json_reply(network->json);
+}
+
+Result<Reply> create_network(Request& request) {
+  Findings findings;
+  ObjectReader in(request.body, "", findings);
+  const std::string name = in.text("Name");
+  const std::string driver = in.text("Driver").empty() ? "bridge" : in.text("Driver");
+  if (marathon::has_word("bridge host none default", name))
+    return Error{Errc::permission, name + " is a pre-defined network and cannot be created"};
+  if (driver != "bridge" && driver != "overlay")
+    in.fatal("Driver", "is " + driver + "; write bridge or overlay");
+  StoredObject network =
+      new_network(driver == "overlay" ? new_swarm_id() : random_id(), name, driver, wall_now());
+  for (const char* flag : {"Internal", "Attachable"}) network.json[flag] = in.truth(flag, false);
+  for (const char* map : {"Labels", "Options"}) network.json[map] = in.map(map);
+  if (in.text("Scope") == "swarm") network.json["Scope"] = "swarm";
+  if (network.json["Options"].contains("encrypted"))
+    in.fatal("Options", "has encrypted; remove it, and start the agents with --wireguard-port");
+  if (!in.truth("EnableIPv4", true)) in.fatal("EnableIPv4", "must be true");
+  ObjectReader addresses(in, "IPAM");
+  if (addresses.text("Driver") != "default") warn_if_set(addresses, {"Driver"});
+  warn_if_set(addresses, {"Config", "Options"});
+  warn_if_set(in, {"EnableIPv6", "Options"});
+  in.skip({"CheckDuplicate"});
+  in.finish();
+  const auto warnings = warnings_of(request.body, findings);
+  if (!warnings) return warnings.error();
+  if (const auto stored = store_object(request, network); !stored) return stored.error();
+  std::string warning;
+  for (const std::string& one : *warnings) warning += (warning.empty() ? "" : "; ") + one;
+  return json_reply({{"Id", network.id}, {"Warning", warning}}, 201);
+}
+
+Result<Reply> remove_network(Request& request) {
+  const auto network = select_network(request, request.name);
+  if (!network) return network.error();
+  if (network->revision == 0)
+    return Error{Errc::permission,
+                 network->name + " is a pre-defined network and cannot be removed"};
+  auto done = check_unused(find_object_users(request), *network);
+  if (done) done = erase_object(request, *network);
+  if (!done) return done.error();
+  return empty_reply();
+}
+
+Result<Reply> prune_networks(Request& request) {
+  const auto filters = Filters::parse(request.query, {"label", "label!", "until"});
+  if (!filters) return filters.error();
+  const auto until = filters->values("until").empty()
+                         ? wall_now()
+                         : parse_time(filters->values("until").front(), wall_now());
+  if (!until) return until.error();
+  const auto networks = list_objects(request, "network");
+  if (!networks) return networks.error();
+  const auto users = find_object_users(request);
+  if (!users) return users.error();
+  Json deleted = Json::array();
+  for (const StoredObject& one : *networks) {
+    if (!check_unused(users, one) || !filters->match_labels(labels_at(one.json, "Labels")) ||
+        text_at(one.json, "Created") > time_text(*until))
+      continue;
+    if (const auto erased = erase_object(request, one); !erased) return erased.error();
+    deleted.push_back(one.name);
+  }
+  return json_reply({{"NetworksDeleted", deleted}});
+}
+
+}  // namespace
+
+Result<std::vector<StoredObject>> list_networks(const Scope& scope) {
+  auto all = list_objects(scope, "network");
+  if (!all) return all;
+  for (StoredObject& one : predefined_networks()) all->push_back(std::move(one));
+  return all;
+}
+
+Result<NetworkAttachment> find_network(const Scope& scope, const std::string& name) {
+  const auto network = select_network(scope, name);
+  if (!network) return network.error();
+  return NetworkAttachment{network->id, network->name, json_at(network->json, "Internal") == true};
+}
+
+Routes network_routes() {
+  return {{"GET", "/networks", get_networks},          {"GET", "/networks/", get_networks},
+          {"GET", "/networks/*", inspect_network},     {"POST", "/networks/create", create_network},
+          {"POST", "/networks/prune", prune_networks}, {"DELETE", "/networks/*", remove_network}};
+}
+
+}  // namespace cluster::docker

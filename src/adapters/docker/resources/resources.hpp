@@ -1,0 +1,35 @@
+// Docker's networks and volumes. A network is a segment of the project's task network, and a volume
+// is a persistent volume, which the first task that mounts it creates.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "adapters/docker/common/request.hpp"
+#include "adapters/docker/resources/attachments.hpp"
+#include "adapters/docker/resources/objects.hpp"
+
+namespace cluster::docker {
+
+Routes network_routes();
+Routes volume_routes();
+
+// These include bridge, host and none.
+Result<std::vector<StoredObject>> list_networks(const Scope&);
+Result<NetworkAttachment> find_network(const Scope&, const std::string& name);
+
+// Creates the missing volumes, and applies their options to the mounts. Tasks with volumes join the
+// co-location group, so that they see the same data; without one, each agent has its own volumes.
+Result<void> create_mounted_volumes(const Scope&, TaskSettings&, const VolumeDefinitions& = {},
+                                    const std::string& group = "volumes");
+// Removes the anonymous ones among the mounted volumes, unless something else uses them.
+Result<void> remove_anonymous_volumes(const Scope&, const TaskSettings&);
+
+// Maps "network/ID", "volume/NAME", "secret/ID" and "config/ID" to one container or service that
+// uses the object.
+Result<Labels> find_object_users(const Scope&);
+Result<void> check_unused(const Result<Labels>& users, const StoredObject&);
+// Evaluates the filter `dangling`, and looks for users only if that is set.
+Result<void> filter_dangling(const Scope&, const Filters&, std::vector<StoredObject>&);
+
+}  // namespace cluster::docker

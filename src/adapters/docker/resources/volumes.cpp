@@ -1,0 +1,217 @@
+// The routes below /volumes, and the volumes that mounts create.
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <set>
+#include <utility>
+
+#include "adapters/docker/resources/resources.hpp"
+#include "base/text/text_pattern.hpp"
+#include "model/colocation.hpp"
+
+namespace cluster::docker {
+namespace {
+
+bool is_anonymous_name(const std::string& name) {
+  return name.size() == 64 && name.find_first_not_of("0123456789abcdef") == name.npos;
+}
+
+// As in Docker, an existing volume stays as it is. The revision of a new one is 0.
+Result<StoredObject> ensure_volume(const Scope& scope, const std::string& name,
+                                   const Json& definition) {
+  auto known = object_named(scope, "volume", name);
+  if (known || known.error().code != Errc::not_found) return known;
+  const std::string driver = text_at(definition, "Driver");
+  StoredObject volume{.kind = "volume",
+                      .id = name,
+                      .name = name,
+                      .json = {{"Name", name},
+                               {"Driver", driver.empty() ? "local" : driver},
+                               {"Mountpoint", ""},
+                               {"CreatedAt", time_text(wall_now())},
+                               {"Scope", "local"},
+                               {"Labels", labels_at(definition, "Labels")},
+                               {"Options", labels_at(definition, "DriverOpts")}}};
+  if (is_anonymous_name(name)) volume.json["Labels"][anonymous_volume_label] = "";
+  VolumeMount trial;
+  auto done = apply_volume_driver(volume.json, trial);
+  if (done) done = store_object(scope, volume);
+  if (done) return volume;
+  return done.error().code == Errc::conflict ? object_named(scope, "volume", name) : done.error();
+}
+
+// Lists the copies of a volume on agents. The tasks of a removed service may take a while to end.
+Result<VolumeList> await_idle_copies(const Scope& scope, const std::string& name) {
+  for (int polls_left = 60;; --polls_left) {
+    auto list = scope.client.volumes().get();
+    if (!list) return list;
+    std::erase_if(list->volumes,
+                  [&](const VolumeInfo& one) { return unqualified_name(one.name) != name; });
+    if (std::ranges::all_of(list->volumes, [](const VolumeInfo& one) { return one.tasks == 0; }))
+      return list;
+    if (polls_left == 0 || !pause_for(scope, std::chrono::milliseconds(250)))
+      return Error{Errc::conflict,
+                   "volume " + name + " is in use by a task; see `cluster volumes`"};
+  }
+}
+
+// Deletes the data before the record, so that an interrupted call can be repeated. Returns its
+// size.
+Result<std::uint64_t> destroy_volume(const Scope& scope, const StoredObject& volume,
+                                     bool is_forced) {
+  const auto copies = await_idle_copies(scope, volume.name);
+  if (!copies) return copies.error();
+  if (copies->volumes.empty() && !copies->skipped.empty() && !is_forced) {
+    return Error{Errc::unreachable, "volume " + volume.name + " may be on " +
+                                        copies->skipped.front().hostname +
+                                        ", which does not respond; --force leaves its data there"};
+  }
+  std::uint64_t bytes = 0;
+  for (const VolumeInfo& copy : copies->volumes) {
+    const auto removed = scope.client.remove_volume(copy.name, {.agent = copy.agent}).get();
+    if (!removed && removed.error().code != Errc::not_found) return removed.error();
+    bytes += copy.bytes;
+  }
+  if (const auto erased = erase_object(scope, volume); !erased) return erased.error();
+  return bytes;
+}
+
+Result<Reply> get_volumes(Request& request) {
+  const auto filters = Filters::parse(request.query, {"dangling", "driver", "label", "name"});
+  if (!filters) return filters.error();
+  auto volumes = list_objects(request, "volume");
+  if (!volumes) return volumes.error();
+  if (const auto done = filter_dangling(request, *filters, *volumes); !done) return done.error();
+  Json list = Json::array();
+  for (const StoredObject& one : *volumes) {
+    if (filters->any("name",
+                     [&](const std::string& part) {
+                       return TextPattern(".*(" + part + ").*").matches(one.name);
+                     }) &&
+        filters->equals("driver", "local") && filters->match_labels(labels_at(one.json, "Labels")))
+      list.push_back(one.json);
+  }
+  return json_reply({{"Volumes", list}, {"Warnings", nullptr}});
+}
+
+Result<Reply> inspect_volume(Request& request) {
+  const auto volume = object_named(request, "volume", request.name);
+  if (!volume) return volume.error();
+  return json_reply(volume->json);
+}
+
+Result<Reply> create_volume(Request& request) {
+  Findings findings;
+  ObjectReader in(request.body, "", findings);
+  const std::string name = in.text("Name");
+  const Json definition = {{"Driver", in.text("Driver")},
+                           {"DriverOpts", in.map("DriverOpts")},
+                           {"Labels", in.map("Labels")}};
+  in.finish();
+  if (const auto checked = warnings_of(request.body, findings); !checked) return checked.error();
+  const auto volume = ensure_volume(request, name.empty() ? random_id() : name, definition);
+  if (!volume) return volume.error();
+  return json_reply(volume->json, 201);
+}
+
+Result<Reply> remove_volume(Request& request) {
+  const bool is_forced = query_flag(request.query, "force");
+  const auto volume = object_named(request, "volume", request.name);
+  if (!volume && is_forced && volume.error().code == Errc::not_found) return empty_reply();
+  if (!volume) return volume.error();
+  if (const auto unused = check_unused(find_object_users(request), *volume); !unused)
+    return unused.error();
+  if (const auto destroyed = destroy_volume(request, *volume, is_forced); !destroyed)
+    return destroyed.error();
+  return empty_reply();
+}
+
+Result<Reply> prune_volumes(Request& request) {
+  const auto filters = Filters::parse(request.query, {"all", "label", "label!"});
+  if (!filters) return filters.error();
+  const bool includes_named = !filters->values("all").empty() &&
+                              (filters->equals("all", "true") || filters->equals("all", "1"));
+  const auto volumes = list_objects(request, "volume");
+  if (!volumes) return volumes.error();
+  const auto users = find_object_users(request);
+  if (!users) return users.error();
+  Json deleted = Json::array();
+  std::uint64_t bytes = 0;
+  for (const StoredObject& one : *volumes) {
+    if (!includes_named && !is_anonymous_name(one.name)) continue;
+    if (!check_unused(users, one) || !filters->match_labels(labels_at(one.json, "Labels")))
+      continue;
+    const auto destroyed = destroy_volume(request, one, false);
+    if (!destroyed) return destroyed.error();
+    bytes += *destroyed;
+    deleted.push_back(one.name);
+  }
+  return json_reply({{"VolumesDeleted", deleted}, {"SpaceReclaimed", bytes}});
+}
+
+// Compose passes the anonymous volumes of a container on to the one that replaces it.
+Result<void> follow_anonymous_volumes(const Scope& scope, const std::set<std::string>& names,
+                                      TaskSettings& settings) {
+  if (names.empty()) return {};
+  const auto list = scope.client.volumes().get();
+  // A caller who may not look for volumes keeps them all on one agent.
+  if (!list && list.error().code == Errc::permission) {
+    join_colocation_group(settings, application_group);
+    return {};
+  }
+  if (!list) return list.error();
+  for (const VolumeInfo& copy : list->volumes) {
+    if (!names.contains(std::string(unqualified_name(copy.name)))) continue;
+    settings.placement.push_back({.attribute = "agent", .value = copy.agent});
+    break;
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<void> create_mounted_volumes(const Scope& scope, TaskSettings& settings,
+                                    const VolumeDefinitions& definitions,
+                                    const std::string& group) {
+  std::set<std::string> anonymous;
+  for (VolumeMount& mount : settings.volumes) {
+    if (mount.kind != VolumeKind::persistent || mount.target == "/") continue;
+    const auto definition = definitions.find(mount.source);
+    const auto volume = ensure_volume(
+        scope, mount.source, definition == definitions.end() ? Json() : definition->second);
+    if (!volume) return volume.error();
+    if (auto applied = apply_volume_driver(volume->json, mount); !applied) return applied;
+    if (mount.kind != VolumeKind::persistent || group.empty()) continue;
+    if (!is_anonymous_name(volume->name)) {
+      join_colocation_group(settings, group);
+    } else if (volume->revision != 0) {
+      anonymous.insert(volume->name);
+    }
+  }
+  return settings.colocate.empty() ? follow_anonymous_volumes(scope, anonymous, settings)
+                                   : Result<void>();
+}
+
+Result<void> remove_anonymous_volumes(const Scope& scope, const TaskSettings& settings) {
+  if (std::ranges::none_of(settings.volumes, is_anonymous_name, &VolumeMount::source)) return {};
+  const auto users = find_object_users(scope);
+  if (!users) return users.error();
+  for (const VolumeMount& mount : settings.volumes) {
+    if (!is_anonymous_name(mount.source)) continue;
+    const auto volume = object_named(scope, "volume", mount.source);
+    // As in Docker, a volume that cannot be deleted stays listed, and fails no removal.
+    if (volume && check_unused(users, *volume))
+      static_cast<void>(destroy_volume(scope, *volume, false));
+  }
+  return {};
+}
+
+Routes volume_routes() {
+  return {{"GET", "/volumes", get_volumes},
+          {"GET", "/volumes/*", inspect_volume},
+          {"POST", "/volumes/create", create_volume},
+          {"POST", "/volumes/prune", prune_volumes},
+          {"DELETE", "/volumes/*", remove_volume}};
+}
+
+}  // namespace cluster::docker

@@ -1,0 +1,202 @@
+#include "adapters/docker/swarm/services.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <utility>
+
+#include "adapters/docker/resources/resources.hpp"
+#include "base/task/task_ports.hpp"
+#include "model/colocation.hpp"
+
+namespace cluster::docker {
+namespace {
+
+constexpr Duration change_timeout = std::chrono::minutes(2);
+
+// Replaces the names of networks by their ids, and checks that secrets and configs exist.
+Result<std::vector<NetworkAttachment>> resolve_references(const Scope& scope, Json& task) {
+  for (const auto& [kind, field] : Labels{{"secret", "Secret"}, {"config", "Config"}}) {
+    const std::string list = field + "s";
+    for (const Json& use : json_at(json_at(task, "ContainerSpec"), list)) {
+      const auto object = object_named(scope, kind, text_at(use, field + "Name"));
+      if (!object && object.error().code != Errc::not_found) return object.error();
+      if (!object || object->id != text_at(use, field + "ID"))
+        return Error{Errc::invalid_argument, kind + " not found: " + text_at(use, field + "Name")};
+    }
+  }
+  std::vector<NetworkAttachment> networks;
+  if (!json_at(task, "Networks").is_array()) return networks;
+  for (Json& use : task["Networks"]) {
+    if (!use.is_object()) break;  // The conversion reports it.
+    const auto network = find_network(scope, text_at(use, "Target"));
+    if (!network) return network.error();
+    use["Target"] = network->id;
+    networks.push_back(*network);
+  }
+  return networks;
+}
+
+// The services of a stack that have the same constraints keep their volumes on one agent.
+std::string volume_group_of(const Json& spec, const JobSpec& job) {
+  if (service_mode(spec).starts_with("Global")) return "";
+  std::string key = text_at(json_at(spec, "Labels"), "com.docker.stack.namespace");
+  for (const PlacementRule& rule : job.stages.front().settings.placement) {
+    if (rule.rule > PlacementOperator::unlike) return "";  // Its tasks are meant to run apart.
+    key += " " + rule.attribute + (rule.rule == PlacementOperator::is ? "=" : "!") + rule.value;
+  }
+  return key.empty() ? application_group : volume_named_after(key);
+}
+
+Json endpoint_json(const Json& spec, const std::vector<PublishedPort>& published) {
+  Json endpoint = {{"Spec", json_at(spec, "EndpointSpec")}};
+  for (std::size_t i = 0; i < published.size(); ++i) {
+    Json port = endpoint["Spec"]["Ports"][i];
+    port["PublishedPort"] = published[i].port;
+    port["Protocol"] = published[i].protocol;
+    port.emplace("PublishMode", "ingress");
+    endpoint["Ports"].push_back(std::move(port));
+  }
+  return endpoint;
+}
+
+Json next_note(const SwarmService& before, const Json& spec, ServiceChange change) {
+  const std::string now = time_text(wall_now());
+  const Json version = {{"Index", before.index() + 1}};
+  Json note = {{"ID", before.id},
+               {"Version", version},
+               {"CreatedAt", now},
+               {"UpdatedAt", now},
+               {"Spec", spec}};
+  if (service_mode(spec).ends_with("Job"))
+    note["JobStatus"] = {{"JobIteration", version}, {"LastExecution", now}};
+  if (change == ServiceChange::creation) return note;
+  note["CreatedAt"] = text_at(before.object, "CreatedAt");
+  note["PreviousSpec"] = before.spec();
+  note["Native"] = {{"After", before.native.deployment->to},
+                    {"IsRollback", change == ServiceChange::rollback}};
+  return note;
+}
+
+// The native revision also changes with each step of a deployment, which is no conflict for Swarm.
+Result<Deployment> deploy_unless_changed(const Client& client, const JobSpec& job,
+                                         const SwarmService& before) {
+  for (std::uint64_t revision = before.native.revision;;) {
+    auto deployed = client.deploy(job, {.expected_revision = revision}).get();
+    if (deployed || deployed.error().code != Errc::conflict || revision == 0) return deployed;
+    auto native = client.service(job.name).get();
+    if (!native) return native.error();
+    if (std::exchange(revision, native->revision) == native->revision) return deployed;
+    const auto now = swarm_service_of(*std::move(native));
+    if (!now || now->id != before.id || now->index() != before.index())
+      return Error{Errc::conflict, "update out of sequence"};
+  }
+}
+
+Result<void> stop_batch(const Client& client, const SwarmService& service) {
+  if (!service.is_batch) return {};
+  const auto stopped = client.stop_job(service.job).get();
+  if (!stopped) return stopped.error().code == Errc::not_found ? Result<void>() : stopped.error();
+  const auto ended = client.wait(*stopped).get();
+  return ended ? Result<void>() : ended.error();
+}
+
+// The note names the batch before that is submitted, so that no batch runs without a service.
+Result<Deployment> deploy_batch(const Client& client, JobSpec batch, Json note,
+                                const SwarmService& before, const ServiceContext& context) {
+  JobSpec holder{
+      .name = batch.name,
+      .kind = JobKind::service,
+      .stages = {{.instances = 0, .settings = {.image = batch.stages.front().settings.image}}},
+      .service_settings = {.pin_images = false}};
+  // Each update runs a job again. Other batches continue while their tasks stay the same.
+  const auto is_same = [&](const char* member) {
+    return json_at(note["Spec"], member) == json_at(before.spec(), member);
+  };
+  const bool continues = before.is_batch && !note.contains("JobStatus") &&
+                         is_same("TaskTemplate") && is_same("Mode") && is_same("EndpointSpec");
+  batch.id = JobId(continues ? std::string(unqualified_name(before.job))
+                             : batch_id_of(batch.name, before.id, std::to_string(before.index())));
+  const bool has_tasks = batch.stages.front().instances > 0;
+  if (service_mode(note["Spec"]).starts_with("Global")) spread_over_agents(context.agents, batch);
+  if (const auto valid = batch.normalized(); has_tasks && !valid) return valid.error();
+  note["Native"]["Batch"] = batch.id.value();
+  holder.service_settings.notes[swarm_note] = marathon::printed(note);
+  if (const auto stopped = continues ? Result<void>() : stop_batch(client, before); !stopped)
+    return stopped.error();
+  auto deployed = deploy_unless_changed(client, holder, before);
+  if (!deployed || !has_tasks || continues) return deployed;
+  static_cast<void>(client.wait(*deployed).get());  // Earlier instances may still have its ports.
+  const auto submitted = client.submit(std::move(batch)).get();
+  if (submitted) return deployed;
+  if (context.change == ServiceChange::creation &&
+      submitted.error().outcome == Outcome::not_applied)
+    static_cast<void>(client.remove_service(holder.name).get());
+  return submitted.error();
+}
+
+// The change has happened, so a lost event must not fail it.
+void announce_service(const Scope& scope, const char* action, const SwarmService& service) {
+  static_cast<void>(
+      scope.records.write({event_record("service", action, service.id, {{"name", service.name}})}));
+}
+
+}  // namespace
+
+Result<std::vector<SwarmService>> list_services(const Scope& scope) {
+  auto all = scope.client.services().get();
+  if (!all) return all.error();
+  std::vector<SwarmService> services;
+  for (ServiceInfo& native : *all) {
+    if (auto service = swarm_service_of(std::move(native))) services.push_back(*std::move(service));
+  }
+  return services;
+}
+
+Result<SwarmService> find_service(const Scope& scope, const std::string& name) {
+  return select_object(list_services(scope), "service", name);
+}
+
+Result<std::vector<std::string>> apply_service(const Scope& scope, const SwarmService& before,
+                                               Json spec, ServiceChange change) {
+  auto networks = resolve_references(scope, spec["TaskTemplate"]);
+  if (!networks) return networks.error();
+  auto agents = service_mode(spec).starts_with("Global") ? scope.client.agents().get()
+                                                         : std::vector<AgentInfo>();
+  if (!agents) return agents.error();
+  const ServiceContext context{before.id, change, *std::move(networks), *std::move(agents)};
+  auto converted = convert_service(spec, context);
+  if (!converted) return converted.error();
+  JobSpec& job = converted->job;
+  TaskSettings& settings = job.stages.front().settings;
+  const auto created =
+      create_mounted_volumes(scope, settings, converted->volumes, volume_group_of(spec, job));
+  if (!created) return created.error();
+  Json note = next_note(before, spec, change);
+  note["Endpoint"] = endpoint_json(
+      spec, published_ports_of(qualified_name(scope.project, job.name), settings.network));
+
+  const Client client =
+      lasting_client(scope).with({.timeout = change_timeout});  // It outlasts the request.
+  if (job.kind == JobKind::service) {
+    job.service_settings.notes[swarm_note] = marathon::printed(note);
+    if (const auto stopped = stop_batch(client, before); !stopped) return stopped.error();
+  }
+  auto deployed = job.kind == JobKind::service ? deploy_unless_changed(client, job, before)
+                                               : deploy_batch(client, job, note, before, context);
+  if (!deployed) return deployed.error();
+  announce_service(scope, change == ServiceChange::creation ? "create" : "update", before);
+  converted->warnings.insert(converted->warnings.end(), deployed->warnings.begin(),
+                             deployed->warnings.end());
+  return std::move(converted->warnings);
+}
+
+Result<void> remove_service(const Scope& scope, const SwarmService& service) {
+  if (auto stopped = stop_batch(scope.client, service); !stopped) return stopped;
+  if (const auto removed = scope.client.remove_service(service.native.name).get(); !removed)
+    return removed.error();
+  announce_service(scope, "remove", service);
+  return {};
+}
+
+}  // namespace cluster::docker

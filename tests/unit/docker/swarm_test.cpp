@@ -1,0 +1,113 @@
+// Converts the specs of Swarm services, and describes native services as Swarm does.
+#include "adapters/docker/swarm/service_conversion.hpp"
+#include "adapters/docker/swarm/service_state.hpp"
+#include "tests/catch.hpp"
+
+namespace cluster::docker {
+namespace {
+
+Result<ConvertedService> convert_patched_service(const std::string& patch,
+                                                 const ServiceContext& context = {
+                                                     .change = ServiceChange::update}) {
+  Json spec =
+      marathon::parse_json(R"({"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"web"}}})")
+          .value();
+  spec.merge_patch(marathon::parse_json(patch).value());
+  const auto complete = complete_service_spec(spec);
+  if (!complete) return complete.error();
+  auto converted = convert_service(*complete, context);
+  if (!converted) return converted;
+  const auto valid = converted->job.normalized();
+  return valid ? converted : valid.error();
+}
+
+TEST_CASE("an update replaces as many tasks at a time as its parallelism says", "[swarm]") {
+  const std::uint32_t replicas = GENERATE(2U, 3U, 7U, 99U);
+  Json patch = {{"Mode", {{"replicated", {{"Replicas", replicas}}}}},
+                {"UpdateConfig", {{"Parallelism", 2}}}};
+  const auto deployment = [&] {
+    return convert_patched_service(marathon::printed(patch))
+        .value()
+        .job.service_settings.deployment;
+  };
+
+  CHECK((replicas * deployment().healthy_min + 99) / 100 == replicas - 2);
+  CHECK(deployment().extra_max == 0);
+  patch["UpdateConfig"]["Order"] = "start-first";
+  CHECK(deployment().healthy_min == 100);
+  CHECK(replicas * deployment().extra_max / 100 == 2);
+}
+
+TEST_CASE("a service on an internal network has names there, and still publishes ports",
+          "[swarm]") {
+  const auto service = convert_patched_service(
+      R"({"TaskTemplate":{"Networks":[{"Target":"n","Aliases":["API"]}]},
+          "EndpointSpec":{"Ports":[{"TargetPort":80,"PublishedPort":8080}]}})",
+      {.id = "1", .networks = {{.name = "back", .is_internal = true}}});
+
+  const NetworkSettings& network = service.value().job.stages.front().settings.network;
+  CHECK(network.publish == std::vector<PublishedPort>{{.port = 8080, .target = 80}});
+  CHECK(network.aliases == std::vector<ServiceAlias>{{"api._back"},
+                                                     {"web._back"},
+                                                     {"tasks.api._back", {}, true},
+                                                     {"tasks.web._back", {}, true}});
+}
+
+TEST_CASE("a global job has a stage for each node that its constraints allow", "[swarm]") {
+  const std::vector<AgentInfo> agents{{.id = AgentId("a"), .labels = {{"os", "1.2"}}},
+                                      {.id = AgentId("b"), .labels = {{"os", "132"}}},
+                                      {.id = AgentId("c"), .mode = AgentMode::drained}};
+  JobSpec job = convert_patched_service(R"({"Mode":{"GlobalJob":{}},
+      "TaskTemplate":{"Placement":{"Constraints":["node.labels.os != 1.2"]}}})",
+                                        {.agents = agents})
+                    .value()
+                    .job;
+
+  spread_over_agents(agents, job);
+
+  REQUIRE(job.stages.size() == 1);
+  CHECK(job.stages[0].settings.placement ==
+        std::vector<PlacementRule>{{.attribute = "agent", .value = "b"}});
+}
+
+TEST_CASE("a field of a service that cannot be honoured is named", "[swarm]") {
+  for (const auto& [task, field] :
+       Labels{{R"({"Runtime":"plugin"})", "TaskTemplate.Runtime"},
+              {R"({"Placement":{"Constraints":["node.ip==1"]}})", "node.ip"},
+              {R"({"ContainerSpec":{"Env":["A={{.Task.Slot}}"]}})", ".Task.Slot"},
+              {R"({"ContainerSpec":{"Mounts":[{"Source":"a~b","Target":"/b"}]}})", "a~b"},
+              {R"({"ContainerSpec":{"Mounts":[{"Target":"/b"},{"Target":"/b/"}]}})", "duplicate"},
+              {R"({"ContainerSpec":{"Privileges":{"CredentialSpec":{"File":"a"}}}})",
+               "CredentialSpec"}}) {
+    const auto service = convert_patched_service("{\"TaskTemplate\":" + task + "}");
+    CHECK_THAT(service ? "" : service.error().context, Catch::Contains(field));
+  }
+  CHECK(convert_patched_service(R"({"TaskTemplate":{"LogDriver":{"Name":"gelf"}}})")
+            .value()
+            .warnings.size() == 1);
+}
+
+TEST_CASE("a rollback by the leader restores the spec under a higher version", "[swarm]") {
+  ServiceInfo native{.name = "shop~web", .deployment = ServiceDeployment{.from = 1, .to = 2}};
+  for (const std::uint32_t number : {1U, 2U}) {
+    const Json note = {{"ID", "id"},
+                       {"Version", {{"Index", number}}},
+                       {"Native", {{"After", number - 1}}},
+                       {"Spec", {{"Labels", {{"v", std::to_string(number)}}}}}};
+    native.versions.push_back(
+        {.number = number, .settings = {.notes = {{swarm_note, marathon::printed(note)}}}});
+  }
+  const auto shown_in = [&](DeploymentState state) {
+    native.deployment->state = state;
+    const SwarmService service = swarm_service_of(native).value();
+    return labels_at(service.spec(), "Labels")["v"] + "@" + std::to_string(service.index()) + " " +
+           text_at(json_at(service.object, "UpdateStatus"), "State");
+  };
+
+  CHECK(shown_in(DeploymentState::running) == "2@2 updating");
+  CHECK(shown_in(DeploymentState::failed) == "2@2 paused");
+  CHECK(shown_in(DeploymentState::rolled_back) == "1@3 rollback_completed");
+}
+
+}  // namespace
+}  // namespace cluster::docker
