@@ -118,7 +118,9 @@ Result<std::unique_ptr<Operation>> Agents::start(const Part& part,
   const auto probed = send(part.agent, wire::ControlExec{.probe = true}, step_time_max)();
   if (!probed) {
     const Errc code = probed.error().code;
-    if (code != Errc::not_found && code != Errc::permission) return probed.error();
+    const bool has_older_form = request.kind <= wire::VolumeOperationKind::restore_dump;
+    if (!has_older_form || (code != Errc::not_found && code != Errc::permission))
+      return probed.error();
     observer_.on_warning(
         part.hostname +
         " runs an earlier version, which does not stage "

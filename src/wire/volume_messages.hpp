@@ -24,9 +24,12 @@ enum class VolumeOperationKind : std::uint8_t {
   snapshot_backup = 2,  // Sends the archives of temporary snapshots.
   restore = 3,          // Receives an archive for each volume, and switches all together.
   restore_dump = 4,     // Receives one file, and runs `command` in the task with it as input.
+  // These two copy one volume to another cluster in passes (agentlib/volumes/sync/sync_stream.hpp).
+  send_changes = 5,
+  receive_changes = 6,
 };
 constexpr VolumeOperationKind last_value(VolumeOperationKind) {
-  return VolumeOperationKind::restore_dump;
+  return VolumeOperationKind::receive_changes;
 }
 
 enum class VolumePhase : std::uint8_t {
@@ -60,8 +63,9 @@ struct StartVolumeOperation {
   FrameworkId framework{};
   TaskId task{};
   std::vector<std::string> command{};
+  std::uint64_t move = 0;  // `receive_changes` fills the copy of this move (`ChangeVolume`).
   CLUSTER_FIELDS(operation, kind, parts, replaces, stops_tasks, framework | may_be_empty,
-                 task | may_be_empty, command)
+                 task | may_be_empty, command, move)
   friend bool operator==(const StartVolumeOperation&, const StartVolumeOperation&) = default;
 };
 

@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <charconv>
 #include <cstdio>
+#include <filesystem>
 
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/files/owned_file.hpp"
@@ -55,6 +56,18 @@ Result<void> write_arrival_note(const std::string& directory, const std::string&
                               {.durable = true});
   if (code != 0) return system_error("write to " + directory, code);
   return {};
+}
+
+Result<void> protect_from_move(const std::string& directory, const std::string& volume,
+                               std::uint64_t move) {
+  const auto latest = read_arrival_note(directory, volume);
+  if (!latest) return latest.error();
+  const bool has_copy = latest->move != 0 && latest->state <= ArrivalNote::State::complete;
+  const std::string path = name_of_incoming(directory + "/" + volume);
+  std::error_code ignored;
+  if (latest->move == move || has_copy || !std::filesystem::is_directory(path, ignored)) return {};
+  if (std::rename(path.c_str(), name_of_replaced(path).c_str()) == 0) return {};
+  return system_error("rename " + path, errno);
 }
 
 Result<void> take_incoming(const std::string& directory, const std::string& volume) {

@@ -2,6 +2,7 @@
 // block. `directory` holds the agent's persistent volumes.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,6 +19,10 @@ Result<ArrivalNote> read_arrival_note(const std::string& directory, const std::s
 Result<void> write_arrival_note(const std::string& directory, const std::string& volume,
                                 ArrivalNote);
 
+// Earlier versions let users name a snapshot like the copy of a move, and jobs can still name a
+// volume so. Renames such a directory, unless the latest move has created it.
+Result<void> protect_from_move(const std::string& directory, const std::string& volume,
+                               std::uint64_t move);
 Result<void> take_incoming(const std::string& directory, const std::string& volume);
 Result<void> remove_incoming(const std::string& directory, const std::string& volume);
 

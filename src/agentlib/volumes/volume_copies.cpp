@@ -31,20 +31,6 @@ Error busy_volume(const std::string& volume) {
   return {Errc::already_exists, "another copy of the volume " + volume + " is under way"};
 }
 
-// Earlier versions let users name a snapshot like the copy of a move, and jobs can still name a
-// volume so. Renames such a directory, unless the latest move has created it.
-Result<void> protect_from_move(const std::string& directory, const std::string& volume,
-                               std::uint64_t move) {
-  const auto latest = read_arrival_note(directory, volume);
-  if (!latest) return latest.error();
-  const bool has_copy = latest->move != 0 && latest->state <= ArrivalNote::State::complete;
-  const std::string path = name_of_incoming(directory + "/" + volume);
-  std::error_code ignored;
-  if (latest->move == move || has_copy || !std::filesystem::is_directory(path, ignored)) return {};
-  if (std::rename(path.c_str(), name_of_replaced(path).c_str()) == 0) return {};
-  return system_error("rename " + path, errno);
-}
-
 // Raises the volume's generation if the command has replaced its directory, before tasks can use
 // it.
 VolumeCopies::OnReady raising_generation(const std::string& directory, const std::string& volume,

@@ -1,10 +1,8 @@
 #include "agentlib/volumes/operations/tree_mirror.hpp"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <sys/ioctl.h>
-#include <sys/xattr.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -12,89 +10,19 @@
 #include <optional>
 #include <set>
 
-#include "agentlib/container/remove_tree.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/volumes/file_stamps.hpp"
+#include "agentlib/volumes/operations/tree_files.hpp"
 
 namespace cluster::agentlib {
 namespace {
 
 constexpr off_t mirror_chunk_size = 1 << 20;
 constexpr std::size_t mirror_block_size = 4096;
-constexpr int mirror_depth_max = 400;
-constexpr int mirror_read_flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC;
-
-std::optional<std::set<std::string>> entry_names_of(int directory) {
-  DIR* stream = ::fdopendir(::fcntl(directory, F_DUPFD_CLOEXEC, 0));
-  if (stream == nullptr) return std::nullopt;
-  std::set<std::string> names;
-  for (errno = 0; const dirent* entry = ::readdir(stream); errno = 0) names.insert(entry->d_name);
-  const int code = errno;
-  ::closedir(stream);
-  names.erase(".");
-  names.erase("..");
-  errno = code;
-  return code == 0 ? std::optional(std::move(names)) : std::nullopt;
-}
-
-// Attributes of other kinds give programs privileges, or belong to the machine.
-std::map<std::string, std::string> portable_attributes(int file) {
-  std::map<std::string, std::string> attributes;
-  if (::flistxattr(file, nullptr, 0) <= 0) return attributes;
-  std::string names(XATTR_LIST_MAX, '\0');
-  std::string value(XATTR_SIZE_MAX, '\0');
-  const ssize_t end = ::flistxattr(file, names.data(), names.size());
-  for (ssize_t at = 0; at < end;) {
-    const std::string name = names.c_str() + at;
-    at += std::ssize(name) + 1;
-    if (!name.starts_with("user.") && !name.starts_with("system.posix_acl_")) continue;
-    const ssize_t size = ::fgetxattr(file, name.c_str(), value.data(), value.size());
-    if (size >= 0) attributes[name] = value.substr(0, static_cast<std::size_t>(size));
-  }
-  return attributes;
-}
 
 bool mirror_attributes(int from, int to) {
-  const auto wanted = portable_attributes(from);
-  for (const auto& [name, value] : portable_attributes(to)) {
-    if (!wanted.contains(name) && ::fremovexattr(to, name.c_str()) != 0) return false;
-  }
-  // ACLs come last, because they may take away the permission to set the others.
-  return std::all_of(wanted.rbegin(), wanted.rend(), [&](const auto& one) {
-    return ::fsetxattr(to, one.first.c_str(), one.second.data(), one.second.size(), 0) == 0;
-  });
-}
-
-bool mirror_metadata(const struct stat& info, const std::string& to) {
-  if (::lchown(to.c_str(), info.st_uid, info.st_gid) != 0 && ::geteuid() == 0) return false;
-  const mode_t mode = info.st_mode & (S_ISDIR(info.st_mode) ? 07777U : 01777U);
-  if (!S_ISLNK(info.st_mode) && ::chmod(to.c_str(), mode) != 0) return false;
-  const timespec times[] = {info.st_atim, info.st_mtim};
-  return ::utimensat(AT_FDCWD, to.c_str(), times, AT_SYMLINK_NOFOLLOW) == 0;
-}
-
-// Returns the end of the hole at `offset`, or `offset` if there is data.
-off_t end_of_hole(int file, off_t offset, off_t size) {
-  const off_t data = ::lseek(file, offset, SEEK_DATA);
-  if (data >= 0) return data;
-  return errno == ENXIO ? size : offset;
-}
-
-// Fills the buffer, with zeros beyond the file's end.
-bool read_padded(int file, off_t offset, std::string& buffer) {
-  for (std::size_t done = 0; done < buffer.size();) {
-    const std::size_t rest = buffer.size() - done;
-    const ssize_t count = ::pread(file, &buffer[done], rest, offset + static_cast<off_t>(done));
-    if (count < 0) return false;
-    if (count == 0) buffer.replace(done, rest, rest, '\0');
-    done += count == 0 ? rest : static_cast<std::size_t>(count);
-  }
-  return true;
-}
-
-bool remove_mirrored(const std::string& path) {
-  return ::unlink(path.c_str()) == 0 || remove_tree(path);
+  return set_portable_attributes(to, portable_attributes(from));
 }
 
 }  // namespace

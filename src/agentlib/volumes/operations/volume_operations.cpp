@@ -23,6 +23,9 @@ std::string problem_of_operation(const wire::StartVolumeOperation& request) {
                           is_safe(TaskKey{request.framework, request.task});
     return is_valid ? "" : "name one dump, a task and a command";
   }
+  if (request.kind > wire::VolumeOperationKind::restore_dump &&
+      (request.parts.size() != 1 || request.move == 0))
+    return "name one volume, and the number of its move";
   std::vector<std::string> names;
   for (const wire::VolumePart& part : request.parts) {
     names.push_back(part.volume);

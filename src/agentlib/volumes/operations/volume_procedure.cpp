@@ -61,6 +61,8 @@ Result<void> VolumeProcedure::run() {
     case VolumeOperationKind::snapshot_backup: result = back_up(); break;
     case VolumeOperationKind::restore: result = restore(); break;
     case VolumeOperationKind::restore_dump: result = restore_dump(); break;
+    case VolumeOperationKind::send_changes: result = send_changes(); break;
+    case VolumeOperationKind::receive_changes: result = receive_changes(); break;
   }
   held_ = {};
   // An agent that stops leaves this to its successor, because it may take long.

@@ -46,6 +46,10 @@ class VolumeProcedure {
   Result<void> back_up();
   Result<void> restore();
   Result<void> restore_dump();
+  // These three are in volume_transfer.cpp.
+  Result<void> send_changes();
+  Result<void> receive_changes();
+  Result<bool> open_incoming();  // False: the copy is complete already.
 
   Result<void> check_sources() const;
   Result<void> check_targets();

@@ -1,0 +1,91 @@
+#include "agentlib/volumes/operations/tree_files.hpp"
+
+#include <dirent.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <climits>
+
+#include "agentlib/container/remove_tree.hpp"
+
+namespace cluster::agentlib {
+namespace {
+
+bool is_portable_attribute(const std::string& name) {
+  return name.starts_with("user.") || name.starts_with("system.posix_acl_");
+}
+
+}  // namespace
+
+std::optional<std::set<std::string>> entry_names_of(int directory) {
+  DIR* stream = ::fdopendir(::fcntl(directory, F_DUPFD_CLOEXEC, 0));
+  if (stream == nullptr) return std::nullopt;
+  std::set<std::string> names;
+  for (errno = 0; const dirent* entry = ::readdir(stream); errno = 0) names.insert(entry->d_name);
+  const int code = errno;
+  ::closedir(stream);
+  names.erase(".");
+  names.erase("..");
+  errno = code;
+  return code == 0 ? std::optional(std::move(names)) : std::nullopt;
+}
+
+FileAttributes portable_attributes(int file) {
+  FileAttributes attributes;
+  if (::flistxattr(file, nullptr, 0) <= 0) return attributes;
+  std::string names(XATTR_LIST_MAX, '\0');
+  std::string value(XATTR_SIZE_MAX, '\0');
+  const ssize_t end = ::flistxattr(file, names.data(), names.size());
+  for (ssize_t at = 0; at < end;) {
+    const std::string name = names.c_str() + at;
+    at += std::ssize(name) + 1;
+    if (!is_portable_attribute(name)) continue;
+    const ssize_t size = ::fgetxattr(file, name.c_str(), value.data(), value.size());
+    if (size >= 0) attributes[name] = value.substr(0, static_cast<std::size_t>(size));
+  }
+  return attributes;
+}
+
+bool set_portable_attributes(int file, const FileAttributes& wanted) {
+  for (const auto& [name, value] : portable_attributes(file)) {
+    if (!wanted.contains(name) && ::fremovexattr(file, name.c_str()) != 0) return false;
+  }
+  // ACLs come last, because they may take away the permission to set the others.
+  return std::all_of(wanted.rbegin(), wanted.rend(), [&](const auto& one) {
+    return !is_portable_attribute(one.first) ||
+           ::fsetxattr(file, one.first.c_str(), one.second.data(), one.second.size(), 0) == 0;
+  });
+}
+
+bool mirror_metadata(const struct stat& info, const std::string& to) {
+  if (::lchown(to.c_str(), info.st_uid, info.st_gid) != 0 && ::geteuid() == 0) return false;
+  const mode_t mode = info.st_mode & (S_ISDIR(info.st_mode) ? 07777U : 01777U);
+  if (!S_ISLNK(info.st_mode) && ::chmod(to.c_str(), mode) != 0) return false;
+  const timespec times[] = {info.st_atim, info.st_mtim};
+  return ::utimensat(AT_FDCWD, to.c_str(), times, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+off_t end_of_hole(int file, off_t offset, off_t size) {
+  const off_t data = ::lseek(file, offset, SEEK_DATA);
+  if (data >= 0) return data;
+  return errno == ENXIO ? size : offset;
+}
+
+bool read_padded(int file, off_t offset, std::string& buffer) {
+  for (std::size_t done = 0; done < buffer.size();) {
+    const std::size_t rest = buffer.size() - done;
+    const ssize_t count = ::pread(file, &buffer[done], rest, offset + static_cast<off_t>(done));
+    if (count < 0) return false;
+    if (count == 0) buffer.replace(done, rest, rest, '\0');
+    done += count == 0 ? rest : static_cast<std::size_t>(count);
+  }
+  return true;
+}
+
+bool remove_mirrored(const std::string& path) {
+  return ::unlink(path.c_str()) == 0 || remove_tree(path);
+}
+
+}  // namespace cluster::agentlib

@@ -1,0 +1,119 @@
+// The two ends of a volume's copy to another cluster. The receiver fills the copy of a move
+// (arrivals.hpp), so the requests of moves adopt or discard it, and late requests have no effect.
+#include <unistd.h>
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "agentlib/files/disk_use.hpp"
+#include "agentlib/volumes/arrival_files.hpp"
+#include "agentlib/volumes/identity_files.hpp"
+#include "agentlib/volumes/operations/staging.hpp"
+#include "agentlib/volumes/operations/volume_procedure.hpp"
+#include "agentlib/volumes/sync/sync_receiver.hpp"
+#include "agentlib/volumes/sync/sync_sender.hpp"
+#include "agentlib/volumes/volume_names.hpp"
+
+namespace cluster::agentlib {
+namespace {
+
+Result<void> take_messages(OperationChannel& channel,
+                           const std::function<Result<void>(ByteView)>& take) {
+  for (;;) {
+    const auto message = channel.receive();
+    if (!message) return message.error();
+    if (message->empty()) return {};
+    if (auto taken = take(message->view()); !taken) return taken;
+  }
+}
+
+Result<void> run_passes(OperationChannel& channel,
+                        const std::function<Result<void>(bool is_last)>& pass) {
+  for (;;) {
+    const auto word = channel.receive();
+    if (!word) return word.error();
+    const bool is_last = word->view() == sync_last_word;
+    if (!is_last && word->view() != sync_pass_word) return damaged_sync_stream();
+    if (auto done = pass(is_last); !done || is_last) return done;
+  }
+}
+
+Error ended_transfer() { return {Errc::conflict, "this copy of the volume was given up"}; }
+
+}  // namespace
+
+Result<void> VolumeProcedure::send_changes() {
+  if (auto found = check_sources(); !found) return found;
+  channel_.report(wire::VolumePhase::started);
+  const std::string path = path_of(sources_.front());
+  SyncWriter out([this](Bytes message) { return channel_.send(std::move(message)); });
+  SyncSender sender(path, out, [this] { return channel_.check(); });
+  Result<void> ready = channel_.send({}, disk_use(path + "/."));
+  if (ready)
+    ready = take_messages(channel_, [&](ByteView message) { return sender.learn(message); });
+  if (!ready) return ready;
+  return run_passes(channel_, [&](bool is_last) {
+    Result<void> done = is_last ? hold_exclusively(sources_) : Result<void>();
+    if (done) done = sender.pass(is_last);
+    ByteWriter totals;
+    totals.number(sender.read_bytes());
+    totals.number(sender.changed_bytes());
+    return done ? channel_.send(Bytes(totals.view())) : done;
+  });
+}
+
+Result<bool> VolumeProcedure::open_incoming() {
+  const wire::VolumePart& part = request_.parts.front();
+  const std::string copy = name_of_incoming(part.volume);
+  if (auto held = hold_exclusively({copy}); !held) return held.error();
+  const auto note = read_arrival_note(directory_, part.volume);
+  if (!note) return note.error();
+  const bool is_known = note->move == request_.move;
+  if (note->move > request_.move || (is_known && note->state == ArrivalNote::State::discarded))
+    return ended_transfer();
+  // An operator may have removed a complete copy.
+  const bool exists = ::access(path_of(copy).c_str(), F_OK) == 0;
+  if (is_known &&
+      note->state > (exists ? ArrivalNote::State::copying : ArrivalNote::State::complete))
+    return false;
+  ::unlink(name_of_trust_mark(path_of(copy)).c_str());
+  Result<void> done = check_replaceable(directory_, part.volume);
+  if (done) done = protect_from_move(directory_, part.volume, request_.move);
+  if (done)
+    done = may_write(part.disk_bytes - std::min(part.disk_bytes, disk_use(path_of(copy) + "/.")));
+  if (done) done = write_arrival_note(directory_, part.volume, {.move = request_.move});
+  if (!done) return done.error();
+  return true;
+}
+
+Result<void> VolumeProcedure::receive_changes() {
+  const wire::VolumePart& part = request_.parts.front();
+  const auto is_open = open_incoming();
+  if (!is_open) return is_open.error();
+  channel_.report(wire::VolumePhase::started);
+  if (!*is_open) return channel_.send({});
+  const std::string copy = path_of(name_of_incoming(part.volume));
+  const auto is_wanted = [&](std::uint64_t bytes) -> Result<void> {
+    const auto note = read_arrival_note(directory_, part.volume);
+    return note && *note == ArrivalNote{.move = request_.move} ? may_write(bytes)
+                                                               : ended_transfer();
+  };
+  SyncWriter out([this](Bytes message) { return channel_.send(std::move(message)); });
+  SyncReceiver receiver(copy, part.disk_bytes, is_wanted);
+  if (auto listed = receiver.list(out); !listed) return listed;
+  return run_passes(channel_, [&](bool is_last) {
+    Result<void> done =
+        take_messages(channel_, [&](ByteView message) { return receiver.apply(message); });
+    if (done) done = sync_staging(copy);
+    if (done) done = is_wanted(0);
+    // No claim of the masters will lift the stale mark that an earlier volume of this name has.
+    if (done && is_last && request_.replaces) done = remove_identity(directory_, part.volume);
+    if (done && is_last)
+      done = write_arrival_note(directory_, part.volume,
+                                {request_.move, ArrivalNote::State::complete});
+    return done ? channel_.send({}) : done;
+  });
+}
+
+}  // namespace cluster::agentlib

@@ -1,0 +1,74 @@
+// The stream by which a volume is copied to another cluster, in passes (docs/PROTOCOL.md).
+//
+// The receiver first lists what it has, with a hash for each block. The sender keeps that list up
+// to date, so a pass reads only changed files at the sender, and nothing at the receiver. The list
+// and each pass are messages of records, followed by an empty message.
+#pragma once
+
+#include <sys/stat.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "agentlib/volumes/operations/tree_files.hpp"
+#include "base/bytes/byte_codec.hpp"
+#include "cluster/result.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster::agentlib {
+
+inline constexpr std::uint64_t sync_chunk_size = 1u << 20;  // A multiple of every block size.
+inline constexpr std::uint64_t sync_block_size_min = 8u << 10;
+// The client sends one of these to both ends before each pass.
+inline constexpr ByteView sync_pass_word = "pass";
+inline constexpr ByteView sync_last_word = "last";
+
+enum class SyncKind : std::uint8_t {
+  key = 0,        // Begins the list: `data` is the key of the hashes, and `number` the block size.
+  directory = 1,  // `path` is "" for the volume itself, and else like "/base/1".
+  file = 2,       // Opens a file of size `number`. With any `data`, its space is allocated.
+  hashes = 3,     // The open file's chunk at offset `number`. Other chunks have only zeros.
+  data = 4,       // Bytes of the open file at offset `number`.
+  symlink = 5,    // `data` is its target.
+  link = 6,       // Another name of the file `data`. The list has all other kinds of files so.
+  fifo = 7,
+  rename = 8,  // The file `data` gets this path.
+  remove = 9,
+  metadata = 10,  // `data` is from `encode_metadata`.
+};
+
+struct SyncRecord {
+  SyncKind kind = SyncKind::key;
+  ByteView path{};
+  std::uint64_t number = 0;
+  ByteView data{};
+};
+
+// Collects records into compressed messages. Errors of `send` are returned.
+class SyncWriter {
+ public:
+  using Send = std::function<Result<void>(Bytes)>;
+  explicit SyncWriter(Send send);
+
+  Result<void> add(const SyncRecord&);
+  Result<void> finish();  // Sends the rest, and the empty message.
+
+ private:
+  Result<void> flush();
+
+  Send send_;
+  ByteWriter records_;
+};
+
+// Passes the records of one message to `take`, which must not keep their views.
+Result<void> read_sync_message(ByteView,
+                               const std::function<Result<void>(const SyncRecord&)>& take);
+Error damaged_sync_stream();
+
+std::string encode_metadata(const struct stat&, const FileAttributes&);
+// Sets owner, permissions and modification time in `info`, and keeps its file type.
+Result<FileAttributes> decode_metadata(ByteView, struct stat& info);
+
+}  // namespace cluster::agentlib
