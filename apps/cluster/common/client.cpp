@@ -12,6 +12,7 @@
 #include "input_file.hpp"
 #include "local_cluster.hpp"
 #include "security.hpp"
+#include "several_contexts.hpp"
 #include "system.hpp"
 #include "text.hpp"
 
@@ -62,19 +63,15 @@ Result<FoundCluster> named_cluster(const char* where, const std::string& text,
 }
 
 Result<FoundCluster> cluster_of_context(const std::string& name, const ConnectOptions& options) {
-  const auto credentials = open_context(name);
-  if (!credentials) return credentials.error();
+  if (names_several_contexts(options))
+    return Error{Errc::invalid_argument,
+                 "only `status`, `services` and `deploy` take several contexts"};
   auto security = named_security(options.security);
   if (!security) return std::move(security).error();
-  if (std::holds_alternative<std::monostate>(*security)) {
-    // After other errors the certificate may still work, and the command reports an outage itself.
-    const auto fresh =
-        credentials->refresh(std::min<Duration>(options.timeout, std::chrono::seconds(3)));
-    if (!fresh && fresh.error().code == Errc::permission) {
-      return Error{Errc::permission, fmt::format("context '{}': {}", name, fresh.error().context)};
-    }
-    *security = credentials->tls();
-  }
+  const bool uses_own = std::holds_alternative<std::monostate>(*security);
+  const auto credentials = Contexts::open(name, uses_own ? options.timeout : Duration());
+  if (!credentials) return credentials.error();
+  if (uses_own) *security = credentials->tls();
   FoundCluster cluster{.masters = credentials->masters(), .security = *std::move(security)};
   if (options.masters.empty()) return cluster;
   auto named = parse_endpoints(options.masters);
@@ -132,8 +129,14 @@ void add_client(CliCommand command, ConnectOptions& options) {
                   "~/.local/state/cluster")
           .under("Which cluster");
   command
-      .option("--context", options.context,
-              "A cluster of `cluster context list`; default: CLUSTER_CONTEXT, else the current one")
+      .each(
+          "--context",
+          [&options](const std::string& name) {
+            // A subcommand gets the options of its parent a second time.
+            if (options.context != name)
+              options.context += (options.context.empty() ? "" : ",") + name;
+          },
+          "A cluster of `cluster context list`; default: CLUSTER_CONTEXT, else the current one")
       .under("Which cluster")
       .not_empty()
       .excludes(socket)
@@ -207,7 +210,7 @@ Result<void> check_privacy(const FoundCluster& cluster, const std::string& what)
 
 Result<FoundCluster> find_cluster(const ConnectOptions& options) {
   if (!options.socket.empty()) return cluster_at(options.socket);
-  if (!options.context.empty() && options.context != local_context)
+  if (!options.context.empty() && options.context != Contexts::local)
     return cluster_of_context(options.context, options);
   if (!options.masters.empty()) {
     return named_cluster("--master", options.masters, options.security);
@@ -217,7 +220,7 @@ Result<FoundCluster> find_cluster(const ConnectOptions& options) {
   if (!is_chosen && !named.empty()) {
     return named_cluster("CLUSTER_MASTERS", named, options.security);
   }
-  if (const std::string context = default_context(); !is_chosen && context != local_context)
+  if (const std::string context = default_context(); !is_chosen && context != Contexts::local)
     return cluster_of_context(context, options);
   std::string directory = chosen_directory(options.directory);
   auto cluster = load_local_cluster(directory);

@@ -118,8 +118,8 @@ int print_completions(std::string_view line) {
   if (std::erase(found.names, Names::files) > 0) print_candidate(":files");
   if (std::erase(found.names, Names::directories) > 0) print_candidate(":directories");
   if (std::erase(found.names, Names::contexts) > 0) {
-    std::vector<std::string> names = saved_contexts();
-    names.emplace_back(local_context);
+    std::vector<std::string> names = Contexts::names();
+    names.emplace_back(Contexts::local);
     for (const std::string& name : names) {
       if (name.starts_with(found.prefix)) print_candidate(name);
     }

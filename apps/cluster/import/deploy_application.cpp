@@ -7,6 +7,7 @@
 #include "cluster/client/json.hpp"
 #include "import/import_input.hpp"
 #include "jobs/progress.hpp"
+#include "several_contexts.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -47,7 +48,7 @@ int follow_application(const ApplicationSpec& spec, const DeployOptions& options
     if (!event) return limited.fail(event.error());
     if (!*event) break;
     if (options.json) {
-      std::printf("%s\n", record_to_json(**event).c_str());
+      std::printf("%s\n", with_context(record_to_json(**event), options.label).c_str());
     } else {
       print_application_event(**event);
     }

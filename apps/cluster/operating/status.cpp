@@ -9,6 +9,7 @@
 #include "cli.hpp"
 #include "client.hpp"
 #include "json.hpp"
+#include "several_contexts.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -95,7 +96,32 @@ void explain(CliClient& client) {
   if (!node.advice.empty()) complain(node.advice);
 }
 
+int status_of_contexts(const StatusOptions& options) {
+  const auto contexts = split_contexts(options.client);
+  if (!contexts) return fail(contexts.error());
+  auto results = query_contexts(*contexts, [&](const ConnectOptions& one) {
+    const auto client = CliClient::open(one);
+    return client ? summarise(**client, options.wait) : client.error();
+  });
+  int code = 0;
+  auto all = Json::array();
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    const std::string& name = (*contexts)[i].context;
+    const auto summary = results[i].get();
+    if (!summary) code = 1;
+    all.push_back(summary ? parse_json(with_context(summary_json(*summary), name))
+                          : Json{{"context", name}, {"error", summary.error().context}});
+    if (options.json) continue;
+    fmt::print(
+        "{}context  {}\n{}", i == 0 ? "" : "\n", name,
+        summary ? table_of(*summary) : "error    " + for_terminal(summary.error().context) + "\n");
+  }
+  if (options.json) print_json(all);
+  return code;
+}
+
 int cmd_status(const StatusOptions& options) {
+  if (names_several_contexts(options.client)) return status_of_contexts(options);
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   auto summary = summarise(**client, options.wait);
@@ -120,7 +146,7 @@ void add_status(CliCommand program) {
   add_client(command, options->client);
   command.footer(
       "Examples:\n  cluster status\n  cluster status --wait 10s --json\n"
-      "  cluster status --master 127.0.0.1:7001\n\n"
+      "  cluster status --master 127.0.0.1:7001\n  cluster status --context eu,us\n\n"
       "If most masters answer but none leads yet, it waits up to 5 s for their election.");
 }
 

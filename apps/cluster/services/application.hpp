@@ -29,6 +29,7 @@ struct DeployOptions {
   bool check = false;
   bool accept_losses = false;
   bool json = false;
+  std::string label;  // Names the context in JSON, if the command has several.
 };
 
 void add_import_input(CliCommand, ImportInput&);  // Adds all options but `files`.

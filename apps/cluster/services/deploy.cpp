@@ -1,4 +1,5 @@
 // `cluster deploy`, for one job file or for a whole application.
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <memory>
@@ -8,6 +9,7 @@
 #include "jobs/job_file.hpp"
 #include "jobs/schedules.hpp"
 #include "service_wait.hpp"
+#include "several_contexts.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -24,11 +26,18 @@ int deploy_job_file(const DeployOptions& options) {
   }
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
+  if (!spec->schedule.times.empty() && options.json && !options.label.empty()) {
+    const auto stored = (*client)->set_schedule(*spec, options.change).get();
+    if (stored) std::printf("%s\n", with_context(record_to_json(*stored), options.label).c_str());
+    return stored ? 0 : fail(stored.error());
+  }
   if (!spec->schedule.times.empty())
     return submit_schedule(**client, *spec, options.wait, options.json, options.change);
   const auto deployed = (*client)->deploy(*spec, options.change).get();
   if (!deployed) return fail(deployed.error());
-  std::printf("%s\n", (options.json ? record_to_json(*deployed, 2) : deployed->service).c_str());
+  std::printf("%s\n", (options.json ? with_context(record_to_json(*deployed, 2), options.label)
+                                    : deployed->service)
+                          .c_str());
   std::fflush(stdout);
   for (const std::string& warning : deployed->warnings) complain("warning: " + warning);
   if (deployed->is_unchanged)
@@ -47,7 +56,7 @@ bool names_application(const DeployOptions& options) {
          !JobSpec::read(first.string(), options.parameters);  // A job file may have any name.
 }
 
-int cmd_deploy(const DeployOptions& options) {
+int deploy_to_cluster(const DeployOptions& options) {
   if (names_application(options)) return deploy_application(options);
   const ImportInput& input = options.input;
   const bool has_unused =
@@ -58,6 +67,26 @@ int cmd_deploy(const DeployOptions& options) {
   return fail(Error{Errc::invalid_argument,
                     "the options for applications need a folder, or files that end in .yaml, .yml, "
                     ".nomad or .hcl"});
+}
+
+// The clusters are independent, so a failure of one neither stops nor undoes the others.
+int cmd_deploy(const DeployOptions& options) {
+  if (options.check || !names_several_contexts(options.client)) return deploy_to_cluster(options);
+  const auto contexts = split_contexts(options.client);
+  if (!contexts) return fail(contexts.error());
+  if (options.change.expected_revision || std::ranges::count(options.input.files, "-") > 0)
+    return fail(
+        {Errc::invalid_argument, "--expect-revision and standard input are only for one context"});
+  std::string failed;
+  for (const ConnectOptions& context : *contexts) {
+    DeployOptions one = options;
+    one.client = context;
+    one.label = context.context;
+    complain("context " + one.label + ":");
+    if (deploy_to_cluster(one) != 0) failed += (failed.empty() ? "" : ",") + one.label;
+  }
+  return failed.empty() ? 0
+                        : fail({Errc::failed, "the deployment has failed for --context " + failed});
 }
 
 }  // namespace
@@ -106,6 +135,7 @@ void add_deploy(CliCommand program) {
       "Examples:\n"
       "  cluster deploy --wait web.toml\n"
       "  cluster deploy compose.yaml\n"
+      "  cluster deploy --context eu,us web.toml\n"
       "  cluster deploy --project shop k8s/\n\n"
       "A service whose deployment fails is rolled back, and the exit code is 1. docs/services.md\n"
       "describes job files, and docs/applications.md those of Compose, Kubernetes and Nomad.");

@@ -9,6 +9,7 @@
 #include "jobs/removal.hpp"
 #include "listing.hpp"
 #include "service_wait.hpp"
+#include "several_contexts.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -81,7 +82,36 @@ Result<std::vector<ServiceInfo>> selected_services(const ServicesOptions& option
   return std::vector{*service};
 }
 
+int services_of_contexts(const ServicesOptions& options) {
+  const auto contexts = split_contexts(options.client);
+  if (!contexts) return fail(contexts.error());
+  auto results = query_contexts(*contexts, [&](const ConnectOptions& one) {
+    return selected_services({one, options.name});
+  });
+  int code = 0;
+  std::vector<ServiceInfo> services;
+  std::vector<std::string> owners;
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    const std::string& name = (*contexts)[i].context;
+    const auto found = results[i].get();
+    if (found) services.insert(services.end(), found->begin(), found->end());
+    if (!found) code = fail({Errc::failed, "context " + name + ": " + found.error().context});
+    owners.resize(services.size(), name);
+  }
+  const Listing plain = list_of(services, wall_now());
+  std::vector<Column> columns = plain.columns();
+  columns.insert(columns.begin(), Column{"context", "CONTEXT"});
+  Listing list(std::move(columns));
+  for (std::vector<Cell> row : plain.rows()) {
+    row.emplace(row.begin(), owners[list.size()]);
+    list.add(std::move(row));
+  }
+  print(list, options.json);
+  return code;
+}
+
 int cmd_services(const ServicesOptions& options) {
+  if (names_several_contexts(options.client)) return services_of_contexts(options);
   const auto services = selected_services(options);
   if (!services) return fail(services.error());
   print(list_of(*services, wall_now()), options.json);
@@ -183,7 +213,9 @@ void add_services(CliCommand program) {
       });
   add_removal(command, "Stop all instances of a service and remove it; its volumes stay",
               "  cluster services remove web --wait", remove_service);
-  command.footer("Examples:\n  cluster services\n  cluster services web --json");
+  command.footer(
+      "Examples:\n  cluster services\n  cluster services web --json\n  cluster services --context "
+      "eu,us");
 }
 
 void add_versions(CliCommand program) {

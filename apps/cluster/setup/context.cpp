@@ -36,11 +36,11 @@ Result<void> choose_context(const std::string& name) {
     if (environment_variable(variable).empty()) continue;
     complain(fmt::format("{} is set, and overrides the current context", variable));
   }
-  return set_current_context(name);
+  return Contexts::use(name);
 }
 
 int save_context(const ContextCommand& options, const Enrollment& enrollment) {
-  const auto directory = context_directory(options.name);
+  const auto directory = Contexts::directory(options.name);
   if (!directory) return fail(directory.error());
   const bool existed = Credentials::exist_in(*directory);
   const std::string taken = fmt::format(
@@ -84,10 +84,10 @@ int cmd_contexts(const ContextCommand& options) {
   };
   Listing list(
       {{"name", "CONTEXT"}, {"current", "CURRENT"}, {"user", "USER"}, {"masters", "MASTERS"}});
-  const std::string local(local_context);
+  const std::string local(Contexts::local);
   list.add({local, mark(local), Cell::none(), Cell::none("(this machine)")});
-  for (const std::string& name : saved_contexts()) {
-    const auto credentials = open_context(name);
+  for (const std::string& name : Contexts::names()) {
+    const auto credentials = Contexts::open(name);
     if (!credentials) {
       list.add({name, mark(name), Cell::none(), Cell::none(credentials.error().context)});
       continue;
@@ -102,19 +102,16 @@ int cmd_contexts(const ContextCommand& options) {
 }
 
 int cmd_use_context(const ContextCommand& options) {
-  if (options.name != local_context) {
-    if (const auto known = open_context(options.name); !known) return fail(known.error());
-  }
   if (auto chosen = choose_context(options.name); !chosen) return fail(chosen.error());
   return print_context_change(options, {{"context", options.name}},
                               "the current context is '" + options.name + "'");
 }
 
 int cmd_remove_context(const ContextCommand& options) {
-  const auto directory = context_directory(options.name);
+  const auto directory = Contexts::directory(options.name);
   if (!directory) return fail(directory.error());
-  if (options.name == current_context()) {
-    if (auto chosen = set_current_context(local_context); !chosen) return fail(chosen.error());
+  if (options.name == Contexts::current()) {
+    if (auto chosen = Contexts::use(Contexts::local); !chosen) return fail(chosen.error());
   }
   std::error_code failure;
   const auto removed = std::filesystem::remove_all(*directory, failure);
