@@ -9,6 +9,7 @@
 #include "base/task/spec_rules.hpp"
 #include "cluster/project_names.hpp"
 #include "model/project_scope.hpp"
+#include "operator/migration/admission.hpp"
 #include "registry/state/projects.hpp"
 #include "wire/access_messages.hpp"
 #include "wire/input_messages.hpp"
@@ -115,6 +116,7 @@ void add_project_needs(RequestNeeds& all, const ClusterState& state) {
 }
 
 Result<void> check_project(const wire::AdminBody& body, const ClusterState& state) {
+  if (auto open = check_project_gate(body, state); !open) return open;
   if (const auto* submit = body.get_if<wire::SubmitJobRequest>())
     return check_job(state, submit->job, submit->job.id.value());
   if (const auto* deploy = body.get_if<wire::DeployRequest>())

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "registry/state/project_gate.hpp"
 #include "schedules/changes.hpp"
 #include "schedules/followers.hpp"
 
@@ -72,7 +73,11 @@ void ScheduleCore::wake_followers(const std::string& schedule) {
 void ScheduleCore::on(const std::vector<ClusterEvent>& events) {
   using Kind = ClusterEvent::Kind;
   for (const ClusterEvent& event : events) {
-    if (event.kind == Kind::document_changed) {
+    if (event.kind == Kind::document_changed && event.document.starts_with(migration_documents)) {
+      for (auto& [name, live] : schedules_) {
+        if (registry::is_migration_of(event.document, name)) wake(name, live, at_once);
+      }
+    } else if (event.kind == Kind::document_changed) {
       const auto name = schedule_of_document(event.document);
       if (!name) continue;
       Live& live = schedules_[*name];
@@ -149,6 +154,7 @@ void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp a
     return;
   }
   if (stored->is_paused) return;
+  if (registry::project_gate(state_.tables(), project_of_name(name)) != ProjectGate::open) return;
   const auto times = Times::parse(stored->settings);
   if (!times) {
     // The rules of time zones may be missing on this machine only. They are read once, so the next

@@ -14,12 +14,15 @@ namespace cluster {
 
 enum class ProjectState : std::uint8_t {
   active = 0,
-  removing = 1,  // Nothing new starts in it, and some of its work has not ended yet.
-  removed = 2,   // Only its data is left. Its name stays reserved for its role.
+  removing = 1,   // Nothing new starts in it, and some of its work has not ended yet.
+  removed = 2,    // Only its data is left. Its name stays reserved for its role.
+  migrating = 3,  // A migration from or to this cluster keeps new work out.
+  migrated = 4,   // It runs in another cluster. Its data here is outdated.
 };
 template <>
 struct Words<ProjectState> {
-  static constexpr std::array<std::string_view, 3> all{"active", "removing", "removed"};
+  static constexpr std::array<std::string_view, 5> all{"active", "removing", "removed", "migrating",
+                                                       "migrated"};
 };
 
 // A scope for the names of services, jobs, schedules, volumes and secrets.

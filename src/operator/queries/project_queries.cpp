@@ -14,6 +14,7 @@
 #include "model/project_scope.hpp"
 #include "operator/lists/lists.hpp"
 #include "registry/state/access_objects.hpp"
+#include "registry/state/project_gate.hpp"
 #include "registry/state/projects.hpp"
 
 namespace cluster::operators {
@@ -66,6 +67,17 @@ wire::ProjectRows projects_having(const View& view, const std::string& name,
   return response;
 }
 
+ProjectState state_of_project(const View& view, const ProjectRecord& project) {
+  if (project.is_removed) return ProjectState::removed;
+  if (registry::project_gate(view.state, project.name) == ProjectGate::open)
+    return ProjectState::active;
+  const auto migration =
+      decode_migration(view.state.documents.get(migration_documents + project.name)->value.view());
+  const bool is_over = migration && (migration->info.state == MigrationState::migrated ||
+                                     migration->info.state == MigrationState::discarded);
+  return is_over ? ProjectState::migrated : ProjectState::migrating;
+}
+
 std::map<std::string, ProjectInfo> visible_projects(const View& view,
                                                     const registry::CallerRights& rights) {
   std::map<std::string, ProjectInfo> projects;
@@ -77,7 +89,7 @@ std::map<std::string, ProjectInfo> visible_projects(const View& view,
         .role = record.role,
         .allow_from = record.allow_from,
         .notes = record.notes,
-        .state = record.is_removed ? ProjectState::removed : ProjectState::active,
+        .state = state_of_project(view, record),
         .revision = view.state.documents.get(document_of_project(record.name))->revision};
   }
   return projects;

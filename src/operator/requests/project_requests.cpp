@@ -7,6 +7,7 @@
 
 #include "cluster/project_names.hpp"
 #include "model/colocation.hpp"
+#include "model/migration.hpp"
 #include "model/service_volumes.hpp"
 #include "operator/requests/request_kinds.hpp"
 #include "registry/state/format.hpp"
@@ -125,10 +126,12 @@ void change_project(const Call& call, const wire::ChangeProjectRequest& request)
   if (!call.is_valid(problem_of_project_name(request.name))) return;
   if (!call.has_format(registry::format_of_projects) || !call.has_room()) return;
   const auto& documents = call.state.documents();
-  const DocumentRecord* groups = documents.get(colocation_documents + request.name);
-  if (request.action == ProjectAction::release && groups != nullptr &&
+  if (request.action == ProjectAction::release &&
       changed_project(call.state, request, documents.get(document_of_project(request.name)))) {
-    call.effects.propose(RemoveDocument{.name = groups->name, .replaces = groups->revision});
+    for (const char* prefix : {colocation_documents, migration_documents}) {
+      if (const DocumentRecord* its = documents.get(prefix + request.name))
+        call.effects.propose(RemoveDocument{.name = its->name, .replaces = its->revision});
+    }
   }
   call.change_document(document_of_project(request.name), audit_text(request),
                        [&state = call.state, request](const DocumentRecord* document) {

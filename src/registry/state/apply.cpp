@@ -7,6 +7,7 @@
 #include "model/importance.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/holdings.hpp"
+#include "registry/state/project_gate.hpp"
 #include "registry/state/revisions.hpp"
 #include "registry/state/task_network.hpp"
 
@@ -250,6 +251,8 @@ std::string RegistryApply::problem_of_launch(const TaskRecord& task) const {
   if (auto problem = registry::problem_of_address(state_, task, *agent); !problem.empty()) {
     return problem;
   }
+  if (task.job && registry::is_fenced(tables_, task.job->job.value()))
+    return registry::migration_notice(project_of_name(task.job->job.value()));
   return task.job ? problem_of_ref(*task.job) : std::string();
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "registry/state/apply.hpp"
+#include "registry/state/project_gate.hpp"
 
 namespace cluster {
 namespace {
@@ -31,6 +32,10 @@ void RegistryApply::on(const SetDocument& command) {
     if (std::string problem = problem_of_applied(job, state_.format_); !problem.empty()) {
       return refuse_it(std::move(problem));
     }
+    // The run may have been proposed before a migration suspended its schedule.
+    const std::string_view project = project_of_name(job.id.value());
+    if (job.kind == JobKind::batch && registry::project_gate(tables_, project) != ProjectGate::open)
+      return refuse_it(registry::migration_notice(project));
     if (state_.find(job.id) != nullptr || !jobs.insert(job.id).second) {
       return refuse_it("a job " + job.id.value() + " is known already");
     }
