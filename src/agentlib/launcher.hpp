@@ -68,7 +68,7 @@ class Launcher {
   // See `wire::ResolveImage`. Calls `done` on the node thread, perhaps inside this call.
   using OnDigest = std::function<void(Result<std::string>)>;
   virtual void resolve_image(const std::string& /*image*/, const TaskId& /*task*/,
-                             const Bytes& /*credentials*/, OnDigest done) {
+                             const Bytes& /*credentials*/, bool /*pulls*/, OnDigest done) {
     done(Error{Errc::unsupported, "the agent's launcher knows no digests of images"});
   }
 

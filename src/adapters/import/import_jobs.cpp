@@ -6,6 +6,7 @@
 #include "adapters/import/import.hpp"
 #include "adapters/import/valid_job.hpp"
 #include "cluster/import.hpp"
+#include "schedules/times.hpp"
 
 namespace cluster {
 namespace {
@@ -26,6 +27,13 @@ void add_application_job(const importing::ImportedJob& job, ApplicationSpec& app
   for (const std::string& name : job.starts_after) {
     if (std::ranges::count(added.after, name, &ApplicationDependency::name) == 0)
       added.after.push_back({.name = name});
+  }
+  // A schedule can only follow those that exist.
+  if (const auto times = schedules::Times::parse(job.schedule)) {
+    for (const std::string& name : times->followed()) {
+      if (std::ranges::count(added.after, name, &ApplicationDependency::name) == 0)
+        added.after.push_back({.name = name});
+    }
   }
   for (const StageSpec& stage : job.job.stages) {
     for (const SecretUse& use : stage.settings.secrets) {

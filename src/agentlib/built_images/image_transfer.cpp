@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "admin/client.hpp"
+#include "agentlib/image/image_codec.hpp"
 
 namespace cluster::agentlib {
 namespace {
@@ -30,19 +31,26 @@ Result<std::uint64_t> copy_blob(const std::string& digest, const ReadBlobChunk& 
   return Error{Errc::failed, "the transfer of the blob " + digest + " makes no progress"};
 }
 
-}  // namespace
+ReadBlobChunk blob_reader_of(const AskImagePeer& peer) {
+  return [&peer](const wire::ReadImageBlob& request) {
+    return admin::expect<wire::LogChunk>(peer(request));
+  };
+}
 
-Result<std::uint64_t> push_image(const std::string& layout, const BuiltImageName& image,
-                                 const AskImagePeer& to) {
+Result<std::uint64_t> copy_missing_blobs(const ReadBlobChunk& read, const BuiltImageName& image,
+                                         const AskImagePeer& to) {
   const wire::KeepImage keep{to_string(image)};
   std::uint64_t sent = 0;
   const auto known = to(keep);
   if (known) return sent;
   if (known.error().code != Errc::not_found) return known.error();
-  const auto blobs = blobs_of_image(layout, image.digest);
+  const auto manifest = read({.digest = image.digest});  // One chunk holds thousands of layers.
+  if (!manifest) return manifest.error();
+  auto blobs = decode_manifest_blobs(manifest->data.view());
   if (!blobs) return blobs.error();
+  blobs->insert(blobs->begin(), image.digest);
   for (const std::string& digest : *blobs) {
-    auto copied = copy_blob(digest, std::bind_front(read_image_blob, layout), to);
+    auto copied = copy_blob(digest, read, to);
     if (!copied) return copied;
     sent += *copied;
   }
@@ -50,11 +58,21 @@ Result<std::uint64_t> push_image(const std::string& layout, const BuiltImageName
   return sent;
 }
 
+}  // namespace
+
+Result<std::uint64_t> push_image(const std::string& layout, const BuiltImageName& image,
+                                 const AskImagePeer& to) {
+  return copy_missing_blobs(std::bind_front(read_image_blob, layout), image, to);
+}
+
+Result<std::uint64_t> relay_image(const AskImagePeer& from, const BuiltImageName& image,
+                                  const AskImagePeer& to) {
+  return copy_missing_blobs(blob_reader_of(from), image, to);
+}
+
 Result<std::string> pull_image(const AskImagePeer& from, const BuiltImageName& image,
                                BlobStore& to) {
-  const ReadBlobChunk read = [&](const wire::ReadImageBlob& request) {
-    return admin::expect<wire::LogChunk>(from(request));
-  };
+  const ReadBlobChunk read = blob_reader_of(from);
   const AskImagePeer store = std::bind_front(&BlobStore::serve, &to);
   if (auto copied = copy_blob(image.digest, read, store); !copied) return std::move(copied).error();
   const auto blobs = blobs_of_image(to.directory(), image.digest);

@@ -17,6 +17,10 @@ using AskImagePeer = std::function<Result<wire::AdminBody>(const wire::AdminBody
 Result<std::uint64_t> push_image(const std::string& layout, const BuiltImageName&,
                                  const AskImagePeer& to);
 
+// Does the same for an image that another agent has.
+Result<std::uint64_t> relay_image(const AskImagePeer& from, const BuiltImageName&,
+                                  const AskImagePeer& to);
+
 // Returns the image's layout in the store.
 Result<std::string> pull_image(const AskImagePeer& from, const BuiltImageName&, BlobStore& to);
 

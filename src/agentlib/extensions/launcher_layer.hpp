@@ -38,8 +38,8 @@ class LauncherLayer : public Launcher, protected LaunchObserver {
   }
   void forget(const TaskKey& key) override { inner_->forget(key); }
   void resolve_image(const std::string& image, const TaskId& task, const Bytes& credentials,
-                     OnDigest done) override {
-    inner_->resolve_image(image, task, credentials, std::move(done));
+                     bool pulls, OnDigest done) override {
+    inner_->resolve_image(image, task, credentials, pulls, std::move(done));
   }
   std::string isolation() const override { return inner_->isolation(); }
 

@@ -78,6 +78,12 @@ class TaskFiles {
   Result<std::string> resolve_image(const std::string& image, const std::string& run,
                                     std::string_view registry_secret,
                                     const std::stop_token& cancel);
+  // Gets an image before its first task. The result is empty.
+  Result<std::string> pull_image(const std::string& image, const std::stop_token& cancel) {
+    Images pulled;
+    const auto done = get_images({.image = image}, {}, pulled, {.cancel = cancel});
+    return done ? Result<std::string>(std::string()) : done.error();
+  }
   std::vector<std::string> registry_problems() const { return images_.problems(); }
 
  private:

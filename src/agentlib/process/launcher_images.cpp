@@ -9,7 +9,7 @@
 namespace cluster::agentlib {
 
 void ProcessLauncher::resolve_image(const std::string& image, const TaskId& task,
-                                    const Bytes& credentials, OnDigest done) {
+                                    const Bytes& credentials, bool pulls, OnDigest done) {
   constexpr std::size_t lookups_max = 64;
   const TaskKey key{jobs_framework(), task};
   if (task && !is_safe(key)) return done(Error{Errc::invalid_argument, "this is no id of a task"});
@@ -22,12 +22,15 @@ void ProcessLauncher::resolve_image(const std::string& image, const TaskId& task
     done(std::move(digest));
   });
   const std::string run = task ? run_directory(options_.directory, key) : "";
-  *lookup = start_worker([this, image, run, credentials, finish](const std::stop_token& cancel) {
-    host_.post([finish = finish,
-                digest = files_.resolve_image(image, run, credentials.view(), cancel)]() mutable {
-      finish(std::move(digest));
-    });
-  });
+  *lookup =
+      start_worker([this, image, run, credentials, pulls, finish](const std::stop_token& cancel) {
+        host_.post(
+            [finish = finish, digest = pulls ? files_.pull_image(image, cancel)
+                                             : files_.resolve_image(image, run, credentials.view(),
+                                                                    cancel)]() mutable {
+              finish(std::move(digest));
+            });
+      });
 }
 
 }  // namespace cluster::agentlib

@@ -72,7 +72,7 @@ class ProcessLauncher final : public Launcher {
   void set_limits(const TaskKey& key, const Bytes& spec, const Resources& for_tasks) override;
   void forget(const TaskKey& key) override;
   void resolve_image(const std::string& image, const TaskId& task, const Bytes& credentials,
-                     OnDigest done) override;
+                     bool pulls, OnDigest done) override;
   std::string isolation() const override { return options_.isolation; }
 
  private:

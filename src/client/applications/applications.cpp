@@ -1,10 +1,6 @@
 // Checks an application, and turns its deployment into a stream.
 #include <fmt/format.h>
 
-#include <deque>
-#include <memory>
-#include <optional>
-#include <stop_token>
 #include <utility>
 #include <vector>
 
@@ -12,74 +8,11 @@
 #include "base/task/task_ports.hpp"
 #include "client/applications/application_order.hpp"
 #include "client/applications/application_run.hpp"
-#include "client/start.hpp"
-#include "client/tasks/notifier.hpp"
+#include "client/work_source.hpp"
 #include "cluster/rules.hpp"
 
 namespace cluster::calls {
 namespace {
-
-class ApplicationSource final : public Source<ApplicationEvent> {
- public:
-  ApplicationSource(const Client& owner, ApplicationSpec spec, ApplicationOptions options) {
-    const Client client = ClientAccess::borrow(owner.with_project(spec.project), stop_.get_token());
-    const Call call = ClientAccess::call_of(client);
-    const auto report = [call, state = state_](ApplicationEvent event) {
-      call.host().post([state, news = std::move(event)]() mutable {
-        state->events.push_back(std::move(news));
-        state->changed.notify();
-      });
-    };
-    run_ = std::make_shared<ApplicationRun>(
-        ApplicationRun{client, call, std::move(spec), options, report});
-  }
-  ~ApplicationSource() override { stop_.request_stop(); }
-
-  Op<std::optional<ApplicationEvent>> next(Call call) override {
-    if (auto ended = call.ended()) co_return interrupted(*std::move(ended));
-    if (run_) begin(std::exchange(run_, nullptr));
-    while (state_->events.empty() && !state_->result) {
-      const auto woken = co_await state_->changed.wait(call);
-      if (!woken) co_return interrupted(woken.error());
-    }
-    if (state_->events.empty()) {
-      if (!*state_->result) co_return state_->result->error();
-      co_return std::optional<ApplicationEvent>();
-    }
-    std::optional event(std::move(state_->events.front()));
-    state_->events.pop_front();
-    co_return event;
-  }
-
- private:
-  struct State {
-    std::deque<ApplicationEvent> events;
-    std::optional<Result<void>> result;
-    Notifier changed;
-  };
-
-  void begin(const std::shared_ptr<ApplicationRun>& run) {
-    const auto work = [run] {
-      Result<void> done = run->spec.check();
-      if (done) done = prepare_application(*run);
-      return done ? roll_out_application(*run) : done;
-    };
-    run->call.blocking(work).then([state = state_](Result<void> result) {
-      state->result = std::move(result);
-      state->changed.notify();
-    });
-  }
-
-  Error interrupted(Error why) {
-    if (why.code != Errc::timed_out) stop_.request_stop();
-    if (!run_) why.outcome = Outcome::maybe;
-    return why;
-  }
-
-  const std::shared_ptr<State> state_ = std::make_shared<State>();
-  std::stop_source stop_;
-  std::shared_ptr<ApplicationRun> run_;  // Null once it has begun.
-};
 
 Result<void> check_application_job(const ApplicationJob& job, const std::string& project) {
   if (std::string problem = rules::problem_of_id("its name", job.spec.name); !problem.empty())
@@ -144,8 +77,14 @@ Result<void> ApplicationSpec::check() const {
 Stream<ApplicationEvent> Client::deploy_application(ApplicationSpec application,
                                                     ApplicationOptions options) const {
   if (application.project.empty()) application.project = project_;
-  return calls::stream<ApplicationEvent>(
-      *this, std::make_shared<calls::ApplicationSource>(*this, std::move(application), options));
+  const Client scoped = with_project(application.project);
+  return calls::stream_work<ApplicationEvent>(
+      scoped, [spec = std::move(application), options](const auto& context) {
+        calls::ApplicationRun run{context.client, context.call, spec, options, context.report};
+        Result<void> done = spec.check();
+        if (done) done = calls::prepare_application(run);
+        return done ? calls::roll_out_application(run) : done;
+      });
 }
 
 }  // namespace cluster

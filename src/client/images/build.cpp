@@ -70,6 +70,25 @@ Result<void> store_image(const Call& call, const std::string& layout, const Buil
 
 }  // namespace
 
+Result<void> copy_built_image(const Call& from, const Call& to, const BuiltImageName& image) {
+  const auto holders = find_image_peers(from, image);
+  if (!holders) return holders.error();
+  const auto takers = find_image_peers(to, image);
+  if (!takers) return takers.error();
+  const auto ask = [](const Call& call, const wire::ImagePeer& peer) {
+    return [&](const wire::AdminBody& request) {
+      return call.ask_agent<wire::AdminBody>({peer.id, peer.endpoint}, request).get();
+    };
+  };
+  Error error;
+  for (const wire::ImagePeer& holder : *holders) {
+    const auto sent = agentlib::relay_image(ask(from, holder), image, ask(to, takers->front()));
+    if (sent) return {};
+    if (error.context.empty()) error = sent.error();
+  }
+  return error;
+}
+
 Result<BuiltImage> build_image(const Call& call, const ImageBuild& build,
                                const ImageBuildOptions& options) {
   const auto failure = [&](const std::string& action, const Error& error) {

@@ -3,10 +3,14 @@
 
 #include "client/call.hpp"
 #include "cluster/client/images.hpp"
+#include "model/built_images.hpp"
 
 namespace cluster::calls {
 
 // Call it inside `Call::blocking`.
 Result<BuiltImage> build_image(const Call&, const ImageBuild&, const ImageBuildOptions&);
+
+// Copies an image from the agents of one cluster to one agent of another, which replicates it.
+Result<void> copy_built_image(const Call& from, const Call& to, const BuiltImageName&);
 
 }  // namespace cluster::calls

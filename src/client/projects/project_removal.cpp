@@ -69,7 +69,7 @@ Result<void> drain_project(const Call& call) {
     const auto project = get_project(call, call.project()).get();
     if (!project) return project.error();
     if (project->state == ProjectState::removed) return {};
-    if (project->state == ProjectState::active)
+    if (project->state != ProjectState::removing)
       return Error{Errc::conflict, "project " + project->name + " was created again meanwhile"};
     if (auto stopped = stop_project_work(call); !stopped) return stopped;
     if (auto slept = call.sleep(project_poll_interval).get(); !slept) return slept;

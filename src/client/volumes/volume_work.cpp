@@ -40,7 +40,7 @@ Result<void> do_volume_work(const Call& call, const std::stop_token& stop, const
   };
   observer.on_notice = [&](const std::string& text) { report({.notices = {text}}); };
   observer.on_warning = [&](const std::string& text) { report({.warnings = {text}}); };
-  backups::Agents agents({sender_of(call), sender_of(call.detached()), stop}, std::move(observer));
+  backups::Agents agents(agent_link_of(call, stop), std::move(observer));
   Result<void> done = work({call, agents, report, has_error_output});
   const auto ended = call.ended();
   if (done || !ended) return done;
@@ -167,6 +167,10 @@ Op<VolumeResult> run_volume_work(const Client& client, VolumeWork work) {
 
 Stream<VolumeResult> stream_volume_work(const Client& client, VolumeWork work) {
   return stream<VolumeResult>(client, std::make_shared<VolumeProgressSource>(std::move(work)));
+}
+
+backups::AgentLink agent_link_of(const Call& call, std::stop_token stop) {
+  return {sender_of(call), sender_of(call.detached()), std::move(stop)};
 }
 
 backups::Part part_of(const VolumePlace& place) {

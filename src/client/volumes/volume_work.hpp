@@ -21,6 +21,7 @@ using VolumeWork = std::function<Result<void>(const VolumeContext&)>;
 Op<VolumeResult> run_volume_work(const Client&, VolumeWork);
 Stream<VolumeResult> stream_volume_work(const Client&, VolumeWork);
 
+backups::AgentLink agent_link_of(const Call&, std::stop_token stop = {});
 backups::Part part_of(const VolumePlace&);
 VolumeRef ref_of(const backups::Part&);
 

@@ -20,6 +20,16 @@ void add_project_routes(RouteTable& table) {
       .calls("allow disallow notes")
       .spreads("change")
       .guarded(key_and_revision);
+  table
+      .get("projects/{name}/export", "export_project",
+           "Get a project's services and schedules as job files")
+      .needs(Right::run)
+      .offers("describeProject")
+      .calls();
+  table.get("migrations", "migrations", "List the migrations from and to this cluster")
+      .needs(Right::view)
+      .offers("getMigrations")
+      .calls();
   table.post("projects/{name}/remove", "remove_project", "Stop and remove a project")
       .note("Responds when its tasks have ended. `volumes` also needs the right `agents`.")
       .needs(Right::run)

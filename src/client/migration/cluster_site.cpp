@@ -1,0 +1,202 @@
+#include "client/migration/cluster_site.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/task/task_needs.hpp"
+#include "client/images/build.hpp"
+#include "client/volumes/volume_work.hpp"
+#include "model/built_images.hpp"
+#include "model/job.hpp"
+#include "model/uploads.hpp"
+#include "operator/migration/workloads.hpp"
+#include "wire/file_messages.hpp"
+#include "wire/input_messages.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/service_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr Duration urgent_request_max = std::chrono::seconds(3);
+constexpr Duration image_pull_max = std::chrono::hours(1);
+constexpr Duration copy_progress_interval = std::chrono::seconds(10);
+
+Result<backups::Part> volume_on_agent(const Call& call, const std::string& name,
+                                      const std::string& agent) {
+  const auto found = find_target_agent(call, agent);
+  if (!found) return found.error();
+  return part_of(VolumePlace{.row = {.name = name}, .agent = *found});
+}
+
+bool has_root_agent(const Call& call) {
+  const auto agents = call.ask<wire::AgentRows>(wire::GetAgents()).get();
+  return agents && std::ranges::any_of(agents->rows, [](const wire::AgentRow& row) {
+           return unmet_need({"user"}, row.features).empty();
+         });
+}
+
+}  // namespace
+
+Result<std::vector<Bytes>> read_upload_chunks(const Call& call, const std::string& project,
+                                              const std::string& role, const std::string& digest) {
+  std::vector<std::string> checksums{digest};
+  std::vector<Bytes> chunks;
+  while (chunks.size() < checksums.size()) {
+    const wire::DescribeProject request{.project = project,
+                                        .chunk = document_of_chunk(role, checksums[chunks.size()])};
+    const auto chunk = call.ask<wire::LogChunk>(request).get();
+    if (!chunk) return chunk.error();
+    chunks.push_back(chunk->data);
+    if (chunks.size() > 1) continue;
+    const auto listed = decode_upload_manifest(chunk->data.view());
+    if (!listed) return listed.error();
+    checksums.insert(checksums.end(), listed->begin(), listed->end());
+  }
+  return chunks;
+}
+
+ClusterSite::ClusterSite(MigrationHost& host, const Call& own, const Call& other)
+    : host_(host),
+      own_(own),
+      other_(other),
+      own_agents_(agent_link_of(own), {}),
+      other_agents_(agent_link_of(other), {}) {}
+
+Result<wire::AdminBody> ClusterSite::ask(wire::AdminBody request, bool is_urgent) {
+  // A plan precedes each transfer of secrets.
+  if (const auto* plan = request.get_if<wire::PlanMigration>();
+      plan != nullptr && !plan->contents.secrets.empty()) {
+    for (const Call* call : {&own_, &other_}) {
+      if (auto safe = call->check_privacy("the project's secrets"); !safe) return safe.error();
+    }
+  }
+  return own_
+      .ask<wire::AdminBody>(std::move(request),
+                            is_urgent ? std::min(urgent_request_max, own_.timeout()) : Duration())
+      .get();
+}
+
+Result<wire::AdminBody> ClusterSite::ask_agent(const std::string& agent, wire::AdminBody request) {
+  const auto found = find_target_agent(own_, agent);
+  if (!found) return found.error();
+  const Duration timeout = request.is<wire::ResolveImage>() ? image_pull_max : Duration();
+  return own_.ask_agent<wire::AdminBody>({found->id, found->endpoint}, std::move(request), timeout)
+      .get();
+}
+
+std::vector<MigrationEvent> ClusterSite::describe_volumes(
+    const std::vector<MigratedVolume>& volumes) {
+  const auto known = ask_for_volumes(own_, {});
+  if (!known)
+    return {{.text = "cannot measure the volumes: " + known.error().context, .is_warning = true}};
+  std::vector<MigrationEvent> lines;
+  for (const VolumesOfAgent& one : known->answers) {
+    for (const wire::VolumeRow& row : one.answer.rows) {
+      if (!own_.shows(row.name)) continue;
+      const auto moved = std::ranges::find_if(volumes, [&](const MigratedVolume& volume) {
+        return volume.name == row.name && volume.from == one.agent.id.value();
+      });
+      const bool stays = moved == volumes.end();
+      lines.push_back(
+          {.text = fmt::format(
+               "volume {}: {} on {} {}", row.name, mebibytes_text(row.bytes), one.agent.hostname,
+               stays ? "stays behind, as a snapshot, an old copy or an external volume"
+               : moved->to.empty() ? "fits on no agent"
+                                   : "goes to agent " + moved->to),
+           .is_warning = stays});
+    }
+  }
+  if (!volumes.empty() && !has_root_agent(own_) && has_root_agent(other_)) {
+    lines.push_back({.text = "only the target's agents run as root, and files keep their numeric "
+                             "owner; tasks with an image or another user may be unable to use them",
+                     .is_warning = true});
+  }
+  return lines;
+}
+
+Result<void> ClusterSite::send_inputs(const wire::ProjectContents& contents) {
+  const auto workloads = operators::decode_workloads(own_.project(), contents);
+  if (!workloads) return workloads.error();
+  for (const operators::Workload& one : workloads->all) {
+    for (const std::string& image : operators::images_of_job(one.job)) {
+      const auto built = parse_built_image(image);
+      if (!built || sent_inputs_.contains(image)) continue;
+      if (const auto copied = copy_built_image(own_, other_, *built); !copied)
+        return Error{copied.error().code, "cannot copy " + image + ": " + copied.error().context};
+      sent_inputs_.insert(image);
+    }
+    for (const StageSpec& stage : one.job.stages) {
+      for (const Upload& upload : stage.settings.uploads) {
+        if (auto sent = send_upload(one.job, upload); !sent) return sent;
+      }
+    }
+  }
+  return {};
+}
+
+Result<void> ClusterSite::send_upload(const JobSpec& job, const Upload& upload) {
+  const std::string role = role_of(job);
+  const std::string key = document_of_chunk(role, upload.digest);
+  if (sent_inputs_.contains(key)) return {};
+  const auto chunks = read_upload_chunks(own_, own_.project(), role, upload.digest);
+  if (!chunks) return chunks.error();
+  for (const Bytes& chunk : *chunks) {
+    const wire::PutUploadChunk put{.role = role, .job = job.name, .data = chunk};
+    if (auto stored = other_.change<void>(put, {}).get(); !stored) return stored;
+  }
+  sent_inputs_.insert(key);
+  return {};
+}
+
+Result<void> ClusterSite::open_volumes(const MigrationRecord& target) {
+  if (sync_ && opened_.move == target.move && opened_.volumes == target.volumes) return {};
+  opened_ = target;
+  sync_.emplace();
+  for (const MigratedVolume& volume : target.volumes) {
+    const auto from = volume_on_agent(own_, volume.name, volume.from);
+    if (!from) return from.error();
+    const auto to = volume_on_agent(other_, volume.name, volume.to);
+    if (!to) return to.error();
+    auto added =
+        sync_->add(own_agents_, *from, other_agents_, *to, target.move, volume.generation != 0);
+    if (!added) return added;
+  }
+  return {};
+}
+
+Result<backups::SyncTotals> ClusterSite::send_volumes(const MigrationRecord& target, bool is_last) {
+  std::uint64_t carried = 0;
+  Time reported = host_.now();
+  const auto on_carried = [&](std::uint64_t bytes) {
+    carried += bytes;
+    if (host_.now() < reported + copy_progress_interval) return;
+    reported = host_.now();
+    host_.report({.step = is_last ? MigrationStep::sync : MigrationStep::copy,
+                  .text = "sent " + mebibytes_text(carried) + " so far, compressed"});
+  };
+  const Result<void> opened = open_volumes(target);
+  auto totals = opened ? sync_->pass(is_last, on_carried) : opened.error();
+  if (!totals || is_last) sync_.reset();
+  return totals;
+}
+
+Result<std::string> ClusterSite::find_unready_service() {
+  const auto services = own_.ask<wire::ServiceRows>(wire::GetServices()).get();
+  if (!services) return services.error();
+  for (const wire::ServiceRow& row : services->rows) {
+    std::uint32_t ready = 0;
+    for (const VersionCount& count : row.counts) ready += count.ready;
+    if (!own_.shows(row.record.name) || row.record.is_stopping || ready >= row.record.instances)
+      continue;
+    return fmt::format(
+        "{0} of {1} instances of {2} are ready; `cluster why {2}` in the target says more", ready,
+        row.record.instances, row.record.name);
+  }
+  return std::string();
+}
+
+}  // namespace cluster::calls

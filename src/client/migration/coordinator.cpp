@@ -1,0 +1,267 @@
+#include "client/migration/coordinator.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "model/image_pins.hpp"
+
+namespace cluster::calls {
+namespace {
+
+constexpr Duration migration_trouble_max = std::chrono::seconds(30);
+constexpr Duration migration_readiness_max = std::chrono::minutes(10);
+constexpr std::uint64_t small_difference = 4u << 20;
+constexpr int migration_passes_max = 8;
+
+bool is_lasting_failure(Errc code) {
+  return code == Errc::invalid_argument || code == Errc::permission || code == Errc::unsupported ||
+         code == Errc::too_large || code == Errc::disk_full || code == Errc::fenced;
+}
+
+const char* advice_in_state(MigrationState source) {
+  using enum MigrationState;
+  if (source == copying) return "; the project still runs in the source";
+  if (source == draining)
+    return "; the project's schedules are suspended until you repeat the migration or abort it";
+  if (source == stopping)
+    return "; the project is down: repeat the migration, or restart it in the source with --abort";
+  return source == released ? "; the source stays stopped: repeat the migration, or abort it" : "";
+}
+
+}  // namespace
+
+MigrationCoordinator::MigrationCoordinator(MigrationHost& host, MigrationSite& source,
+                                           MigrationSite& target, MigrationOrder order)
+    : host_(host), source_{.site = &source}, target_{.site = &target}, order_(std::move(order)) {}
+
+Result<void> MigrationCoordinator::run() {
+  for (;;) {
+    const auto is_done = run_round();
+    if (is_done && *is_done) return {};
+    if (is_done) continue;
+    Error error = is_done.error();
+    error.context += advice_in_state(source_.state());
+    return error;
+  }
+}
+
+Result<bool> MigrationCoordinator::run_round() {
+  auto is_done = order_.is_abort ? abort() : advance();
+  if (is_done) {
+    failing_since_.reset();
+    return is_done;
+  }
+  const Error& error = is_done.error();
+  if (error.code == Errc::already_exists) return wait(error.context);  // Another operator copies.
+  if (!failing_since_) failing_since_ = host_.now();
+  if (is_lasting_failure(error.code) || (id_.empty() && error.code != Errc::conflict) ||
+      host_.now() > *failing_since_ + migration_trouble_max)
+    return is_done;
+  return wait(error.context);
+}
+
+Result<bool> MigrationCoordinator::advance() {
+  using enum MigrationState;
+  Result<void> known = read(target_);
+  if (known) known = read(source_);
+  if (known) known = check_peer();
+  if (!known) return known.error();
+  const MigrationState state = source_.state();
+  const bool is_leaving = state >= copying && state <= migrated;
+  if (!id_.empty() && (!is_leaving || source_.record.info.id != id_))
+    return Error{Errc::fenced, "another operator has aborted the migration"};
+  if (!is_leaving) return begin();
+  id_ = source_.record.info.id;
+  if (order_.options.until == MigrationStep::plan) {
+    say("the migration has begun already, and is in the state " + std::string(word_of(state)));
+    return true;
+  }
+  if (has_target_started()) return finish();
+  if (is_paired() && target_.state() == discarded)
+    return Error{Errc::fenced, "an abort of the migration has begun; repeat that"};
+  if (state == copying) return copy();
+  if (state == draining) return drain();
+  return state == stopping ? release() : start();
+}
+
+Result<bool> MigrationCoordinator::begin() {
+  if (gate_of(source_.record) != ProjectGate::open)
+    return Error{Errc::invalid_argument,
+                 "project " + order_.project + " runs in cluster " + source_.record.info.peer};
+  const auto report = describe(source_);
+  if (!report) return report.error();
+  const auto planned = plan(report->contents);
+  if (!planned) return planned.error();
+  show_plan(report->contents, planned->contents.volumes);
+  Result<void> accepted = accept(*report);
+  if (accepted) accepted = accept(*planned);
+  if (!accepted) return accepted.error();
+  if (order_.options.until == MigrationStep::plan) return true;
+  return enter(source_, MigrationState::copying,
+               {.id = host_.new_id(), .peer = target_.cluster, .is_return = is_return_});
+}
+
+Result<bool> MigrationCoordinator::copy() {
+  reaches(MigrationStep::copy, "copying while the project runs");
+  const auto report = describe(source_);
+  if (!report) return report.error();
+  Result<void> done = install(*report);
+  if (done) done = copy_until_small();
+  if (!done) return done.error();
+  if (order_.options.until == MigrationStep::copy) return true;
+  // A long copy leaves time for a deployment, which could not be finished afterwards.
+  const auto later = describe(source_);
+  done = later ? accept(*later) : later.error();
+  if (!done) return done.error();
+  return enter(source_, MigrationState::draining);
+}
+
+Result<bool> MigrationCoordinator::drain() {
+  if (!reaches(MigrationStep::drain, "schedules and changes are suspended")) return true;
+  const auto report = describe(source_);
+  if (!report) return report.error();
+  if (!report->batch.empty())
+    return wait("job " + report->batch + " has not ended; `cluster kill` stops it");
+  Result<void> done = install(*report);
+  if (done && order_.options.until == MigrationStep::drain) return true;
+  if (done) done = copy_until_small();
+  if (!done) return done.error();
+  return enter(source_, MigrationState::stopping);
+}
+
+Result<bool> MigrationCoordinator::release() {
+  if (!reaches(MigrationStep::stop, "stopping the services in the source")) return true;
+  const auto report = describe(source_);
+  if (!report) return report.error();
+  if (!report->task.empty()) return wait("task " + report->task + " has not ended");
+  if (!reaches(MigrationStep::sync, "copying the last difference")) return true;
+  for (const MigratedVolume& volume : target_.record.volumes) {
+    if (is_paired() && !order_.options.force &&
+        std::ranges::count(report->contents.volumes, volume.name, &MigratedVolume::name) == 0)
+      return Error{Errc::invalid_argument, "the source has lost the volume " + volume.name};
+  }
+  if (auto installed = install(*report); !installed) return installed.error();
+  if (auto copied = pass(true); !copied) return copied.error();
+  if (!reaches(MigrationStep::release, "the source gives up the project")) return true;
+  return enter(source_, MigrationState::released,
+               {.contents = {.checksum = report->contents.checksum}});
+}
+
+Result<bool> MigrationCoordinator::start() {
+  if (!reaches(MigrationStep::start, "starting the project in the target")) return true;
+  if (!is_paired()) {
+    return Error{Errc::fenced,
+                 "the target has no record of this migration; a forced abort restarts the source "
+                 "on its own data"};
+  }
+  if (target_.record.checksum != source_.record.checksum) {  // A late installation was interrupted.
+    const auto report = describe(source_);
+    if (!report) return report.error();
+    if (report->contents.checksum != source_.record.checksum)
+      return Error{Errc::fenced, "the project has changed since its release; abort the migration"};
+    if (auto installed = install(*report); !installed) return installed.error();
+    return false;
+  }
+  for (const MigratedVolume& volume : target_.record.volumes) {
+    Result<void> done = change_volume(
+        target_, volume.to, {volume.name, wire::VolumeAction::adopt, target_.record.move});
+    // Other volumes get their roles from their instances' claims.
+    if (done && volume.generation == 0 && !volume.role.empty())
+      done = change_volume(target_, volume.to,
+                           {volume.name, wire::VolumeAction::assign, 0, volume.role});
+    if (!done) return done.error();
+  }
+  return enter(target_, MigrationState::starting);
+}
+
+Result<bool> MigrationCoordinator::finish() {
+  using enum MigrationState;
+  // Only masters that were restored from a backup have not released it yet.
+  if (source_.state() < released) return enter(source_, migrated);
+  if (!reaches(MigrationStep::finish, "waiting until its services are ready")) return true;
+  if (source_.state() == released) {
+    const auto unready = is_paired() ? target_.site->find_unready_service() : std::string();
+    if (!unready) return unready.error();
+    return unready->empty() ? enter(source_, migrated) : wait(*unready, migration_readiness_max);
+  }
+  if (!is_paired() || target_.state() == arrived) {
+    say("project " + order_.project + " has migrated to cluster " + target_.cluster +
+        "; `cluster projects remove --volumes " + order_.project + "` in cluster " +
+        source_.cluster + " deletes the old data");
+    return true;
+  }
+  // Stale volumes refuse tasks even if the source's masters are restored from an older backup.
+  for (const MigratedVolume& volume : source_.record.volumes) {
+    if (volume.generation == 0) continue;
+    const auto marked = change_volume(
+        source_, volume.from, {volume.name, wire::VolumeAction::supersede, volume.generation + 1});
+    if (!marked) say("the old copy is not marked as stale: " + marked.error().context, true);
+  }
+  return enter(target_, arrived);
+}
+
+// The report must have been made after the target's record was read.
+Result<void> MigrationCoordinator::install(const wire::ProjectReport& report) {
+  const bool is_stopped = source_.state() >= MigrationState::stopping;
+  const bool is_current = is_paired() && target_.record.checksum == report.contents.checksum;
+  if (is_stopped && is_current) return {};
+  if (auto accepted = accept(report); !accepted) return accepted;
+  auto planned = plan(report.contents);
+  if (!planned) return planned.error();
+  Result<void> done = accept(*planned);
+  if (done) done = source_.site->send_inputs(report.contents);
+  if (done && !is_stopped) done = pull_images(planned->images);
+  if (!done || (is_current && target_.record.volumes == planned->contents.volumes)) return done;
+  auto whole = describe(source_, true);
+  if (!whole) return whole.error();
+  // Schedules may have run meanwhile, but the plan must still fit.
+  if (whole->contents.volumes != report.contents.volumes)
+    return Error{Errc::conflict, "the project's volumes have changed"};
+  whole->contents.volumes = std::move(planned->contents.volumes);
+  const auto entered = enter(target_, MigrationState::receiving,
+                             {.id = id_,
+                              .peer = source_.cluster,
+                              .lineage = source_.record.lineage,
+                              .is_return = source_.record.is_return,
+                              .contents = whole->contents});
+  done = entered ? read(target_) : entered.error();
+  if (done && (!is_paired() || target_.record.checksum != whole->contents.checksum))
+    return Error{Errc::conflict, "another operator has changed the target"};
+  return done;
+}
+
+// A pull would prolong the outage, and a missing image would show only then.
+Result<void> MigrationCoordinator::pull_images(const std::vector<wire::PlannedImage>& images) {
+  for (const auto& [agent, image] : images) {
+    const std::string what = "agent " + agent + " pulls " + image;
+    if (pulled_.contains(what)) continue;
+    say(what);
+    const auto pulled =
+        target_.site->ask_agent(agent, wire::ResolveImage{.image = image, .pulls = true});
+    if (!pulled) {
+      const std::string why =
+          "agent " + agent + " cannot pull " + image + ": " + pulled.error().context;
+      // Only tasks get the cluster's credentials for registries.
+      const bool needs_login = pulled.error().code == Errc::permission && !is_local_image(image);
+      if (needs_login) say(why, true);
+      if (auto accepted = accept({.risks = {why}}); !accepted && !needs_login) return accepted;
+    }
+    pulled_.insert(what);
+  }
+  return {};
+}
+
+Result<void> MigrationCoordinator::copy_until_small() {
+  std::uint64_t before = UINT64_MAX;
+  for (int count = 0; count < migration_passes_max; ++count) {
+    const auto changed = pass(false);
+    if (!changed) return changed.error();
+    // The first pass may take long even if it finds nothing, because it compares everything.
+    if (count > 0 && (*changed <= small_difference || *changed > before / 4 * 3)) break;
+    before = *changed;
+  }
+  return {};
+}
+
+}  // namespace cluster::calls

@@ -1,0 +1,121 @@
+// Leads two clusters through a migration or its abort (docs/PROTOCOL.md#migrations).
+//
+// Each round reads the target's record, then the source's, and makes one transition that expects
+// the revision it has read. So a coordinator may die at any moment, and several may run at once.
+// It does no IO but through its links, which tests simulate.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "backups/volume_sync.hpp"
+#include "wire/migration_messages.hpp"
+#include "wire/monitor_messages.hpp"
+
+namespace cluster::calls {
+
+// One of the two clusters. All methods block.
+class MigrationSite {
+ public:
+  virtual ~MigrationSite() = default;
+
+  // `is_urgent` gives up after a few seconds. A `wire::Failure` is returned as its error.
+  virtual Result<wire::AdminBody> ask(wire::AdminBody, bool is_urgent) = 0;
+  virtual Result<wire::AdminBody> ask_agent(const std::string& agent, wire::AdminBody) = 0;
+  // Returns the plan's lines about the volumes of this cluster, which is the source.
+  virtual std::vector<MigrationEvent> describe_volumes(const std::vector<MigratedVolume>&) = 0;
+  // These two copy to the other cluster: uploads and built images, and one pass over the volumes.
+  virtual Result<void> send_inputs(const wire::ProjectContents&) = 0;
+  virtual Result<backups::SyncTotals> send_volumes(const MigrationRecord& target, bool is_last) = 0;
+  virtual Result<std::string> find_unready_service() = 0;  // Empty: all are ready.
+};
+
+class MigrationHost {
+ public:
+  virtual ~MigrationHost() = default;
+  virtual Time now() = 0;
+  virtual Result<void> sleep(Duration) = 0;  // Fails once the work is cancelled.
+  virtual std::string new_id() = 0;
+  virtual void report(MigrationEvent) = 0;
+};
+
+struct MigrationOrder {
+  std::string project{};
+  MigrationOptions options{};
+  bool is_abort = false;
+  bool has_target = true;  // False: an abort treats the target as unreachable.
+};
+
+class MigrationCoordinator {
+ public:
+  // The references must outlive this object.
+  MigrationCoordinator(MigrationHost&, MigrationSite& source, MigrationSite& target,
+                       MigrationOrder);
+
+  Result<void> run();
+  Result<bool> run_round();  // True: the order is carried out.
+
+ private:
+  struct Side {
+    MigrationSite* site = nullptr;
+    std::string cluster{};
+    MigrationRecord record{};
+    std::uint64_t revision = 0;
+    MigrationState state() const { return record.info.state; }
+  };
+
+  // coordinator.cpp
+  Result<bool> advance();
+  Result<bool> begin();
+  Result<bool> copy();
+  Result<bool> drain();
+  Result<bool> release();
+  Result<bool> start();
+  Result<bool> finish();
+  Result<void> install(const wire::ProjectReport&);
+  Result<void> pull_images(const std::vector<wire::PlannedImage>&);
+  Result<void> copy_until_small();
+
+  // coordinator_abort.cpp
+  Result<bool> abort();
+  Result<bool> abort_by_force();
+  Result<bool> revoke_release();
+  Result<bool> clean_up();
+  Result<bool> turn_back();
+
+  // coordinator_requests.cpp
+  Result<void> read(Side&, bool is_urgent = false);
+  Result<void> check_peer() const;
+  Result<wire::ProjectReport> describe(Side&, bool with_secrets = false);
+  Result<wire::ProjectReport> plan(const wire::ProjectContents&);
+  Result<void> accept(const wire::ProjectReport&);
+  Result<bool> enter(Side&, MigrationState, wire::ChangeMigration details = {});
+  Result<void> change_volume(Side&, const std::string& agent, wire::ChangeVolume);
+  Result<std::uint64_t> pass(bool is_last);  // Returns the number of changed bytes.
+  void show_plan(const wire::ProjectContents&, const std::vector<MigratedVolume>&);
+  Result<bool> wait(const std::string& what, Duration patience = Duration::max());
+  bool reaches(MigrationStep, const std::string& text);  // False: the order ends before it.
+  void say(const std::string& text, bool is_warning = false);
+  bool is_paired() const { return source_.record.info.id == target_.record.info.id; }
+  bool has_target_started() const;
+
+  MigrationHost& host_;
+  Side source_;
+  Side target_;
+  MigrationOrder order_;
+  std::string id_;  // The migration that this object works on; empty: it has not seen one yet.
+  bool is_return_ = false;
+  std::set<std::string> pulled_;
+  MigrationStep step_ = MigrationStep::plan;
+  std::set<std::string> said_;
+  std::string awaited_;
+  Time awaited_since_{};
+  std::optional<Time> failing_since_;
+};
+
+std::string mebibytes_text(std::uint64_t bytes);
+
+}  // namespace cluster::calls

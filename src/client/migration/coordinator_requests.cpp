@@ -1,0 +1,195 @@
+// The coordinator's requests to the two clusters, and its messages to the user.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "admin/client.hpp"
+#include "client/migration/coordinator.hpp"
+#include "cluster/text.hpp"
+#include "model/built_images.hpp"
+#include "operator/migration/workloads.hpp"
+#include "registry/state/format.hpp"
+#include "wire/member_messages.hpp"
+
+namespace cluster::calls {
+
+std::string mebibytes_text(std::uint64_t bytes) {
+  return fmt::format("{:.1f} MiB", static_cast<double>(bytes) / (1 << 20));
+}
+
+// After a failure, nothing is known of that cluster.
+Result<void> MigrationCoordinator::read(Side& side, bool is_urgent) {
+  const auto failure = [&](const Error& error) {
+    side = {.site = side.site};
+    return Error{error.code, (&side == &source_ ? "the source: " : "the target: ") + error.context};
+  };
+  if (side.cluster.empty()) {
+    const auto status =
+        admin::expect<wire::MasterStatus>(side.site->ask(wire::GetStatus(), is_urgent));
+    if (!status) return failure(status.error());
+    // New masters raise the format in their first seconds.
+    if (status->format < registry::format_of_projects)
+      return failure(
+          {status->format == 0 ? Errc::unsupported : Errc::conflict, wire::format_is_too_old});
+    side.cluster = to_hex(status->cluster);
+  }
+  auto found = admin::expect<wire::MigrationRows>(
+      side.site->ask(wire::GetMigrations{order_.project}, is_urgent));
+  if (!found) return failure(found.error());
+  found->rows.resize(1);
+  side.record = std::move(found->rows.front().record);
+  side.revision = found->rows.front().revision;
+  return {};
+}
+
+Result<void> MigrationCoordinator::check_peer() const {
+  if (source_.cluster == target_.cluster)
+    return Error{Errc::invalid_argument, "the source and the target are the same cluster"};
+  const MigrationRecord& record = source_.record;
+  const bool is_bound =
+      source_.state() == MigrationState::copying || gate_of(record) != ProjectGate::open;
+  // Restored masters may have another id, but they still have the migration's record.
+  if (!is_bound || target_.cluster.empty() || target_.cluster == record.info.peer ||
+      (is_paired() && target_.state() >= MigrationState::receiving))
+    return {};
+  return Error{Errc::invalid_argument,
+               fmt::format("the migration of project {} is with cluster {}, but the target is {}",
+                           order_.project, record.info.peer, target_.cluster)};
+}
+
+bool MigrationCoordinator::has_target_started() const {
+  return target_.record.has_started && target_.state() != MigrationState::discarded &&
+         (is_paired() || target_.record.arrived_by == source_.record.info.id);
+}
+
+Result<wire::ProjectReport> MigrationCoordinator::describe(Side& side, bool with_secrets) {
+  auto report = admin::expect<wire::ProjectReport>(
+      side.site->ask(wire::DescribeProject{order_.project, with_secrets}, false));
+  if (!report) return report;
+  if (report->migration.revision != side.revision)
+    return Error{Errc::conflict, "the migration has changed meanwhile"};
+  if (report->absent.empty()) return report;
+  return Error{
+      Errc::conflict,
+      fmt::format("agent {0} is silent or has tasks that were given up, so it may run a writer; "
+                  "if its machine is off for good, use `cluster agents gone {0}`",
+                  report->absent)};
+}
+
+Result<wire::ProjectReport> MigrationCoordinator::plan(const wire::ProjectContents& contents) {
+  const std::string lineage = source_.record.is_purged ? "" : source_.record.lineage;
+  auto planned = admin::expect<wire::ProjectReport>(
+      target_.site->ask(wire::PlanMigration{order_.project, lineage, contents}, false));
+  if (!planned) {
+    // The target also rejects a project that another operator has just started there.
+    const std::uint64_t revision = target_.revision;
+    if (read(target_) && target_.revision != revision)
+      return Error{Errc::conflict, "the migration has changed meanwhile"};
+    return planned;
+  }
+  if (planned->absent.empty() || (planned->problems.empty() && planned->risks.empty()))
+    return planned;
+  return Error{Errc::conflict, "agent " + planned->absent + " of the target is not connected"};
+}
+
+Result<void> MigrationCoordinator::accept(const wire::ProjectReport& report) {
+  for (const std::string& warning : report.warnings) say(warning, true);
+  if (!report.problems.empty())
+    return Error{Errc::invalid_argument, fmt::format("{}", fmt::join(report.problems, "; "))};
+  if (!report.risks.empty() && !order_.options.force)
+    return Error{Errc::invalid_argument,
+                 fmt::format("{}; --force migrates anyway", fmt::join(report.risks, "; "))};
+  for (const std::string& risk : report.risks) say(risk, true);
+  return {};
+}
+
+Result<bool> MigrationCoordinator::enter(Side& side, MigrationState state,
+                                         wire::ChangeMigration details) {
+  details.project = order_.project;
+  details.revision = side.revision;
+  details.state = state;
+  const auto done = side.site->ask(std::move(details), false);
+  if (!done) return done.error();
+  return false;
+}
+
+Result<void> MigrationCoordinator::change_volume(Side& side, const std::string& agent,
+                                                 wire::ChangeVolume request) {
+  request.wait = std::chrono::seconds(5);
+  for (;;) {
+    const auto response = side.site->ask_agent(agent, request);
+    if (!response) {
+      return Error{response.error().code, fmt::format("volume {} on agent {}: {}", request.name,
+                                                      agent, response.error().context)};
+    }
+    const auto* progress = response->get_if<wire::VolumeProgress>();
+    if (progress == nullptr || progress->is_done) return {};
+  }
+}
+
+Result<std::uint64_t> MigrationCoordinator::pass(bool is_last) {
+  if (target_.record.volumes.empty()) return std::uint64_t{0};
+  const Time began = host_.now();
+  const auto totals = source_.site->send_volumes(target_.record, is_last);
+  if (!totals) return totals.error();
+  host_.report(
+      {.step = step_,
+       .text = fmt::format("read {} and copied {} in {}", mebibytes_text(totals->read_bytes),
+                           mebibytes_text(totals->changed_bytes), age_text(host_.now() - began)),
+       .read_bytes = totals->read_bytes,
+       .changed_bytes = totals->changed_bytes});
+  return totals->changed_bytes;
+}
+
+void MigrationCoordinator::show_plan(const wire::ProjectContents& contents,
+                                     const std::vector<MigratedVolume>& volumes) {
+  say(fmt::format("project {} moves from cluster {} to cluster {}", order_.project, source_.cluster,
+                  target_.cluster));
+  const auto workloads = operators::decode_workloads(order_.project, contents);
+  if (!workloads) return;
+  for (const operators::Workload& one : workloads->all) {
+    say(one.schedule
+            ? fmt::format("schedule {}: {}", one.job.name, one.schedule->settings.times)
+            : fmt::format("service {}: {}", one.job.name, count_of(one.instances, "instance")));
+    for (const std::string& image : operators::images_of_job(one.job)) {
+      if (parse_built_image(image)) say("image " + image);
+    }
+  }
+  for (const wire::MigratedSecret& secret : contents.secrets) say("secret " + secret.name);
+  for (const MigrationEvent& line : source_.site->describe_volumes(volumes))
+    say(line.text, line.is_warning);
+  if (!workloads->project.allow_from.empty()) {
+    say(fmt::format("the target's projects with these names may connect: {}",
+                    fmt::join(workloads->project.allow_from, ", ")),
+        true);
+  }
+}
+
+// The pauses begin short, because the project may be down meanwhile.
+Result<bool> MigrationCoordinator::wait(const std::string& what, Duration patience) {
+  using namespace std::chrono_literals;
+  if (std::exchange(awaited_, what) != what) awaited_since_ = host_.now();
+  const Duration waited = host_.now() - awaited_since_;
+  if (waited > patience) return Error{Errc::fenced, what};
+  if (waited > 1s) say("waiting: " + what);
+  const auto slept = host_.sleep(std::clamp<Duration>(waited / 10, 10ms, 2s));
+  if (!slept) return slept.error();
+  return false;
+}
+
+bool MigrationCoordinator::reaches(MigrationStep step, const std::string& text) {
+  if (step > order_.options.until) return false;
+  step_ = step;
+  say(text);
+  return true;
+}
+
+void MigrationCoordinator::say(const std::string& text, bool is_warning) {
+  if (said_.insert(text).second)
+    host_.report({.step = step_, .text = text, .is_warning = is_warning});
+}
+
+}  // namespace cluster::calls

@@ -1,0 +1,121 @@
+// `Client::export_project`
+
+#include <map>
+#include <set>
+#include <utility>
+
+#include "client/migration/cluster_site.hpp"
+#include "client/volumes/on_thread.hpp"
+#include "cluster/text.hpp"
+#include "model/built_images.hpp"
+#include "model/job.hpp"
+#include "model/project_scope.hpp"
+#include "model/uploads.hpp"
+#include "operator/migration/workloads.hpp"
+#include "registry/state/format.hpp"
+#include "transfers/export_files.hpp"
+#include "wire/member_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+JobSpec exported_spec(const operators::Workload& workload) {
+  JobSpec spec = operators::with_pinned_images(workload);
+  spec.id = {};
+  spec.service.clear();
+  spec.version = 0;
+  spec.service_settings = workload.settings;
+  if (workload.schedule) spec.schedule = workload.schedule->settings;
+  // The deployment of an application adds this itself.
+  for (StageSpec& stage : spec.stages) stage.command.environment.erase("CLUSTER_INPUTS_DIGEST");
+  return unqualified(std::move(spec));
+}
+
+// Lets the spec's uploads name files beside it, and adds their streams by these names. The folder
+// is hidden, so that `cluster deploy DIRECTORY` takes no upload for a job file.
+Result<void> export_uploads(const Call& call, const std::string& project, JobSpec& spec,
+                            std::map<std::string, std::string>& streams) {
+  std::map<std::string, std::string> sources;  // By digest.
+  for (StageSpec& stage : spec.stages) {
+    for (Upload& upload : stage.settings.uploads) {
+      const auto chunks = read_upload_chunks(call, project, role_of(spec), upload.digest);
+      if (!chunks) return chunks.error();
+      const std::string path = path_of(upload);
+      const auto [source, is_new] =
+          sources.emplace(upload.digest, ".uploads/" + std::to_string(streams.size() + 1));
+      upload = {.source = source->second, .path = path.empty() ? "." : path};
+      if (!is_new) continue;
+      std::string& stream = streams[upload.source];
+      for (std::size_t i = 1; i < chunks->size(); ++i) {
+        const auto data = decode_upload_chunk((*chunks)[i].view());
+        if (!data) return data.error();
+        stream += data->view();
+      }
+    }
+  }
+  return {};
+}
+
+std::vector<std::string> export_warnings(const operators::ProjectWorkloads& workloads,
+                                         const wire::ProjectContents& contents) {
+  std::set<std::string> all;
+  for (const wire::MigratedSecret& secret : contents.secrets)
+    all.insert("the value of the secret " + secret.name + " is not exported");
+  for (const MigratedVolume& volume : contents.volumes)
+    all.insert("the data of the volume " + volume.name + " is not exported");
+  for (const operators::Workload& one : workloads.all) {
+    if (one.schedule && one.schedule->is_paused)
+      all.insert("schedule " + one.job.name + " is paused, but its file would start it");
+    for (const std::string& image : operators::images_of_job(one.job)) {
+      if (parse_built_image(image)) all.insert("only this cluster has the built image " + image);
+    }
+  }
+  const ProjectRecord& project = workloads.project;
+  if (project.name != default_project &&
+      (project.role != "*" || !project.allow_from.empty() || !contents.secrets.empty())) {
+    std::string command =
+        "cluster projects create " + project.name + " --role " + shell_word(project.role);
+    for (const std::string& other : project.allow_from) command += " --allow " + shell_word(other);
+    all.insert("another cluster first needs `" + command + "`");
+  }
+  return {all.begin(), all.end()};
+}
+
+Result<ProjectExport> export_project_call(const Call& call, const std::string& name,
+                                          const ProjectExportOptions& options) {
+  const auto status = call.ask<wire::MasterStatus>(wire::GetStatus()).get();
+  if (!status) return status.error();
+  if (status->format < registry::format_of_projects)
+    return Error{Errc::unsupported, wire::format_is_too_old};
+  const auto report = call.ask<wire::ProjectReport>(wire::DescribeProject{name}).get();
+  if (!report) return report.error();
+  const auto workloads = operators::decode_workloads(name, report->contents);
+  if (!workloads) return workloads.error();
+  ProjectExport exported{.warnings = export_warnings(*workloads, report->contents)};
+  std::map<std::string, std::string> uploads;
+  for (const operators::Workload& one : workloads->all) {
+    JobSpec spec = exported_spec(one);
+    if (!options.directory.empty()) {
+      if (auto read = export_uploads(call, name, spec, uploads); !read) return read.error();
+    }
+    std::string file = spec.name;
+    while (exported.files.contains(file + ".toml")) file += ".schedule";
+    exported.files[file + ".toml"] = spec.to_toml();
+  }
+  if (options.directory.empty()) return exported;
+  const auto written = transfers::write_export(options.directory, exported.files, uploads);
+  if (!written) return written.error();
+  return exported;
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<ProjectExport> Client::export_project(std::string name, ProjectExportOptions options) const {
+  return calls::start_on_thread(*this, calls::export_project_call, std::move(name),
+                                std::move(options));
+}
+
+}  // namespace cluster
