@@ -1,0 +1,124 @@
+"""Compares how long a restart and a migration of PostgreSQL pause its writes.
+
+    migration_bench.py BUILD [MEGABYTES [WRITES_PER_SECOND]]      default: 1024 and 200
+
+It needs root and Debian's postgresql-15, and starts two clusters in a network of its own. A client updates random
+rows of pgbench's largest table, so the file with most of the data keeps changing. It prints one line of JSON.
+"""
+import contextlib
+import json
+import pathlib
+import random
+import socket
+import statistics
+import struct
+import subprocess
+import sys
+import threading
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tools/acceptance.d"))
+
+import local_mesos  # noqa: E402
+import machines  # noqa: E402
+
+PROGRAMS = "/usr/lib/postgresql/15/bin"
+ADDRESS = ["-h", "127.0.0.1", "-p", "5432", "-U", "bench", "postgres"]
+MEGABYTES_PER_SCALE = 15
+WRITING_SECONDS = 3
+JOB = f'''name = "db"
+project = "bench"
+kind = "service"
+ordered = true
+user = "nobody"
+cpus = 1
+mem = 4096
+stop_signal = "SIGINT"
+kill_grace = "60s"
+network.mode = "host"
+deployment.healthy_for = "100ms"
+volumes = [{{ kind = "persistent", source = "data", target = "/data" }}]
+shell = """[ -d data/pg ] || {PROGRAMS}/initdb -U bench -A trust data/pg
+exec {PROGRAMS}/postgres -D data/pg -h 127.0.0.1 -k ''"""
+'''
+
+
+class Writer(threading.Thread):
+    """Speaks PostgreSQL's protocol itself, because starting psql takes longer than the pauses differ."""
+
+    def __init__(self, rows: int, rate: int) -> None:
+        super().__init__(daemon=True)
+        self.rows = rows
+        self.rate = rate
+        self.times: list[float] = []  # One for each acknowledged write.
+
+    def write_until_closed(self) -> None:
+        with socket.create_connection(("127.0.0.1", 5432)) as server, server.makefile("rb") as responses:
+            def ask(kind: bytes, body: bytes) -> None:
+                server.sendall(kind + struct.pack("!I", len(body) + 4) + body)
+                while kind != b"Z":
+                    kind, size = struct.unpack("!cI", responses.read(5))
+                    text = responses.read(size - 4)
+                    if kind == b"E":
+                        raise OSError(text)
+
+            ask(b"", b"\0\3\0\0user\0bench\0database\0postgres\0\0")
+            while True:
+                row = random.randint(1, self.rows)
+                ask(b"Q", b"UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = %d\0" % row)
+                self.times.append(time.monotonic())
+                time.sleep(1 / self.rate)
+
+    def run(self) -> None:
+        while True:
+            with contextlib.suppress(OSError, struct.error):
+                self.write_until_closed()
+            time.sleep(0.005)
+
+    def pause_of(self, operator: local_mesos.Operator, *command: str) -> float:
+        time.sleep(WRITING_SECONDS)
+        first = len(self.times) - 1
+        print(operator.run(*command), end="", file=sys.stderr)
+        count = len(self.times)
+        local_mesos.until(lambda: len(self.times) > count, 120, "writes continue")
+        times = self.times[first:]
+        return round(max(later - earlier for earlier, later in zip(times, times[1:])), 3)
+
+
+def sql(text: str) -> str:
+    return subprocess.run([f"{PROGRAMS}/psql", "-XAtc", text, *ADDRESS], capture_output=True, text=True,
+                          check=False).stdout.strip()
+
+
+def measure(source: local_mesos.Operator, target: str, scale: int, rate: int) -> dict[str, object]:
+    source.run("projects", "create", "bench")
+    source.run("deploy", "--wait", "-", given=JOB)
+    local_mesos.until(lambda: sql("SELECT 1"), 120, "PostgreSQL runs")
+    subprocess.run([f"{PROGRAMS}/pgbench", "-iq", "-s", str(scale), *ADDRESS], check=True)
+    sql("CHECKPOINT")
+    writer = Writer(scale * 100_000, rate)
+    writer.start()
+    restarts = [writer.pause_of(source, "restart", "--wait", "bench~db") for _ in range(3)]
+    migration = writer.pause_of(source, "migrate", "bench", "--to", target)
+    acknowledged = len(writer.times)
+    if int(sql("SELECT sum(abalance) FROM pgbench_accounts")) < acknowledged:
+        raise local_mesos.Failure("acknowledged writes are lost")
+    return {"megabytes": int(sql("SELECT pg_database_size('postgres')")) >> 20, "restart_pauses_s": restarts,
+            "migration_pause_s": migration, "ratio": round(migration / statistics.median(restarts), 2)}
+
+
+def main() -> None:
+    if not 2 <= len(sys.argv) <= 4 or sys.argv[1].startswith("-"):
+        sys.exit(__doc__)
+    build = pathlib.Path(sys.argv[1]).resolve()
+    megabytes, rate = map(int, sys.argv[2:] + ["1024", "200"][len(sys.argv) - 2:])
+    machines.go_apart()
+    options = ("--masters", "1", "--agents", "1", "--resources", "cpus:2;mem:8192")
+    with (contextlib.redirect_stdout(sys.stderr), local_mesos.Cluster(build, *options) as source,
+          local_mesos.Cluster(build, *options) as target):
+        result = measure(local_mesos.Operator(source), target.home, max(1, megabytes // MEGABYTES_PER_SCALE), rate)
+    print(json.dumps(result))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,1 @@
+cluster_test(unit_migration SOURCES *.cpp LINK cluster::node)

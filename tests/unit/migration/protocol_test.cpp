@@ -1,0 +1,257 @@
+// Operators migrate a project back and forth and abort that, while requests are lost or repeated
+// late, leaders die, and agents fall silent. CLUSTER_MIGRATION_SEEDS=FIRST:COUNT chooses the seeds.
+#include <array>
+#include <cstdio>
+#include <cstdlib>
+#include <memory>
+
+#include "model/project.hpp"
+#include "schedules/changes.hpp"
+#include "schedules/core.hpp"
+#include "tests/unit/migration/simulated_site.hpp"
+
+namespace cluster::test {
+namespace {
+
+struct TwoClusters final : calls::MigrationHost {
+  explicit TwoClusters(std::uint64_t seed) : random(seed) {
+    for (SimulatedSite* site : {&a, &b}) {
+      site->other = site == &a ? &b : &a;
+      site->over_network = [this](const SimulatedSite::Delivery& deliver) {
+        return carry(deliver);
+      };
+      site->leader_survives = [this] { return !disturb(); };
+    }
+    a.apply(SetDocument{.name = document_of_project("shop"),
+                        .value = Bytes(to_json(ProjectRecord{.name = "shop", .role = "*"}))});
+    JobSpec db = job_in_shop("db", "run");
+    db.stages[0].settings.ordered = true;
+    db.stages[0].settings.volumes = {
+        {.kind = VolumeKind::persistent, .source = "shop~data", .target = "/data"}};
+    REQUIRE(a.deploy(db) == "");
+    REQUIRE(a.deploy(job_in_shop("web", "run"), {.depends_on = {"shop~db"}}) == "");
+    JobSpec batch = job_in_shop("report", "fail");
+    batch.kind = JobKind::batch;
+    const auto schedule = schedules::create(
+        nullptr, {.job = batch, .schedule = {.times = "every 2s"}}, "alice", a.wall);
+    a.apply(SetDocument{.name = document_of_schedule(batch.name),
+                        .value = Bytes(to_json(schedule.value().record))});
+    for (int i = 0; i < 15; ++i) tick();
+  }
+
+  static JobSpec job_in_shop(const std::string& name, const std::string& command) {
+    JobSpec job = SimulatedSite::job("shop~" + name, command, 1);
+    job.stages[0].settings.project = "shop";
+    return job;
+  }
+
+  Time now() override { return a.now; }
+  std::string new_id() override { return std::to_string(random.next()); }
+  void report(MigrationEvent) override {}
+  Result<void> sleep(Duration) override {
+    tick();
+    REQUIRE(++sleeps < 3000);
+    return {};
+  }
+
+  // Lets time pass, and checks the promises.
+  void tick() {
+    for (SimulatedSite* site : {&a, &b}) {
+      run_schedules(*site);
+      site->step(std::chrono::milliseconds(400));
+      for (const AgentId& agent : site->agents_of("shop~db")) {
+        std::optional<int>& volume = site->disks[agent.value()].volume;
+        if (volume.value_or(0) != writes) FAIL("an acknowledged write is lost");
+        volume = ++writes;
+      }
+    }
+    const auto is_active = [](const SimulatedSite& site) {
+      return site.has_stray || !site.agents_of("shop~").empty();
+    };
+    if (is_active(a) && is_active(b)) FAIL("both clusters run the project");
+  }
+
+  void run_schedules(SimulatedSite& site) {
+    schedules::ScheduleEffects effects;
+    schedules::ScheduleCore(site.state, site.now, Logger()).settle({site.now, site.wall}, effects);
+    for (const auto& proposal : effects.proposals) {
+      const auto commit = [this, &site, command = proposal.command] {
+        for (const ClusterEvent& event : site.apply(command)) {
+          if (event.kind == ClusterEvent::Kind::job_submitted && !runs.insert(event.job).second)
+            FAIL(event.job.value() << " runs twice");
+        }
+      };
+      happens(2) ? late.push_back(commit) : commit();
+    }
+  }
+
+  bool happens(std::uint64_t one_in) { return has_faults && random.chance(1, one_in); }
+
+  Result<wire::AdminBody> carry(const SimulatedSite::Delivery& deliver) {
+    if (happens(10)) late.emplace_back([deliver] { static_cast<void>(deliver()); });
+    if (disturb()) return SimulatedSite::lost();
+    auto response = deliver();
+    return disturb() ? SimulatedSite::lost() : response;
+  }
+
+  // Lets others act in the middle of a request. Returns true if that request fails.
+  bool disturb() {
+    if (happens(10)) tick();
+    if (!late.empty() && happens(12)) {
+      std::swap(late[random.below(late.size())], late.back());
+      const auto deliver = std::move(late.back());
+      late.pop_back();
+      deliver();
+    }
+    if (happens(40)) {
+      for (std::uint64_t count = random.below(8); count > 0; --count) operate();
+    }
+    SimulatedSite& site = random.chance(1, 2) ? a : b;
+    if (happens(100)) site.lead();
+    if (happens(300)) silence(site, "a" + std::to_string(random.below(4)));
+    if (happens(40)) heal(site);
+    return happens(60);
+  }
+
+  static void silence(SimulatedSite& site, const std::string& agent) {
+    const AgentId id(agent);
+    site.silent.insert(id);
+    if (site.agents_of("shop~db").contains(id)) return;  // Masters never give up such a task.
+    site.has_stray = site.has_stray || site.agents_of("shop~").contains(id);
+    site.lose(agent);
+  }
+  static void heal(SimulatedSite& site) {
+    for (const AgentId& id : std::exchange(site.silent, {})) site.add_agent(id.value());
+    site.has_stray = false;
+  }
+
+  // One of the operators makes a round, unless it is in the middle of one.
+  void operate() {
+    const std::size_t i = random.below(people.size());
+    if (std::exchange(is_busy[i], true)) return;
+    if (!people[i] || happens(20)) {
+      SimulatedSite& from = random.chance(1, 2) ? a : b;
+      people[i] = std::make_unique<calls::MigrationCoordinator>(
+          *this, from, *from.other,
+          calls::MigrationOrder{.project = "shop", .is_abort = happens(5)});
+    }
+    const auto is_done = people[i]->run_round();
+    if (!is_done || *is_done) people[i].reset();
+    is_busy[i] = false;
+    reached.insert({a.migration(), b.migration()});
+  }
+
+  // Returns the error, or "".
+  std::string order(SimulatedSite& from, MigrationOptions options = {}, bool is_abort = false) {
+    const auto done =
+        calls::MigrationCoordinator(*this, from, *from.other, {"shop", options, is_abort}).run();
+    return done ? "" : done.error().context;
+  }
+  bool runs_in(const SimulatedSite& site) {
+    const std::size_t before = runs.size();
+    for (int i = 0; i < 15; ++i) tick();
+    return !site.agents_of("shop~db").empty() && !site.agents_of("shop~web").empty() &&
+           runs.size() > before;
+  }
+
+  Random random;
+  SimulatedSite a{1};
+  SimulatedSite b{2};
+  bool has_faults = false;
+  int writes = 0;
+  int sleeps = 0;
+  std::set<JobId> runs;
+  std::set<MigrationState> reached;
+  std::vector<std::function<void()>> late;
+  std::array<std::unique_ptr<calls::MigrationCoordinator>, 2> people;
+  std::array<bool, 2> is_busy{};
+};
+
+TEST_CASE("under faults a migration has one writer, loses no write and repeats no run",
+          "[migration][faults]") {
+  unsigned long first = 1;
+  unsigned long count = 25;
+  if (const char* seeds = std::getenv("CLUSTER_MIGRATION_SEEDS"))
+    REQUIRE(std::sscanf(seeds, "%lu:%lu", &first, &count) == 2);
+  std::printf("CLUSTER_MIGRATION_SEEDS=%lu:%lu\n", first, count);
+  std::set<MigrationState> reached;
+  for (unsigned long seed = first; seed < first + count; ++seed) {
+    INFO("CLUSTER_MIGRATION_SEEDS=" << seed << ":1");
+    TwoClusters world(seed);
+    world.has_faults = true;
+    for (int i = 0; i < 60; ++i) world.operate();
+    world.has_faults = false;
+    reached.merge(world.reached);
+
+    // Whatever has happened, aborts lead to a running project that can migrate again.
+    for (SimulatedSite* site : {&world.a, &world.b}) TwoClusters::heal(*site);
+    for (SimulatedSite* site : {&world.a, &world.b}) UNSCOPED_INFO(world.order(*site, {}, true));
+    SimulatedSite& holder = world.runs_in(world.a) ? world.a : world.b;
+    REQUIRE(world.order(holder) == "");
+    for (const auto& deliver : world.late) deliver();
+    REQUIRE(world.runs_in(*holder.other));
+  }
+  if (count >= 25) CHECK(reached.size() == Words<MigrationState>::all.size());
+}
+
+TEST_CASE("a migration can be resumed or aborted after every step", "[migration]") {
+  const auto step = static_cast<MigrationStep>(GENERATE(range(1, 7)));
+  const bool is_abort = GENERATE(false, true);
+  CAPTURE(word_of(step), is_abort);
+  TwoClusters world(1);
+  REQUIRE(world.order(world.a, {.until = step}) == "");
+  CHECK(world.runs_in(world.b) == (step == MigrationStep::start));
+
+  REQUIRE(world.order(world.a, {}, is_abort) == "");
+
+  CHECK(world.runs_in(is_abort ? world.a : world.b));
+}
+
+TEST_CASE("a task on an unreachable agent does not count as stopped", "[migration]") {
+  TwoClusters world(1);
+  const std::string agent = world.a.agents_of("shop~web").begin()->value();
+  world.a.leader_survives = [&] {
+    if (world.a.migration() == MigrationState::draining) TwoClusters::silence(world.a, agent);
+    return true;
+  };
+
+  CHECK_THAT(world.order(world.a), Catch::Contains("agent " + agent + " is silent"));
+
+  CHECK(world.a.has_stray);
+  CHECK(world.a.migration() == MigrationState::stopping);
+  TwoClusters::heal(world.a);
+  CHECK(world.order(world.a) == "");
+}
+
+TEST_CASE("without the target, only a project that is not released returns unforced",
+          "[migration]") {
+  const MigrationStep step = GENERATE(MigrationStep::sync, MigrationStep::release);
+  TwoClusters world(1);
+  REQUIRE(world.order(world.a, {.until = step}) == "");
+  world.b.over_network = [](const SimulatedSite::Delivery&) { return SimulatedSite::lost(); };
+
+  CHECK(world.order(world.a, {}, true).empty() == (step == MigrationStep::sync));
+
+  CHECK(world.runs_in(world.a) == (step == MigrationStep::sync));
+  CHECK(world.order(world.a, {.force = true}, true) == "");
+  CHECK(world.runs_in(world.a));
+}
+
+TEST_CASE("the state refuses launches and runs of a migrated project", "[migration]") {
+  TwoClusters world(1);
+  REQUIRE(world.order(world.a) == "");
+  const JobId web("shop~web.1");
+  JobSpec run = TwoClusters::job_in_shop("report", "fail");
+  run.id = JobId("shop~report.late");
+  run.kind = JobKind::batch;
+
+  world.a.apply(services::scale_job(*world.a.state.find(web), 1, world.a.wall));
+  world.a.launch({web, 0, 0, 2});
+  world.a.apply(SetDocument{.name = document_of_schedule("shop~late"), .jobs = {run}});
+
+  CHECK(world.a.agents_of("shop~").empty());
+  CHECK(world.a.state.find(run.id) == nullptr);
+}
+
+}  // namespace
+}  // namespace cluster::test
