@@ -10,6 +10,7 @@
 
 #include "jobs/homes.hpp"
 #include "jobs/placement_rules.hpp"
+#include "model/evacuation.hpp"
 #include "model/importance.hpp"
 #include "planner/simulation.hpp"
 #include "registry/state/access_objects.hpp"
@@ -68,6 +69,9 @@ Result<void> drain(Simulation& simulation, const std::vector<std::string>& names
     auto found = agents_named(simulation.state(), name);
     if (!found) return std::move(found).error();
     agents.insert(found->begin(), found->end());
+    if (name.find('=') == std::string::npos) continue;
+    for (const AgentId& agent : *found)
+      simulation.apply(LabelAgent{agent, {.labels = {{evacuation_label, "true"}}}});
   }
   // None of them may get the tasks of another one.
   for (AgentRecord::Service service :

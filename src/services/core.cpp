@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/metrics/metrics.hpp"
+#include "registry/state/project_gate.hpp"
 #include "services/departures.hpp"
 #include "services/rollout.hpp"
 #include "services/round.hpp"
@@ -73,6 +74,7 @@ void ServiceCore::on(Time now, const std::vector<ClusterEvent>& events) {
   for (const ClusterEvent& event : events) {
     if (event.kind == Kind::document_changed) {
       if (booking_of_document(event.document)) on_bookings(now);
+      if (event.document.starts_with(migration_documents)) on_migration(now, event.document);
       if (const auto owner = service_of_volumes(event.document)) {
         if (const auto its = services_.find(*owner); its != services_.end()) wake(its->second, now);
       }
@@ -95,16 +97,17 @@ void ServiceCore::on(Time now, const std::vector<ClusterEvent>& events) {
       static_cast<void>(has_begun_to_drain(event.agent, now));
       mark_all_on(event.agent, now);
       for (auto& [name, live] : services_) {
-        if (!live.volume_moves.empty()) wake(live, now);
+        if (!live.volume_moves.empty() || live.follows_agents) wake(live, now);
       }
     } else if (event.kind == Kind::agent_registered || event.kind == Kind::agent_changed) {
-      if (has_begun_to_drain(event.agent, now)) mark_all_on(event.agent, now);
+      const bool was_draining = drains_.contains(event.agent);
+      if (has_begun_to_drain(event.agent, now) || was_draining) mark_all_on(event.agent, now);
       const AgentRecord* agent = state_.find(event.agent);
       on_volumes(now, event.agent, {});
       const bool may_lose_volumes = agent != nullptr && is_leaving(*agent);
       for (auto& [name, live] : services_) {
         const bool may_move = !live.volume_moves.empty() || (may_lose_volumes && live.is_ordered);
-        if (may_move || live.away.contains(event.agent)) wake(live, now);
+        if (may_move || live.follows_agents || live.away.contains(event.agent)) wake(live, now);
       }
       balance_at_ = now + tuning_.balance_after;  // The agent may have joined.
     }
@@ -190,6 +193,8 @@ void ServiceCore::examine(Round& round) {
   count_instances(round);
   keep_versions_apart(round);
   round.live.is_ordered = round.is_ordered;
+  if (!round.service.is_stopping && registry::is_fenced(state_.tables(), round.name))
+    return stop_fenced(round);
   if (check_volumes(round)) return;
   if (round.is_ordered && move_volumes(round)) return;
   if (round.service.is_stopping) {
@@ -197,6 +202,7 @@ void ServiceCore::examine(Round& round) {
     return;
   }
   if (round.is_ordered && give_up_homes(round)) return;
+  if (follow_agents(round)) return;
   const bool is_active = is_deploying(round.service);
   if (is_active && check_deployment(round)) return;
   if (round.is_ordered ? adjust_in_order(round) : adjust(round)) return;

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "jobs/volume_reservations.hpp"
+#include "model/evacuation.hpp"
 #include "registry/state/format.hpp"
 #include "services/move_requests.hpp"
 #include "services/round.hpp"
@@ -104,8 +105,9 @@ bool ServiceCore::move_volumes(Round& round) {
 bool ServiceCore::leaves_with_volumes(const Round& round, const AgentId& home) const {
   const AgentRecord* agent = state_.find(home);
   const Instances* version = round.find(round.goals.front().version);
-  return agent != nullptr && is_leaving(*agent) && round.settings().volume_moves &&
-         version != nullptr && !volumes_of(version->job->spec, 0).empty();
+  return agent != nullptr && is_leaving(*agent) &&
+         (round.settings().volume_moves || is_evacuated(*agent)) && version != nullptr &&
+         !volumes_of(version->job->spec, 0).empty();
 }
 
 bool ServiceCore::is_moving(const TaskRecord& task) const {
@@ -236,7 +238,8 @@ bool ServiceCore::copy_while_running(Round& round, const VolumeMove& move, LiveM
   const bool is_spared = can_spare(round, move.instance);
   if (!is_spared) {
     // The room that this move reserves may be the only room for an instance that it waits for.
-    const bool is_drain = is_leaving(*state_.find(AgentId(move.from)));
+    const AgentRecord& source = *state_.find(AgentId(move.from));
+    const bool is_drain = is_leaving(source) && !is_evacuated(source);
     if (!is_drain && has_unplaced(homes_.of(round.name).volumes, round.service.instances)) {
       const Time give_way_at = live.copy_began + round.settings().deployment.deadline;
       if (round.at.now >= give_way_at) {

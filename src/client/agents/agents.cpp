@@ -80,7 +80,7 @@ Op<DrainStatus> get_drain_status(Call call, std::string name, bool is_exhaustive
   const auto services = co_await call.ask<wire::ServiceRows>(query);
   // Not every operator of machines may see services.
   if (!services && services.error().code != Errc::permission) co_return services.error();
-  if (services) status.moving_service = service_that_leaves(*services, status.agent.id);
+  if (services) status.moving_service = service_that_leaves(*services, status.agent);
   if (!status.moving_service.empty() && !is_exhaustive) co_return status;
 
   auto outputs = co_await needed_outputs(call);
@@ -192,6 +192,13 @@ Op<AgentInfo> Client::deactivate_agent(std::string agent, ChangeOptions options)
 
 Op<AgentInfo> Client::activate_agent(std::string agent, ChangeOptions options) const {
   wire::AdminBody request = wire::ChangeAgentRequest{.to = AgentRecord::Service::active};
+  return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
+                      std::move(options));
+}
+
+Op<AgentInfo> Client::label_agent(std::string agent, AgentLabelChange change,
+                                  ChangeOptions options) const {
+  wire::AdminBody request = wire::ChangeAgentRequest{.to = std::move(change)};
   return calls::start(*this, calls::change_agent, std::move(agent), std::move(request),
                       std::move(options));
 }

@@ -6,6 +6,7 @@
 
 #include "client/volumes/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
+#include "model/evacuation.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -119,7 +120,7 @@ Op<VolumeMoveInfo> wait_move_call(Call call, VolumeMoveInfo move) {
 
 }  // namespace
 
-std::string service_that_leaves(const wire::ServiceRows& services, const AgentId& agent) {
+std::string service_that_leaves(const wire::ServiceRows& services, const AgentInfo& agent) {
   for (const ServiceVolumes& volumes : services.volumes) {
     const auto row = std::ranges::find(services.rows, volumes.service,
                                        [](const wire::ServiceRow& one) { return one.record.name; });
@@ -127,12 +128,14 @@ std::string service_that_leaves(const wire::ServiceRows& services, const AgentId
     const ServiceRecord& service = row->record;
     const ServiceVersion* version =
         find_version(service, is_deploying(service) ? service.deployment->to : service.current);
-    const bool drains = version != nullptr && version->settings.volume_moves;
+    const bool always_moves = version != nullptr && version->settings.volume_moves;
     for (const VolumeHome& home : volumes.homes) {
       const VolumeMove* move = find_move(volumes, home.instance);
+      const bool drains =
+          always_moves || (is_evacuated(agent) && owner_of_volume(home.volume) == volumes.service);
       const bool leaves =
           (move != nullptr && is_under_way(*move)) || (drains && home.instance < service.instances);
-      if (leaves && home.agent == agent.value()) return volumes.service;
+      if (leaves && home.agent == agent.id.value()) return volumes.service;
     }
   }
   return {};

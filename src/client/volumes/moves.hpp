@@ -3,12 +3,13 @@
 
 #include <string>
 
+#include "cluster/client/agents.hpp"
 #include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 
 // Returns a service whose volumes are moving away from the agent, or have to because it drains;
 // empty if there is none. The rows must include volumes.
-std::string service_that_leaves(const wire::ServiceRows&, const AgentId&);
+std::string service_that_leaves(const wire::ServiceRows&, const AgentInfo&);
 
 }  // namespace cluster::calls
