@@ -25,7 +25,10 @@ bool is_usable(const master::LiveView& live, const AgentId& agent) {
 }  // namespace
 
 Simulation::Simulation(const ClusterView& view, const master::LiveView& live, WallTime now)
-    : state_(registry::copy_of(view)), position_(view.applied), wall_(now) {
+    : Simulation(registry::copy_of(view), live, now) {}
+
+Simulation::Simulation(ClusterState state, const master::LiveView& live, WallTime now)
+    : state_(std::move(state)), position_(state_.applied()), wall_(now) {
   allocator_.add_framework(jobs_framework(), "*");
   allocator_.suppress(jobs_framework());
   for (const auto& [name, role] : state_.roles()) master::pass_role(allocator_, state_, name);
@@ -66,10 +69,23 @@ std::string Simulation::apply(const ClusterCommand& command) {
   return {};
 }
 
+void Simulation::add_agent(const AgentRecord& agent, Shared<std::vector<AgentFeature>> features) {
+  machines_[agent.id] = {.is_usable = true, .features = std::move(features)};
+  allocator_.add_agent(agent.id, agent.total);
+  apply(RegisterAgent{agent});
+}
+
+void Simulation::set_hidden(const AgentId& agent, bool is_hidden) {
+  if (is_hidden) return allocator_.set_agent_active(agent, false);
+  update_agent(*state_.find(agent));
+}
+
 void Simulation::update_allocator(const ClusterEvent& event) {
   using Kind = ClusterEvent::Kind;
   if (event.kind == Kind::role_changed) master::pass_role(allocator_, state_, event.role);
-  const AgentRecord* agent = event.kind == Kind::agent_changed ? state_.find(event.agent) : nullptr;
+  const bool is_of_agent = event.kind == Kind::agent_changed || event.kind == Kind::agent_lost ||
+                           event.kind == Kind::agent_registered;
+  const AgentRecord* agent = is_of_agent ? state_.find(event.agent) : nullptr;
   if (agent != nullptr) update_agent(*agent);
   if (event.kind == Kind::task_ended) {
     allocator_.recover(event.task.framework, event.agent, event.resources, Time::min(),
@@ -113,20 +129,33 @@ void Simulation::run() {
       }
       if (next == time_never || !is_busy()) return;
     }
-    const Duration step = std::max(next - now_, Duration(1000));
-    now_ += step;
-    wall_ += std::chrono::duration_cast<WallTime::duration>(step);
-    jobs_->on_time(now_, effects_);
+    advance(next - now_);
   }
 }
 
-bool Simulation::act() {
+void Simulation::run_for(Duration time, bool with_services) {
+  const Time end = now_ + time;
+  while (true) {
+    if (act(with_services)) continue;
+    if (now_ >= end) return;
+    advance(std::min({end, jobs_->deadline(), with_services ? services_->deadline() : end}) - now_);
+  }
+}
+
+void Simulation::advance(Duration time) {
+  const auto step = std::chrono::ceil<WallTime::duration>(std::max(time, Duration(1)));
+  now_ += step;
+  wall_ += step;
+  jobs_->on_time(now_, effects_);
+}
+
+bool Simulation::act(bool with_services) {
   bool has_changed = perform();
   if (!killed_.empty()) {
     end_killed();
     has_changed = true;
   }
-  has_changed = run_services() || has_changed;
+  has_changed = (with_services && run_services()) || has_changed;
   return place_jobs() || has_changed;
 }
 

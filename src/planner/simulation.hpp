@@ -35,6 +35,7 @@ struct Happening {
 class Simulation {
  public:
   Simulation(const ClusterView&, const master::LiveView&, WallTime now);
+  Simulation(ClusterState, const master::LiveView&, WallTime now);
   Simulation(const Simulation&) = delete;
   Simulation& operator=(const Simulation&) = delete;
 
@@ -45,6 +46,16 @@ class Simulation {
   std::string apply(const ClusterCommand&);
   // Runs until nothing changes any more. Deployments that wait for somebody are continued.
   void run();
+  // Lets this much time pass. Without services, only the job scheduler acts.
+  void run_for(Duration, bool with_services);
+
+  // Registers a new agent.
+  void add_agent(const AgentRecord&, Shared<std::vector<AgentFeature>>);
+  // Nothing is free on a hidden agent, but the state does not change.
+  void set_hidden(const AgentId&, bool is_hidden);
+  // `why` is for people.
+  void end(const TaskKey&, TaskState, std::string reason = {}, std::string why = {});
+  const Allocator& allocator() const { return allocator_; }
 
   std::vector<Happening> take_happenings() { return std::exchange(happenings_, {}); }
 
@@ -54,13 +65,12 @@ class Simulation {
     Shared<std::vector<AgentFeature>> features{};
   };
 
-  bool act();  // Returns true if something has changed.
+  bool act(bool with_services = true);  // Returns true if something has changed.
   bool run_services();
   bool place_jobs();
   bool perform();
   void launch(const jobs::JobLaunch&);
-  // `why` is for people.
-  void end(const TaskKey&, TaskState, std::string reason = {}, std::string why = {});
+  void advance(Duration);
   void end_killed();
   void update_allocator(const ClusterEvent&);
   void update_agent(const AgentRecord&);

@@ -1,0 +1,1 @@
+cluster_layer(pools COLD LINK cluster_planner)

@@ -1,0 +1,1 @@
+cluster_test(unit_pools SOURCES *.cpp LINK cluster::pool_sim)
