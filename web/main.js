@@ -18,6 +18,7 @@ import { logsView } from "./views/logs.js";
 import { metricsView } from "./views/metrics.js";
 import { overviewView } from "./views/overview.js";
 import { checkView, grantsView, tokensView } from "./views/permissions.js";
+import { poolsView } from "./views/pools.js";
 import { projectsView } from "./views/projects.js";
 import { rolesView } from "./views/roles.js";
 import { routesView } from "./views/routes.js";
@@ -43,6 +44,7 @@ const ROUTES = [
   { pattern: "tasks", open: tasksView },
   { pattern: "tasks/:framework/:id", open: taskView },
   { pattern: "tasks/:framework/:id/:part", open: taskView },
+  { pattern: "pools", open: poolsView },
   { pattern: "routes", open: routesView },
   { pattern: "volumes", open: volumesView },
   { pattern: "agents", open: agentsView },
@@ -71,6 +73,7 @@ const PLACES = [
   ["routes", "Ingress"],
   ["volumes", "Volumes"],
   ["agents", "Agents"],
+  ["pools", "Node pools"],
   ["frameworks", "Frameworks"],
   ["roles", "Roles"],
   ["events", "Events"],

@@ -43,5 +43,7 @@ Result<JobSpec> parse_job(std::string_view bytes, std::string_view file_name);  
 // Converts a value as job files have it, such as `[{ kind = "tmpfs" }]`, to JSON. Returns "" if it
 // is no such value.
 std::string json_of_value(std::string_view toml);
+// Converts a whole TOML file to JSON. Errors begin with "NAME:LINE:COLUMN: ".
+Result<std::string> json_of_document(std::string_view toml, std::string_view file_name);
 
 }  // namespace cluster::jobfile

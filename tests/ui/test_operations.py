@@ -105,6 +105,20 @@ class Operations(unittest.TestCase):
         self.cluster(*forget, check=True)
         self.assertEqual(self.cluster.json("volumes", "backups"), [])
 
+    def test_somebody_sees_what_a_pool_costs_and_pauses_it(self) -> None:
+        pool = """name = "spare"
+            provider = "local"
+            machines_min = 1
+            types = [{ name = "small", resources = "cpus:0.01;mem:1", price = 0.25 }]"""
+        self.cluster("pools", "set", "--wait", "-", input=pool, check=True)
+        self.addCleanup(lambda: self.cluster("pools", "remove", "--wait", "spare", check=True))
+        self.log_in("olga", "pools")
+        self.page.find("//tr[contains(., '0.25')][contains(., 'the pool is at machines_min')]")
+        self.page.click_text("Pause", "button")
+        self.page.click("//dialog//button[contains(., 'Pause')]")
+        self.page.see("Resume")
+        self.assertEqual(self.page.errors(), [])
+
     def test_an_operator_drains_an_agent(self) -> None:
         self.log_in("olga", "agents")
         self.page.click("tbody th a")

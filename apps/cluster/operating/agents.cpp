@@ -2,6 +2,8 @@
 // and why one of them gets no tasks. Its subcommands take agents out of service.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <memory>
 
@@ -21,7 +23,7 @@ struct AgentsOptions {
   bool features = false;  // Lists what the agents support instead.
 };
 
-enum class AgentAction { drain, deactivate, reactivate, gone, maintain };
+enum class AgentAction { drain, deactivate, reactivate, gone, label, maintain };
 
 // Selects an agent by its id, or by its host name if that is unique.
 struct ChangeAgentOptions {
@@ -34,7 +36,19 @@ struct ChangeAgentOptions {
   Duration begins_in{};  // Time until the maintenance begins.
   Duration lasts{};
   bool cancel = false;
+  DrainAgentsOptions site;
+  std::vector<std::string> labels;  // Each is NAME=VALUE.
+  std::vector<std::string> removed_labels;
 };
+
+AgentLabelChange label_change_of(const ChangeAgentOptions& options) {
+  AgentLabelChange change{.remove = options.removed_labels};
+  for (const std::string& label : options.labels) {
+    const std::size_t sign = label.find('=');
+    change.labels[label.substr(0, sign)] = sign == label.npos ? "" : label.substr(sign + 1);
+  }
+  return change;
+}
 
 Op<AgentInfo> start_agent_change(const Client& client, const ChangeAgentOptions& options) {
   switch (options.action) {
@@ -42,6 +56,8 @@ Op<AgentInfo> start_agent_change(const Client& client, const ChangeAgentOptions&
     case AgentAction::deactivate: return client.deactivate_agent(options.agent, options.change);
     case AgentAction::reactivate: return client.activate_agent(options.agent, options.change);
     case AgentAction::gone: return client.remove_agent(options.agent, options.change);
+    case AgentAction::label:
+      return client.label_agent(options.agent, label_change_of(options), options.change);
     case AgentAction::maintain: break;
   }
   if (options.cancel) return client.cancel_maintenance(options.agent, options.change);
@@ -60,6 +76,7 @@ int print_agent(const AgentInfo& agent, bool json) {
     text += fmt::format("; maintenance from {} to {}", utc_text(agent.maintenance->begins),
                         utc_text(agent.maintenance->ends));
   }
+  for (const auto& [name, value] : agent.labels) text += fmt::format("; {}={}", name, value);
   std::printf("%s\n", text.c_str());
   std::fflush(stdout);
   return 0;
@@ -96,6 +113,33 @@ int report_drain(const Client& client, const std::string& agent,
   return waits && !status->is_complete ? 1 : 0;
 }
 
+int change_agents_by_attribute(const Client& client, const ChangeAgentOptions& options) {
+  const bool drains = options.action == AgentAction::drain;
+  if ((!drains && options.action != AgentAction::reactivate) || options.change.expected_revision)
+    return fail({Errc::invalid_argument,
+                 "only drain and reactivate take an attribute, and without --expect-revision"});
+  auto agents = drains ? client.drain_agents(options.agent, options.site).get()
+                       : client.activate_agents(options.agent).get();
+  if (!agents) return fail(agents.error());
+  const auto until = std::chrono::steady_clock::now() + options.wait;
+  for (AgentInfo& agent : *agents) {
+    if (options.wait == Duration::zero()) break;
+    const auto left = std::chrono::ceil<Duration>(until - std::chrono::steady_clock::now());
+    const auto status = client.with({.timeout = std::max(left, Duration(1))})
+                            .wait_until_drained(agent.id.value())
+                            .get();
+    if (!status && status.error().code == Errc::timed_out) {
+      return fail({Errc::timed_out, fmt::format("tasks or volumes have not left {} after {}; see "
+                                                "`cluster tasks --open` and `cluster pools`",
+                                                agent.hostname, to_text(options.wait))});
+    }
+    if (!status) return fail(status.error());
+    agent = status->agent;
+  }
+  print(list_of(*agents, wall_now()), options.json);
+  return 0;
+}
+
 int cmd_change_agent(const ChangeAgentOptions& options) {
   if (options.action == AgentAction::maintain && !options.cancel &&
       options.lasts <= Duration::zero()) {
@@ -103,6 +147,8 @@ int cmd_change_agent(const ChangeAgentOptions& options) {
   }
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
+  if (options.agent.find('=') != std::string::npos)
+    return change_agents_by_attribute(**client, options);
   const auto agent = start_agent_change(**client, options).get();
   if (!agent) return fail(agent.error());
   if (options.action == AgentAction::drain)
@@ -144,6 +190,19 @@ CliCommand add_change(CliCommand agents, const AgentsList& list, AgentAction act
   return command;
 }
 
+void add_label_command(CliCommand agents, const AgentsList& list) {
+  const auto options = std::make_shared<ChangeAgentOptions>();
+  const CliCommand command =
+      add_change(agents, list, AgentAction::label, "label",
+                 "Set or remove labels, which placement rules compare", options);
+  command.option("labels", options->labels, "Labels to set, as NAME=VALUE");
+  command.option("--remove", options->removed_labels, "The name of a label to remove")
+      .one_at_a_time();
+  command.footer(
+      "Examples:\n  cluster agents label web-7 disk=ssd\n  cluster agents label web-7 --remove "
+      "disk");
+}
+
 void add_maintain(CliCommand agents, const AgentsList& list) {
   const auto options = std::make_shared<ChangeAgentOptions>();
   const CliCommand command =
@@ -180,12 +239,17 @@ void add_agents(CliCommand program) {
   const auto drain = std::make_shared<ChangeAgentOptions>();
   const CliCommand command = add_change(agents, list, AgentAction::drain, "drain",
                                         "Evict an agent's tasks before maintenance", drain);
+  command.flag("--keep-volumes", drain->site.keep_volumes,
+               "With an attribute: the machines will return, so drain each as usual");
+  command.flag("--force", drain->site.force,
+               "With an attribute: leave volumes behind that cannot move");
   command.wait(drain->wait,
                "How long to wait for the last task to end, and for its outputs to be copied");
   command.footer(
       "Examples:\n"
       "  cluster agents drain --wait 10m web-7 && ssh web-7 reboot\n"
-      "  cluster agents reactivate web-7\n\n"
+      "  cluster agents reactivate web-7\n"
+      "  cluster agents drain --wait cloud=a   # all with this attribute, and their volumes\n\n"
       "The agent gets no new tasks. Each running task gets SIGTERM and its own grace period. Tasks "
       "of\n"
       "jobs start again on other agents; this does not count as a failed attempt.");
@@ -203,6 +267,7 @@ void add_agents(CliCommand program) {
           "it is refused and ends its tasks; with a new directory the machine can join again.");
   add_change(agents, list, AgentAction::gone, "remove", "The same as `gone`")
       .footer("Examples:\n  cluster agents remove web-7");
+  add_label_command(agents, list);
   add_maintain(agents, list);
 }
 

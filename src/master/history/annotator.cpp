@@ -105,7 +105,7 @@ void Annotator::annotate(const ClusterState& state, WallTime now, ClusterCommand
 void Annotator::annotate(const ClusterState& state, WallTime now, const std::string& actor,
                          ClusterCommand& command) {
   if (auto* set = std::get_if<SetDocument>(&command)) {
-    set->events = service_events(state, *set, now);
+    if (set->events.empty()) set->events = service_events(state, *set, now);
     for (EventFacts& event : set->events) {
       if (!actor.empty() && event.kind == "deployment_failed") event.kind = "deployment_cancelled";
     }

@@ -36,6 +36,11 @@ constexpr EventKind event_kinds[] = {{"agent_activated"},
                                      {"job_failed", EventSeverity::error},
                                      {"job_stopped"},
                                      {"leader_elected", EventSeverity::warning},
+                                     {"pool_machine_added"},
+                                     {"pool_machine_lost", EventSeverity::warning},
+                                     {"pool_machine_removed"},
+                                     {"pool_machine_unknown", EventSeverity::warning},
+                                     {"pool_problem", EventSeverity::warning},
                                      {"service_changed"},
                                      {"service_not_scaled"},
                                      {"service_removed"},
@@ -134,10 +139,11 @@ wire::AdminBody event_history(const View& view, const wire::GetEventHistory& req
     return is_of_event_kind(kind.name, filter.kind);
   };
   if (std::ranges::none_of(event_kinds, is_named)) {
-    return failure(Errc::invalid_argument,
-                   "there are no events of kind " + filter.kind +
-                       "; use agent, deployment, job, leader, service, task, or one kind such as "
-                       "task_failed");
+    return failure(
+        Errc::invalid_argument,
+        "there are no events of kind " + filter.kind +
+            "; use agent, deployment, job, leader, pool, service, task, or one kind such as "
+            "task_failed");
   }
   std::set<std::string> agents{filter.agent};
   if (filter.agent.find(':') != std::string::npos) {

@@ -1,0 +1,116 @@
+#include "client/agents/pools.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include "client/agents/plain_calls.hpp"
+#include "client/jobs/waiting.hpp"
+#include "client/start.hpp"
+#include "model/pool.hpp"
+#include "wire/member_messages.hpp"
+#include "wire/pool_messages.hpp"
+
+namespace cluster::calls {
+
+// Older masters have no pools, and would close the connection.
+Op<std::vector<PoolInfo>> list_pools(Call call, std::string name) {
+  const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
+  if (!status) co_return status.error();
+  if (status->format < format_of_pools) co_return std::vector<PoolInfo>();
+  const wire::GetPools request{.name = name};
+  auto pools = co_await call.ask<wire::PoolRows>(request);
+  if (!pools) co_return pools.error();
+  co_return std::move(pools->rows);
+}
+
+namespace {
+
+constexpr Duration pool_poll_interval = std::chrono::milliseconds(250);
+
+Op<PoolInfo> get_pool(Call call, std::string name) {
+  auto pools = co_await list_pools(call, name);
+  if (!pools) co_return pools.error();
+  if (pools->empty() || name.empty()) co_return Error{Errc::not_found, "no pool " + name};
+  co_return std::move(pools->front());
+}
+
+Op<PoolInfo> change_pool(Call call, wire::ChangePoolRequest request, ChangeOptions options) {
+  // The masters check this too, but JSON cannot carry every invalid value to them.
+  const std::string problem =
+      request.action == wire::PoolAction::set ? problem_of(request.pool) : std::string();
+  if (!problem.empty()) co_return Error{Errc::invalid_argument, problem};
+  const auto done = co_await call.change<void>(request, options);
+  if (!done) co_return done.error();
+  auto pool = co_await get_pool(call, request.pool.name);
+  if (!pool) co_return unreadable_result(pool.error());
+  co_return pool;
+}
+
+Op<void> await_settled_pool(Call call, std::string name) {
+  while (true) {
+    const auto pool = co_await get_pool(call, name);
+    if (!pool && pool.error().code == Errc::not_found) co_return Result<void>();
+    if (!pool) {
+      const auto paused = co_await pause_after(call, pool.error());
+      if (!paused) co_return paused.error();
+      continue;
+    }
+    if (pool->is_settled && pool->problems.empty()) co_return Result<void>();
+    if (pool->is_settled) co_return Error{Errc::failed, pool->problems.front()};
+    if (pool->state == PoolState::paused)
+      co_return Error{Errc::failed, "pool " + name + " is paused"};
+    const auto slept = co_await call.sleep(pool_poll_interval);
+    if (!slept) co_return slept.error();
+  }
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<PoolInfo> Client::set_pool(PoolSpec pool, ChangeOptions options) const {
+  return calls::start(*this, calls::change_pool, {.pool = std::move(pool)}, std::move(options));
+}
+
+Op<std::vector<PoolInfo>> Client::pools() const {
+  return calls::start(*this, calls::list_pools, std::string());
+}
+
+Op<PoolInfo> Client::pool(std::string name) const {
+  return calls::start(*this, calls::get_pool, std::move(name));
+}
+
+Op<PoolInfo> Client::pause_pool(std::string name, ChangeOptions options) const {
+  return calls::start(*this, calls::change_pool,
+                      {.action = wire::PoolAction::pause, .pool = {.name = std::move(name)}},
+                      std::move(options));
+}
+
+Op<PoolInfo> Client::resume_pool(std::string name, ChangeOptions options) const {
+  return calls::start(*this, calls::change_pool,
+                      {.action = wire::PoolAction::resume, .pool = {.name = std::move(name)}},
+                      std::move(options));
+}
+
+Op<void> Client::remove_pool(std::string name, ChangeOptions options) const {
+  wire::AdminBody request = wire::ChangePoolRequest{.action = wire::PoolAction::remove,
+                                                    .pool = {.name = std::move(name)},
+                                                    .is_forced = options.force};
+  return calls::start(*this, calls::apply_change, std::move(request), std::move(options));
+}
+
+Op<void> Client::remove_pool_machine(std::string name, std::string machine,
+                                     ChangeOptions options) const {
+  wire::AdminBody request = wire::ChangePoolRequest{.action = wire::PoolAction::remove_machine,
+                                                    .pool = {.name = std::move(name)},
+                                                    .subject = std::move(machine),
+                                                    .is_forced = options.force};
+  return calls::start(*this, calls::apply_change, std::move(request), std::move(options));
+}
+
+Op<void> Client::wait_for_pool(std::string name) const {
+  return calls::start(*this, calls::await_settled_pool, std::move(name));
+}
+
+}  // namespace cluster

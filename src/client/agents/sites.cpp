@@ -1,0 +1,149 @@
+// Drains and activates all agents with an attribute, together with the pools that add such agents.
+// The steps follow from the present state, so an interrupted call can be repeated.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "client/agents/plain_calls.hpp"
+#include "client/agents/pools.hpp"
+#include "client/start.hpp"
+#include "model/evacuation.hpp"
+#include "model/pool.hpp"
+#include "wire/pool_messages.hpp"
+#include "wire/resource_messages.hpp"
+#include "wire/service_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+struct Site {
+  std::string attribute;
+  std::vector<AgentInfo> agents;
+  std::vector<std::string> pools;
+};
+
+std::vector<AgentInfo> agents_of_site(wire::AgentRows all, const std::string& attribute) {
+  std::vector<AgentInfo> agents = public_records(std::move(all.rows));
+  std::erase_if(agents, [&](const AgentInfo& agent) {
+    std::map<std::string, std::string> values{{"hostname", agent.hostname},
+                                              {"agent", agent.id.value()}};
+    values.insert(agent.labels.begin(), agent.labels.end());
+    values.insert(agent.attributes.begin(), agent.attributes.end());
+    return agent.state == AgentPresence::gone || !has_attribute(values, attribute);
+  });
+  return agents;
+}
+
+std::vector<std::string> pools_of_site(const std::vector<PoolInfo>& all,
+                                       const std::string& attribute) {
+  std::vector<std::string> names;
+  for (const PoolInfo& pool : all) {
+    const auto matches = [&](const PoolMachineType& type) {
+      return has_attribute(type_attributes(pool.spec, type), attribute);
+    };
+    if (std::ranges::any_of(pool.spec.types, matches) ||
+        std::ranges::count(pool.drained, attribute) > 0)
+      names.push_back(pool.spec.name);
+  }
+  return names;
+}
+
+// Only ordered services move with their volumes, and their volumes are named after instances.
+std::string problem_of_site_volumes(const Site& site, const wire::ServiceRows& services) {
+  for (const ServiceVolumes& volumes : services.volumes) {
+    const auto row = std::ranges::find(services.rows, volumes.service,
+                                       [](const wire::ServiceRow& one) { return one.record.name; });
+    if (row == services.rows.end()) continue;
+    for (const VolumeHome& home : volumes.homes) {
+      const auto agent = std::ranges::find(site.agents, AgentId(home.agent), &AgentInfo::id);
+      if (agent == site.agents.end() || owner_of_volume(home.volume) == volumes.service) continue;
+      return fmt::format(
+          "nothing was drained: the volume {} on {} cannot move, because service {} is not "
+          "ordered; --force leaves it behind",
+          home.volume, agent->hostname, volumes.service);
+    }
+  }
+  return {};
+}
+
+std::vector<wire::AdminBody> steps_for_site(const Site& site,
+                                            const std::optional<DrainAgentsOptions>& drain) {
+  using Service = AgentRecord::Service;
+  std::vector<wire::AdminBody> steps;
+  // All agents close first, so that no task moves to one that is drained next.
+  const Service first = drain ? Service::deactivated : Service::active;
+  for (const AgentInfo& agent : site.agents) {
+    if ((agent.mode == AgentMode::active) == drain.has_value())
+      steps.emplace_back(wire::ChangeAgentRequest{.agent = agent.id, .to = first});
+  }
+  for (const std::string& pool : site.pools) {
+    steps.emplace_back(wire::ChangePoolRequest{
+        .action = drain ? wire::PoolAction::drain : wire::PoolAction::activate,
+        .pool = {.name = pool},
+        .subject = site.attribute});
+  }
+  if (!drain) return {steps.rbegin(), steps.rend()};  // Otherwise a pool would drain them again.
+  const AgentLabelChange evacuate{.labels = {{evacuation_label, "true"}}};
+  for (const AgentInfo& agent : site.agents) {
+    if (!drain->keep_volumes && !is_evacuated(agent))
+      steps.emplace_back(wire::ChangeAgentRequest{.agent = agent.id, .to = evacuate});
+    if (agent.mode < AgentMode::draining)
+      steps.emplace_back(wire::ChangeAgentRequest{.agent = agent.id, .to = Service::draining});
+  }
+  return steps;
+}
+
+// Without `drain`, it activates the agents.
+Op<std::vector<AgentInfo>> change_site(Call scoped, std::string attribute,
+                                       std::optional<DrainAgentsOptions> drain) {
+  const Call call = scoped.with_project({});
+  if (attribute.find('=') == std::string::npos)
+    co_return Error{Errc::invalid_argument, "write the attribute as NAME=VALUE, as in cloud=a"};
+  auto agents = co_await call.ask<wire::AgentRows>(wire::GetAgents());
+  if (!agents) co_return agents.error();
+  const auto pools = co_await list_pools(call, std::string());
+  if (!pools) co_return pools.error();
+  const Site site{attribute, agents_of_site(*agents, attribute), pools_of_site(*pools, attribute)};
+  if (site.agents.empty() && site.pools.empty())
+    co_return Error{Errc::not_found, "no agent or pool has " + attribute};
+  if (drain && !drain->keep_volumes && !drain->force) {
+    const wire::GetServices query{.volumes = true};
+    const auto services = co_await call.ask<wire::ServiceRows>(query);
+    if (!services) co_return services.error();
+    const std::string problem = problem_of_site_volumes(site, *services);
+    if (!problem.empty()) co_return Error{Errc::failed, problem};
+  }
+  const std::vector<wire::AdminBody> steps = steps_for_site(site, drain);
+  const ChangeOptions options;
+  for (const wire::AdminBody& step : steps) {
+    const auto done = co_await call.change<void>(step, options);
+    if (done) continue;
+    Error error = done.error();
+    if (&step != steps.data()) error.outcome = Outcome::maybe;
+    co_return error;
+  }
+  agents = co_await call.ask<wire::AgentRows>(wire::GetAgents());
+  if (!agents) co_return unreadable_result(agents.error());
+  co_return agents_of_site(*agents, attribute);
+}
+
+}  // namespace
+}  // namespace cluster::calls
+
+namespace cluster {
+
+Op<std::vector<AgentInfo>> Client::drain_agents(std::string attribute,
+                                                DrainAgentsOptions options) const {
+  return calls::start(*this, calls::change_site, std::move(attribute), options);
+}
+
+Op<std::vector<AgentInfo>> Client::activate_agents(std::string attribute) const {
+  return calls::start(*this, calls::change_site, std::move(attribute), std::nullopt);
+}
+
+}  // namespace cluster
