@@ -75,7 +75,7 @@ Masters agree by a replicated log and survive the loss of any of them;
 agents run services and batches under limits; one program starts all of
 them and operates them."
   DEPENDS tzdata
-  SUGGESTS rsync zstd rclone
+  SUGGESTS rsync zstd rclone awscli python3
   SUCCEEDS cluster)
 set(CPACK_DEBIAN_TOOLS_PACKAGE_PROVIDES cluster)
 install(FILES ${CMAKE_CURRENT_LIST_DIR}/debian/lintian-overrides DESTINATION share/lintian/overrides

@@ -5,3 +5,8 @@ install(DIRECTORY ansible apparmor cloud-init grafana haproxy prometheus DESTINA
   COMPONENT program PATTERN "*_test.yml" EXCLUDE)
 install(DIRECTORY ansible apparmor cloud-init grafana haproxy prometheus DESTINATION share/libcluster
   COMPONENT tools EXCLUDE_FROM_ALL PATTERN "*_test.yml" EXCLUDE)
+
+# Masters find the providers of node pools (docs/pools.md) relative to the program, also in a build directory.
+install(PROGRAMS providers/ec2 DESTINATION share/libcluster/providers COMPONENT program)
+install(PROGRAMS providers/ec2 DESTINATION share/libcluster/providers COMPONENT tools EXCLUDE_FROM_ALL)
+configure_file(providers/ec2 ${PROJECT_BINARY_DIR}/apps/share/libcluster/providers/ec2 COPYONLY)

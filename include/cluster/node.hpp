@@ -44,6 +44,7 @@ namespace cluster {
 
 class Gateway;
 class AgentGateway;
+class MachineProvider;
 
 struct NodeOptions {
   std::string directory{};  // Used by this node only; created when missing.
@@ -104,6 +105,9 @@ struct NodeOptions {
   // the agent's `masters` and the runtime's `security`, and the token decides `is_member`. The
   // first `open` with a token waits for the masters, and fails like `Credentials::enroll`.
   Enrollment enrollment{};
+  // Returns the provider that a node pool names (cluster/machine_provider.hpp), or null if there is
+  // none. It is called from any thread.
+  std::function<std::shared_ptr<MachineProvider>(const std::string& name)> machine_providers{};
 };
 
 struct LeaveOptions {

@@ -10,6 +10,7 @@
 #include "base/random.hpp"
 #include "node/backup_scheduler.hpp"
 #include "node/master_relay.hpp"
+#include "node/pool_manager.hpp"
 #include "pki/authority/service.hpp"
 #include "replog/open.hpp"
 
@@ -63,6 +64,7 @@ MasterNode::~MasterNode() {
   runtime::run_on_node(host_, [this] {
     alarm_.reset();
     lifeline_ = {};
+    pools_.reset();
     backups_.reset();
     notices_.reset();
     schedules_.reset();
@@ -103,6 +105,8 @@ void MasterNode::begin(const MasterNodeOptions& options) {
                               if (forward) forward(key, status);
                               if (services_) services_->on_report(key, status);
                             }});
+  pools_ = std::make_unique<PoolManager>(PoolManager::Parts{
+      host_, registry_, *master_, replog::cluster_of(*log_), options.machine_providers});
   relay_ = std::make_unique<MasterRelay>(host_, listener_, *master_);
   digests_ =
       std::make_unique<MasterDigests>(host_, *log_, registry_,
@@ -147,6 +151,7 @@ void MasterNode::begin(const MasterNodeOptions& options) {
     if (schedules_) schedules_->on_applied(events);
     if (notices_) notices_->on_applied(events);
     if (backups_) backups_->on_applied(events);
+    pools_->on_applied(events);
   }));
   if (host_.transport().uses_tls()) {
     authority_ = std::make_unique<pki::Service>(
@@ -232,6 +237,7 @@ void MasterNode::lead(bool leading) {
   scaling_.reset();
   services_.reset();
   jobs_.reset();
+  if (pools_) pools_->lead(leading);
   if (!leading) return;
   jobs_ = std::make_unique<jobs::JobScheduler>(host_, registry_.state(), *master_, job_tuning_);
   if (!agents_)
@@ -295,6 +301,7 @@ Metrics MasterNode::metrics() const {
   if (scaling_) add(scaling_->metrics());
   if (schedules_) add(schedules_->metrics());
   if (notices_) add(notices_->metrics());
+  if (pools_) add(pools_->metrics());
   if (backups_) add(backups_->metrics());
   return all;
 }

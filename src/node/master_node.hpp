@@ -11,6 +11,7 @@
 #include "admin/client.hpp"
 #include "cluster/formation.hpp"
 #include "cluster/log.hpp"
+#include "cluster/machine_provider.hpp"
 #include "forming/keeper.hpp"
 #include "gateway/gateway.hpp"
 #include "jobs/driver.hpp"
@@ -35,6 +36,7 @@ namespace cluster::node {
 
 class BackupScheduler;
 class MasterRelay;
+class PoolManager;
 
 // Returns the endpoint at which a process reaches its own listener.
 Endpoint own_endpoint(Endpoint bound);
@@ -55,6 +57,7 @@ struct MasterNodeOptions {
   Duration offer_timeout{};
   std::uint32_t job_history = 0;
   std::string secrets_key_file{};
+  std::function<std::shared_ptr<MachineProvider>(const std::string&)> machine_providers{};
 };
 
 class MasterNode {
@@ -114,6 +117,7 @@ class MasterNode {
   std::unique_ptr<notices::NoticeManager> notices_;
   std::shared_ptr<SecretBox> secret_box_;
   std::unique_ptr<BackupScheduler> backups_;
+  std::unique_ptr<PoolManager> pools_;
   std::function<void(const Error&)> on_failed_;
   std::optional<Error> failure_;
   bool was_removed_ = false;  // The result of the last check.

@@ -124,6 +124,7 @@ Result<void> Node::Impl::open_log(const LogOptions& log) {
     member.secrets_key_file = options.secrets_key_file;
   }
   member.keeper = keeper_options();
+  member.machine_providers = options.machine_providers;
   if (options.gateway) {
     member.on_report = [gateway = options.gateway](const TaskKey& task, const TaskStatus& status) {
       gateway->on_report(task, status);

@@ -36,8 +36,8 @@ constexpr int lock_attempts_max = 50;
 std::string file_of(const std::string& directory) { return directory + "/cluster.json"; }
 
 // The settings of a daemon that `up` passes on. All other arguments follow from the directory.
-constexpr std::array settings_with_value{"--agent-timeout", "--host-path", "--http", "--log-level",
-                                         "--resources"};
+constexpr std::array settings_with_value{"--agent-timeout", "--attribute", "--host-path",
+                                         "--http",          "--log-level", "--resources"};
 constexpr std::array settings_alone{"--http-optional", "--no-cpu-quota"};
 
 std::vector<std::string> settings_in(const std::vector<std::string>& arguments) {
@@ -48,6 +48,7 @@ std::vector<std::string> settings_in(const std::vector<std::string>& arguments) 
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     const bool has_value = is_among(settings_with_value, arguments[i]) && i + 1 < arguments.size();
     if (!has_value && !is_among(settings_alone, arguments[i])) continue;
+    if (has_value && arguments[i + 1].starts_with("hostname=")) continue;  // See `arguments_of`.
     settings.push_back(arguments[i]);
     if (has_value) settings.push_back(arguments[++i]);
   }
@@ -109,6 +110,13 @@ std::string list_of(const std::vector<LocalDaemon>& masters, bool has_ids) {
 std::string LocalDaemon::value_of(const std::string& option) const {
   const auto at = std::ranges::find(settings, option);
   return settings.end() - at < 2 ? "" : at[1];
+}
+
+std::string LocalDaemon::attribute(const std::string& key) const {
+  for (const std::string& word : settings) {
+    if (word.starts_with(key + "=")) return word.substr(key.size() + 1);
+  }
+  return {};
 }
 
 std::optional<Endpoint> LocalDaemon::http() const {

@@ -28,6 +28,9 @@ struct LocalDaemon {
   bool runs() const { return process.pid != 0; }
   // Returns the value of an option among the settings; empty: there is none.
   std::string value_of(const std::string& option) const;
+  // Only agents of node pools have attributes among their settings. Empty: it lacks this one.
+  std::string attribute(const std::string& key) const;
+  bool is_of_pool() const { return !attribute("pool").empty(); }
   std::optional<Endpoint> http() const;  // The address of `--http` among the settings.
   void move_http(std::uint16_t port);    // Does nothing if it has no such address.
 };

@@ -10,6 +10,7 @@
 #include "cluster/certificates.hpp"
 #include "cluster/credentials.hpp"
 #include "cluster/runtime.hpp"
+#include "local/local_provider.hpp"
 #include "signals.hpp"
 #include "text.hpp"
 
@@ -107,6 +108,9 @@ int run_daemon(NodeOptions options, const DaemonOptions& daemon) {
   options.version = CLUSTER_VERSION;
   const std::string directory =
       options.directory.empty() && options.agent ? options.agent->directory : options.directory;
+  options.machine_providers = [directory](const std::string& name) {
+    return find_machine_provider(directory, name);
+  };
   auto node = Node::open(runtime, std::move(options));
   if (!node) return fail(node.error());
 

@@ -54,6 +54,8 @@ std::string describe_status(pid_t pid) {
 }
 
 bool is_there(const std::vector<AgentInfo>& rows, const LocalDaemon& agent) {
+  // The masters refuse an agent that its pool was about to delete.
+  if (agent.is_of_pool() && !is_alive(agent.process)) return true;
   return std::any_of(rows.begin(), rows.end(), [&](const AgentInfo& row) {
     return row.endpoint == agent.endpoint && row.is_connected;
   });
@@ -242,7 +244,7 @@ Result<void> ClusterStarter::wait_for_agents(CliClient& client) {
 // Waits a moment. Fails if the time is over or if a daemon that was started here has ended.
 Result<void> ClusterStarter::pause(const std::string& what_is_missing) {
   for (const Started& one : started_) {
-    if (!is_alive(one.daemon->process)) return describe_end(one);
+    if (!one.daemon->is_of_pool() && !is_alive(one.daemon->process)) return describe_end(one);
   }
   if (Clock::now() >= until_) {
     return Error{Errc::timed_out, fmt::format("{} after {}; logs are in {}", what_is_missing,

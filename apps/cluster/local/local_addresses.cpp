@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <map>
 #include <set>
 
 #include "cluster_starter.hpp"
@@ -34,12 +35,17 @@ void end_minority(LocalCluster& cluster) {
   find_processes(cluster);
 }
 
+// Returns the sockets of the ports that this process has claimed.
+std::map<std::uint16_t, int>& port_claims() {
+  static std::map<std::uint16_t, int> claims;
+  return claims;
+}
+
 // Returns true if a port on 127.0.0.1 is free, and then keeps every other `up` from choosing it
 // until this process ends. By then its daemon listens. The claim is a socket with an abstract name,
 // which belongs to the network namespace as the port does, and leaves no file.
 bool claim_port(std::uint16_t port) {
-  static std::set<std::uint16_t> claims;
-  if (claims.contains(port)) return true;
+  if (port_claims().contains(port)) return true;
   const int claim = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_un name{.sun_family = AF_UNIX};
   fmt::format_to(name.sun_path + 1, "cluster up {}", port);
@@ -49,7 +55,7 @@ bool claim_port(std::uint16_t port) {
     ::close(claim);
     return false;
   }
-  claims.insert(port);
+  port_claims()[port] = claim;
   return true;
 }
 
@@ -64,6 +70,10 @@ Result<std::uint16_t> take_free_port(std::vector<std::uint16_t>& taken, std::uin
     port = static_cast<std::uint16_t>(port_min + random_number() % (port_end - port_min));
   }
   return Error{Errc::address_in_use, "no free port was found on 127.0.0.1"};
+}
+
+void release_port(std::uint16_t port) {
+  if (const auto claim = port_claims().extract(port)) ::close(claim.mapped());
 }
 
 std::vector<std::uint16_t> ports_of(const LocalCluster& cluster) {
@@ -108,7 +118,7 @@ Result<void> settle_http(LocalCluster& cluster) {
   for (auto* daemons : {&cluster.masters, &cluster.agents}) {
     for (LocalDaemon& daemon : *daemons) {
       const auto http = daemon.http();
-      if (daemon.runs() || !http) continue;
+      if (daemon.runs() || !http || http->port == 0) continue;
       if (settled.insert(http->port).second && claim_port(http->port)) continue;
       auto port = take_free_port(taken);
       if (!port) return std::move(port).error();

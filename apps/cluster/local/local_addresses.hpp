@@ -23,6 +23,8 @@ inline constexpr std::uint64_t task_ports = 1000;
 // `usual` if possible, and otherwise outside of the range from which the kernel assigns ports. No
 // other `up` chooses it while this process runs.
 Result<std::uint16_t> take_free_port(std::vector<std::uint16_t>& taken, std::uint16_t usual = 0);
+// Lets others choose a port that this process has taken.
+void release_port(std::uint16_t port);
 std::vector<std::uint16_t> ports_of(const LocalCluster&);  // Also those for HTTP.
 
 // Sets the endpoints of the daemons that do not run. A master listens at the address in its own
