@@ -11,6 +11,8 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/packet_rules.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/plan.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/run_tool.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/container/users.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/files/tar_reader.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/files/whole_file.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/guard/guard.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/guard/guard_records.cpp
@@ -23,6 +25,7 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/file_stamps.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/task_pause.cpp
   ${PROJECT_SOURCE_DIR}/src/base/check.cpp
+  ${PROJECT_SOURCE_DIR}/src/base/result.cpp
   ${PROJECT_SOURCE_DIR}/src/dns/message.cpp
   ${PROJECT_SOURCE_DIR}/src/dns/resolver.cpp
   ${PROJECT_SOURCE_DIR}/src/dns/task_zone.cpp)

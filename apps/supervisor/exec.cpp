@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
@@ -13,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -27,7 +29,9 @@
 #include "agentlib/process/references.hpp"
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/volumes/task_pause.hpp"
+#include "exec_identity.hpp"
 #include "network/network_check.hpp"
+#include "task_archive.hpp"
 #include "task_namespaces.hpp"
 #include "task_process.hpp"
 #include "task_user.hpp"
@@ -51,6 +55,8 @@ struct Request {
   winsize size{};
   std::vector<std::string> variables;
   std::vector<std::string> arguments;
+  std::string directory = ".";
+  std::string user;
 
   bool is_check() const { return way == exec_tcp || way == exec_http || way == exec_https; }
   bool is_of_volumes() const { return way.ends_with("-volume") || way.ends_with("-copies"); }
@@ -109,7 +115,11 @@ void complain(const std::string& what) {
 }
 
 int copy_files(const Request& request) {
-  const std::string& path = request.arguments[0];
+  const std::string& path = request.arguments.back();
+  if (request.way == exec_archive) {
+    const std::string& action = request.arguments.front();
+    return action == "extract" ? extract_tar(path) : write_tar(path, action == "read");
+  }
   const bool is_complete =
       request.way == exec_read_files
           ? send_files(path, 1, complain)
@@ -147,6 +157,30 @@ std::vector<std::string> secret_variables(const LaunchOrder& order, pid_t task) 
   return found;
 }
 
+void take_exec_identity(const Request& request, LaunchOrder& order) {
+  if (request.way == exec_archive) choose_file_owner(order);
+  const std::string problem = request.user.empty() ? "" : choose_exec_user(request.user, order);
+  errno = EINVAL;
+  if (!problem.empty()) fail(problem);
+  if (order.container) {
+    if (const char* failed = take_identity(*order.container)) fail(std::string("cannot ") + failed);
+  }
+  if (request.directory != "." && ::chdir(request.directory.c_str()) != 0)
+    fail("cannot open the directory " + request.directory);
+}
+
+// In a pid namespace, the command is the oldest child of our first process.
+void signal_command(const LaunchOrder& order, pid_t task, int number) {
+  const bool has_init = order.container && (order.container->namespaces & CLONE_NEWPID) != 0;
+  std::pair<std::uint64_t, pid_t> oldest{UINT64_MAX, task};
+  for (const pid_t pid : all_processes()) {
+    const auto stat = has_init ? stat_of(pid) : std::nullopt;
+    if (stat && stat->parent == task) oldest = std::min(oldest, {stat->start_time, pid});
+  }
+  if (::kill(oldest.second, number) != 0) return report_failure("cannot signal the task", errno);
+  send_report(exec_link_file, {.kind = ExecReport::exited});
+}
+
 [[noreturn]] void become_command(const Request& request, LaunchOrder order,
                                  TaskNamespaces& namespaces) {
   ::setsid();
@@ -171,9 +205,7 @@ std::vector<std::string> secret_variables(const LaunchOrder& order, pid_t task) 
                                      ? order.container->directory
                                      : order.sandbox;
   if (::chdir(directory.c_str()) != 0) fail("cannot open the directory " + directory);
-  if (order.container) {
-    if (const char* failed = take_identity(*order.container)) fail(std::string("cannot ") + failed);
-  }
+  take_exec_identity(request, order);
   // After the change of the user, because that clears it.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (request.way == exec_terminal) {
@@ -186,14 +218,20 @@ std::vector<std::string> secret_variables(const LaunchOrder& order, pid_t task) 
     write_all(1, why_no_connection(request.arguments.back(), request.arguments.front()));
     ::_exit(0);
   }
-  if (request.way == exec_read_files || request.way == exec_write_files) {
+  if (request.way == exec_read_files || request.way == exec_write_files ||
+      request.way == exec_archive) {
     ::signal(SIGPIPE, SIG_IGN);
     ::_exit(copy_files(request));
   }
   ::syscall(SYS_close_range, 3u, ~0u, 4u /* CLOSE_RANGE_CLOEXEC */);
   // The last of two variables with the same name counts for shells, the first for getenv.
   std::vector<std::string> environment = request.variables;
-  environment.insert(environment.end(), order.environment.begin(), order.environment.end());
+  for (const std::string& own : order.environment) {
+    const auto replaces = [&](const std::string& given) {
+      return given.starts_with(own.substr(0, own.find('=') + 1));
+    };
+    if (std::ranges::none_of(request.variables, replaces)) environment.push_back(own);
+  }
   std::vector<char*> variables = pointers(environment);
   ::environ = variables.data();
   ::execvp(request.arguments[0].c_str(), pointers(request.arguments).data());
@@ -374,6 +412,12 @@ bool parse(int count, char** arguments, Request& request) {
   if (variables < 0 || variables >= count - 5) return false;
   request.variables.assign(arguments + 5, arguments + 5 + variables);
   request.arguments.assign(arguments + 5 + variables, arguments + count);
+  if (request.way != exec_command_as && request.way != exec_terminal_as) return true;
+  if (request.arguments.size() < 3) return false;
+  request.way = request.way == exec_command_as ? exec_command : exec_terminal;
+  request.directory = request.arguments[0];
+  request.user = request.arguments[1];
+  request.arguments.erase(request.arguments.begin(), request.arguments.begin() + 2);
   return true;
 }
 
@@ -402,6 +446,8 @@ int run_in_task(int count, char** arguments) {
   if (!order || pidfd < 0 || !is_alive(*task) || has_ended(pidfd)) {
     return report_failure("the task does not run", ESRCH), 1;
   }
+  if (request.way == exec_signal)
+    return signal_command(*order, task->pid, std::atoi(request.arguments[0].c_str())), 0;
   // Like the task itself, this should be killed before the agent when memory runs out.
   if (const int file = ::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC); file >= 0) {
     [[maybe_unused]] const ssize_t n = ::write(file, "300", 3);

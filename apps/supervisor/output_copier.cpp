@@ -59,6 +59,13 @@ void OutputCopier::task_started() {
   task_end_ = -1;
 }
 
+void OutputCopier::read_from(int terminal) {
+  copy();  // The launch may have printed warnings.
+  if (pipe_ >= 0) ::close(pipe_);
+  pipe_ = terminal;
+  ::fcntl(pipe_, F_SETFL, O_NONBLOCK);
+}
+
 bool OutputCopier::copy() {
   if (pipe_ < 0) return false;
   ssize_t size = ::read(pipe_, buffer, sizeof buffer);

@@ -26,6 +26,7 @@ class OutputCopier {
   // can end.
   int task_end() const { return task_end_; }
   void task_started();
+  void read_from(int terminal);  // Replaces the pipe, and takes the descriptor.
 
   int readable() const { return pipe_; }  // The descriptor to poll; -1 once the pipe has ended.
   // Copies available output, at most one buffer. Returns false if there was none.

@@ -27,11 +27,17 @@ TaskInput::~TaskInput() {
 }
 
 int TaskInput::listen() {
+  if (is_open()) {
+    const int error = console_.open(run_, kind_ == OrderedInput::open_terminal, files_);
+    is_ready_ = error == 0;
+    return error;
+  }
   listener_ = listen_for_input(run_);
   return listener_ < 0 ? errno : 0;
 }
 
 TaskInput::Event TaskInput::receive() {
+  if (is_open()) return console_.receive(), Event::none;
   if (link_ < 0) {
     link_ = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
     return Event::none;
@@ -67,15 +73,18 @@ bool TaskInput::make_pipe() {
   return true;
 }
 
-void TaskInput::task_started() { close_end(files_.pipe); }
+int TaskInput::task_started() {
+  close_end(files_.pipe);
+  return console_.take_terminal();
+}
 
 void TaskInput::finish(const ExitRecord& how) {
-  if (link_ < 0) return;
   ExecReport report{.kind = ExecReport::failed, .number = how.number};
   if (how.kind == ExitRecord::Kind::exited) report.kind = ExecReport::exited;
   if (how.kind == ExitRecord::Kind::signaled) report.kind = ExecReport::signaled;
   std::copy_n(how.message.data(), std::min(how.message.size(), sizeof report.message - 1),
               report.message);
-  send_report(link_, report);
+  console_.finish(report);
+  if (link_ >= 0) send_report(link_, report);
   close_end(link_);
 }

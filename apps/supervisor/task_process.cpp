@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "agentlib/files/whole_file.hpp"
 #include "terminal.hpp"
 
 using cluster::agentlib::LaunchOrder;
@@ -51,6 +52,19 @@ std::vector<char*> pointers_to(const std::vector<std::string>& texts) {
   open_standard_files(files, report);
   if (::chdir(order.sandbox.c_str()) != 0) report.fail(LaunchStep::sandbox);
   run_arguments(arguments, files.input, report);
+}
+
+[[noreturn]] void run_builtin(const std::string& argument) {
+  ::syscall(SYS_close_range, 3u, ~0u, 0u);  // The supervisor takes this for a successful exec.
+  if (argument != cluster::agentlib::builtin_pause)
+    ::_exit(cluster::agentlib::write_all(1, argument + "\n"));
+  sigset_t all;
+  ::sigfillset(&all);
+  ::sigdelset(&all, SIGCONT);
+  ::sigprocmask(SIG_SETMASK, &all, nullptr);
+  while (::sigwaitinfo(&all, nullptr) < 0) {
+  }
+  ::_exit(0);
 }
 
 }  // namespace
@@ -93,6 +107,7 @@ void open_standard_files(const StandardFiles& files, const LaunchReport& report)
 }
 
 void run_command(const LaunchOrder& order, const InputFiles& input, const LaunchReport& report) {
+  if (order.is_builtin) run_builtin(order.arguments.front());
   std::vector<char*> environment = pointers_to(order.environment);
   ::environ = environment.data();
   run_arguments(pointers_to(order.arguments).data(), input, report);

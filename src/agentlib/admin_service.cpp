@@ -23,6 +23,7 @@ constexpr std::size_t readers_max = 256;
 constexpr std::uint32_t chunk_size_max = 1 << 20;
 constexpr Duration wait_max = std::chrono::seconds(60);
 constexpr Duration look_interval = std::chrono::milliseconds(100);
+constexpr Duration echo_interval = std::chrono::milliseconds(5);
 
 }  // namespace
 
@@ -112,6 +113,8 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
       return {.right = Right::agents, .task = {}, .volume = start->arguments[0]};
     }
     if (is_volume_copy(start->kind)) return {Right::agents, {}};
+    if (start->kind == wire::ExecKind::signal)
+      return {Right::kill, {start->framework, start->task}};
     const bool only_reads = start->kind == wire::ExecKind::read_files;
     return {.right = only_reads ? Right::output : Right::exec,
             .task = {start->framework, start->task},
@@ -167,7 +170,7 @@ void AdminService::serve(runtime::SessionId session, std::uint64_t id,
     return answer(session, id, wire::HostPaths{.directory = directory_, .paths = host_paths_});
   if (const auto* resolve = body.get_if<wire::ResolveImage>()) {
     return launcher_.resolve_image(
-        resolve->image, TaskId(resolve->task), resolve->credentials,
+        resolve->image, TaskId(resolve->task), resolve->credentials, resolve->pulls,
         [answer = answerer(session, id)](Result<std::string> digest) {
           answer(digest ? Result<wire::AdminBody>(wire::ImageDigest{*digest}) : digest.error());
         });
@@ -199,6 +202,7 @@ bool AdminService::serve_exec(runtime::SessionId session, std::uint64_t id,
     start_exec(session, id, *start);
   } else if (const auto* write = body.get_if<wire::WriteExec>()) {
     commands_.write(*write, answerer(session, id));
+    if (const Need need = need_of(session, body); need.outlives_session) expect_echo(need.task);
   } else if (const auto* read = body.get_if<wire::ReadExec>()) {
     commands_.read(*read, answerer(session, id));
   } else if (const auto* control = body.get_if<wire::ControlExec>()) {
@@ -231,9 +235,11 @@ void AdminService::start_exec(runtime::SessionId session, std::uint64_t id,
   }
   static constexpr const char* ways[] = {exec_command,     exec_terminal,     exec_read_files,
                                          exec_write_files, exec_read_outputs, exec_input};
-  const char* way = start.kind == wire::ExecKind::connect
-                        ? exec_connect
-                        : ways[static_cast<std::size_t>(start.kind)];
+  static constexpr const char* later_ways[] = {exec_connect, exec_command_as, exec_terminal_as,
+                                               exec_archive, exec_signal};
+  constexpr auto first_later = static_cast<std::size_t>(wire::ExecKind::connect);
+  const auto kind = static_cast<std::size_t>(start.kind);
+  const char* way = kind < first_later ? ways[kind] : later_ways[kind - first_later];
   started_[session].emplace(start.session,
                             Need{.right = Right::exec, .task = key, .outlives_session = is_input});
   commands_.start({.session = start.session,
@@ -394,7 +400,10 @@ void AdminService::on_read(Readers::iterator reader, bool was_open, Result<LogPa
   }
   Time now = host_.now();
   if (part && part->data.empty() && was_open && now < reader->until) {
-    reader->again_at = std::min(now + look_interval, reader->until);
+    const auto echo = echo_until_.find({reader->question.framework, reader->question.task});
+    const bool expects_echo = echo != echo_until_.end() && now < echo->second;
+    reader->again_at =
+        std::min(now + (expects_echo ? echo_interval : look_interval), reader->until);
     // From now on, everything that the task writes is wanted.
     wire::ReadTaskLog& question = reader->question;
     question.offset = part->offset;
@@ -413,6 +422,18 @@ void AdminService::on_read(Readers::iterator reader, bool was_open, Result<LogPa
     answer(reader->session, reader->id, wire::Failure{part.error()});
   }
   readers_.erase(reader);
+}
+
+// Somebody who types into a task reads the echo from its log.
+void AdminService::expect_echo(const TaskKey& task) {
+  const Time now = host_.now();
+  std::erase_if(echo_until_, [&](const auto& entry) { return entry.second < now; });
+  echo_until_[task] = now + look_interval;
+  for (Reader& reader : readers_) {
+    if (reader.question.task == task.task && reader.again_at != time_never)
+      reader.again_at = std::min(reader.again_at, now + echo_interval);
+  }
+  set_alarm();
 }
 
 void AdminService::on_wake() {

@@ -97,6 +97,7 @@ class AdminService final : public relay::ClientHandler {
   void read(Readers::iterator reader);
   void on_read(Readers::iterator reader, bool was_open, Result<LogPart> part,
                std::vector<wire::LogTime> times);
+  void expect_echo(const TaskKey&);
   void on_wake();
   void set_alarm();
 
@@ -118,6 +119,7 @@ class AdminService final : public relay::ClientHandler {
   std::function<void(bool)> on_stop_requested_;
   std::function<Metrics()> metrics_of_all_;
   Readers readers_;
+  std::map<TaskKey, Time> echo_until_;
   std::unique_ptr<runtime::Alarm> alarm_;
   std::map<std::uint64_t, OnAnswer> asked_;  // Requests of this process, which have session 0.
   std::uint64_t last_asked_ = 0;

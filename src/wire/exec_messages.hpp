@@ -55,8 +55,14 @@ enum class ExecKind : std::uint8_t {
   // Opens a TCP connection as the task would: PORT ADDRESS. Writes why it failed, or nothing. Only
   // for agents that list the feature "network.cluster".
   connect = 11,
+  // These are like kinds 0 and 1, but `arguments` begin with a directory and a user. An earlier
+  // agent refuses them, whereas it would ignore new fields.
+  command_as = 12,
+  terminal_as = 13,
+  archive = 14,  // Sends or receives a tar archive: read|stat|extract PATH.
+  signal = 15,   // Sends the signal with the number `arguments[0]` to the task's own command.
 };
-constexpr ExecKind last_value(ExecKind) { return ExecKind::connect; }
+constexpr ExecKind last_value(ExecKind) { return ExecKind::signal; }
 
 using WindowSize = TerminalSize;
 

@@ -75,7 +75,11 @@ void ContainerRoot::open(const std::vector<int>& mapped) {
 }
 
 int ContainerRoot::open_directory(const std::string& path) const {
-  int file = ::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
+  // A writable layer may be in a volume, where another task could replace it by a link.
+  const bool is_writable =
+      plan_.upper.empty() ? path != order_.sandbox : path == plan_.upper || path == plan_.work;
+  int file =
+      ::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC | (is_writable ? O_NOFOLLOW : 0));
   if (file < 0) report_.fail(LaunchStep::container, "open " + path);
   return file;
 }

@@ -41,7 +41,16 @@ struct StartExecOptions {
   TerminalSize size{};
   std::map<std::string, std::string> environment{};  // Is added to that of the task.
   std::string container{};  // One of the task's containers. Default: its own command.
-  CLUSTER_FIELDS(terminal, size, environment, container)
+  std::string user{};       // "name", "id" or "id:group" of the task's image. Default: the task's.
+  std::string directory{};  // The working directory. Default: the task's.
+  CLUSTER_FIELDS(terminal, size, environment, container, user, directory)
+};
+
+struct TaskArchiveOptions {
+  bool extract = false;      // Extracts the session's input in the directory at the path.
+  bool header_only = false;  // Writes only the tar header of the path itself.
+  std::string container{};   // One of the task's containers. Default: its own command.
+  CLUSTER_FIELDS(extract, header_only, container)
 };
 
 struct AttachOptions {

@@ -37,12 +37,20 @@ struct InputRequest {
   std::uint16_t columns = 0;
 };
 
+// A later message of this one byte ends an open input for all clients.
+inline constexpr std::uint8_t end_of_input_mark = 0;
+
 // The ways to enter a task: the second argument of `cluster-supervisor exec`. The first four run as
 // the task's user inside its container.
 inline constexpr const char* exec_command = "command";
 inline constexpr const char* exec_terminal = "terminal";
 inline constexpr const char* exec_read_files = "read";
 inline constexpr const char* exec_write_files = "write";
+// These are like the first two: DIRECTORY USER COMMAND... "." and "" mean those of the task.
+inline constexpr const char* exec_command_as = "command-as";
+inline constexpr const char* exec_terminal_as = "terminal-as";
+inline constexpr const char* exec_archive = "archive";  // read|stat|extract PATH
+inline constexpr const char* exec_signal = "signal";    // NUMBER, for the task's own command
 // As `exec_command`, but $(NAME) in the arguments is replaced as in the task's own command.
 inline constexpr const char* exec_check_command = "check";
 // Sends what an ended task has left for later stages (stage_outputs.hpp). It enters no task.

@@ -92,7 +92,7 @@ Result<ExecProcess> start_exec(const std::string& supervisor, const std::string&
     if (text.find('\0') == std::string::npos) continue;
     return Error{Errc::invalid_argument, "the command holds a NUL byte"};
   }
-  const bool has_terminal = entry.way == exec_terminal;
+  const bool has_terminal = entry.way.starts_with(exec_terminal);
   Ends files[4];
   const bool is_ready = has_terminal
                             ? files[0].make_nothing() && files[1].make_nothing() &&

@@ -78,7 +78,10 @@ void ExecSession::write_input() {
   }
   const bool is_starting = awaits_input_ && process_.link >= 0;
   if (process_.input < 0 && !is_starting) input_.clear();
-  if (is_input_over_ && input_.empty() && !has_terminal_) close_file(process_.input);
+  if (is_input_over_ && input_.empty() && !has_terminal_ && process_.input >= 0) {
+    if (process_.supervisor == 0) ::send(process_.link, &end_of_input_mark, 1, MSG_NOSIGNAL);
+    close_file(process_.input);
+  }
   if (writer_ && input_.size() < input_max)
     std::exchange(writer_, {})(wire::AdminBody(wire::Done{}));
 }
@@ -115,11 +118,11 @@ void ExecSession::answer_reader(bool is_late) {
 void ExecSession::control(const wire::ControlExec& message) {
   const unsigned char signal = message.signal;
   if (signal != 0 && process_.link >= 0) ::send(process_.link, &signal, 1, MSG_NOSIGNAL);
-  if (!has_terminal_ || message.size == wire::WindowSize{} || process_.output < 0) return;
+  if (message.size == wire::WindowSize{} || process_.input < 0) return;
   winsize size{};
   size.ws_row = message.size.rows;
   size.ws_col = message.size.columns;
-  ::ioctl(process_.output, TIOCSWINSZ, &size);
+  ::ioctl(process_.input, TIOCSWINSZ, &size);
 }
 
 // A file that is not wanted has no descriptor here, because poll reports a hangup in any case.

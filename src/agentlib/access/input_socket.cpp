@@ -42,7 +42,7 @@ int listen_for_input(const std::string& run) {
   remove_input_socket(run);
   return make_input_socket(run, [](int socket, const sockaddr* address) {
     const int failed = ::bind(socket, address, sizeof(sockaddr_un));
-    return failed != 0 ? failed : ::listen(socket, 1);
+    return failed != 0 ? failed : ::listen(socket, 16);
   });
 }
 

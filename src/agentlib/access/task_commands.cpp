@@ -132,7 +132,7 @@ void TaskCommands::begin(const TaskEntry& entry, const Answer& answer) {
   const bool is_input = entry.way == exec_input;
   auto process = is_input ? connect_input(run, entry.size) : start_exec(supervisor_, run, entry);
   if (!process) return answer(std::move(process).error());
-  sessions_.try_emplace(entry.session, *process, is_input || entry.way == exec_terminal,
+  sessions_.try_emplace(entry.session, *process, is_input || entry.way.starts_with(exec_terminal),
                         Clock::now());
   if (!entry.is_check) of_operators_.insert(entry.session);
   if (is_copy) copies_.insert(entry.session);

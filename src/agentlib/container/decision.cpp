@@ -63,7 +63,7 @@ Result<void> set_command(const ProgramRequest& request, ProgramDecision& decisio
   const bool has_command = !command.argv.empty() || !command.shell.empty();
   const auto& rest = has_command ? request.arguments : image.command;
   decision.arguments.insert(decision.arguments.end(), rest.begin(), rest.end());
-  if (!decision.arguments.empty()) return {};
+  if (!decision.arguments.empty() || settings.builtin != BuiltinCommand::none) return {};
   return Error{Errc::invalid_argument, "image: it has no command of its own; name one"};
 }
 

@@ -20,6 +20,7 @@
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/seccomp.hpp"
 #include "agentlib/container/users.hpp"
+#include "agentlib/image/image_codec.hpp"
 #include "agentlib/network/task_link.hpp"
 #include "agentlib/process/record_fields.hpp"
 
@@ -86,6 +87,12 @@ class Translator {
     order_.arguments = std::move(decision_.arguments);
     order_.environment = std::move(decision_.environment);
     order_.stop_signal = decision_.stop_signal;
+    if (settings_.builtin != BuiltinCommand::none && image_ != nullptr) {
+      order_.is_builtin = true;
+      order_.arguments = {settings_.builtin == BuiltinCommand::pause
+                              ? builtin_pause
+                              : encode_image_description(*image_)};
+    }
     order_.container = std::move(plan_);
     return {};
   }
@@ -245,12 +252,13 @@ class Translator {
     plan_.layers = image_->layers;
     plan_.volumes = decision_.volumes;
     if (!request_.has_overlay) return {};
-    plan_.upper = request_.run + "/upper";
-    plan_.work = request_.run + "/work";
+    const std::string& place = request_.root_volume.empty() ? request_.run : request_.root_volume;
+    plan_.upper = place + "/upper";
+    plan_.work = place + "/work";
     for (const std::string& directory : {plan_.upper, plan_.work}) {
       const bool is_made = ::mkdir(directory.c_str(), 0755) == 0 || errno == EEXIST;
-      if (is_made && (!is_root_ || ::chown(directory.c_str(), outside_id(plan_.users, 0),
-                                           outside_id(plan_.groups, 0)) == 0)) {
+      if (is_made && (!is_root_ || ::lchown(directory.c_str(), outside_id(plan_.users, 0),
+                                            outside_id(plan_.groups, 0)) == 0)) {
         continue;
       }
       return Error{Errc::storage, "cannot make " + directory + ": " + std::strerror(errno)};

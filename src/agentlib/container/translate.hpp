@@ -26,6 +26,7 @@ struct ContainerRequest {
   bool owns_sandbox = true;  // False: the sandbox keeps its owner, who is another container's user.
   std::string service_names{};  // The file with the names of services; empty: none.
   NetworkContext network{};
+  std::string root_volume{};  // Replaces `run` as the place of the writable layer.
 };
 
 // Adds a container to an order that `make_order` has composed. It also changes the order's command

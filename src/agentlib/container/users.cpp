@@ -4,15 +4,12 @@
 #include <array>
 #include <optional>
 
-#include "agentlib/files/layered_files.hpp"
-#include "agentlib/files/whole_file.hpp"
 #include "agentlib/process/record_fields.hpp"
 
 namespace cluster::agentlib {
 
 namespace {
 
-constexpr std::size_t accounts_size_max = 4 << 20;
 // Higher numbers have a meaning of their own in some system calls. Docker has the same limit.
 constexpr std::uint32_t id_max = INT32_MAX;
 
@@ -65,15 +62,6 @@ std::vector<std::uint32_t> groups_with(std::string_view user, const Accounts& ac
 }
 
 }  // namespace
-
-Accounts read_accounts(const std::vector<std::string>& layers) {
-  const LayeredFiles files(layers);
-  const auto read = [&](const std::string& path) {
-    auto text = layers.empty() ? read_file(path) : files.read(path, accounts_size_max);
-    return std::move(text).value_or(std::string());
-  };
-  return {.users = read("/etc/passwd"), .groups = read("/etc/group")};
-}
 
 Result<TaskUser> find_user(std::string_view text, const Accounts& accounts) {
   if (text.empty()) return Error{Errc::not_found, "there is no user without a name"};

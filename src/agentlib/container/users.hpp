@@ -19,6 +19,8 @@ struct TaskUser {
   friend bool operator==(const TaskUser&, const TaskUser&) = default;
 };
 
+inline constexpr std::size_t accounts_size_max = 4 << 20;
+
 // The texts of /etc/passwd and /etc/group.
 struct Accounts {
   std::string users{};

@@ -111,6 +111,20 @@ Result<ImageConfig> decode_image_config(std::string_view json) {
   return image;
 }
 
+std::string encode_image_description(const Image& image) {
+  Json config = {{"Entrypoint", image.config.entrypoint},
+                 {"Cmd", image.config.command},
+                 {"User", image.config.user},
+                 {"WorkingDir", image.config.directory},
+                 {"StopSignal", image.config.stop_signal}};
+  for (const auto& [name, value] : image.config.environment)
+    config["Env"].push_back(name + "=" + value);
+  for (const std::string& path : image.config.volumes) config["Volumes"][path] = Json::object();
+  for (const std::string& port : image.config.exposed_ports)
+    config["ExposedPorts"][port] = Json::object();
+  return printed(Json{{"digest", image.digest}, {"config", config}});
+}
+
 std::string encode_skopeo_request(
     std::string_view method,
     const std::vector<std::variant<std::string, std::uint64_t>>& arguments) {

@@ -26,6 +26,8 @@ Result<std::vector<LayerBlob>> decode_manifest(std::string_view json);
 Result<std::vector<std::string>> decode_manifest_blobs(std::string_view json);
 
 Result<ImageConfig> decode_image_config(std::string_view json);
+// Returns the output of `BuiltinCommand::describe_image`. Its "config" is that of an OCI image.
+std::string encode_image_description(const Image&);
 
 // A message of `skopeo experimental-image-proxy`.
 struct SkopeoReply {

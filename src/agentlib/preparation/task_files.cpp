@@ -156,6 +156,21 @@ std::string exposed_ports_of(const Images& images) {
   return ports;
 }
 
+// Without overlayfs, the volume at "/" has a whole copy of the image.
+Result<void> copy_image_once(const std::string& volume, const std::string& run, Image& image,
+                             const PrepareCall& call) {
+  const std::string copy = volume + "/root";
+  if (std::error_code error;
+      !std::filesystem::is_directory(std::filesystem::symlink_status(copy, error))) {
+    remove_tree(run + "/root");
+    if (auto copied = copy_layers(image.layers, run + "/root", call.cancel); !copied) return copied;
+    std::filesystem::rename(run + "/root", copy, error);
+    if (error) return system_error("create " + copy, error.value());
+  }
+  image.layers = {copy};
+  return {};
+}
+
 bool has_master_inputs(const TaskSettings& settings) {
   return !settings.uploads.empty() || !settings.results_from.empty();
 }
@@ -336,14 +351,16 @@ Result<void> TaskFiles::prepare_program(const Program& program, const std::strin
   const TaskSettings& settings = program.spec.settings;
   std::optional<Image> root;
   if (!settings.image.empty()) root = images.at(settings.image);
-  if (root && !options_.has_overlay) {
-    if (auto copied = copy_image(program, *root, call); !copied) return copied;
-  }
   if (auto free = await_volumes(settings, call); !free) return free;
   LaunchOrder& order = program.order;
   auto volumes = prepare_volumes(program.spec, order.sandbox, options_.volumes,
                                  root ? &*root : nullptr, call.cancel);
   if (!volumes) return std::move(volumes).error();
+  if (root && !options_.has_overlay) {
+    auto copied = volumes->root.empty() ? copy_image(program, *root, call)
+                                        : copy_image_once(volumes->root, program.run, *root, call);
+    if (!copied) return copied;
+  }
   auto shown = show_files(template_mounts(run, settings), program.spec, order.sandbox,
                           options_.volumes, *volumes);
   if (!shown) return shown;
@@ -362,7 +379,8 @@ Result<void> TaskFiles::prepare_program(const Program& program, const std::strin
                                      .has_overlay = options_.has_overlay,
                                      .owns_sandbox = !program.is_container,
                                      .service_names = options_.service_names,
-                                     .network = options_.network});
+                                     .network = options_.network,
+                                     .root_volume = volumes->root});
   if (!added || !order.container) return added;
   return give_volumes(*volumes, *order.container);
 }

@@ -22,6 +22,7 @@
 #include "agentlib/volumes/volume_inventory.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/task/task_needs.hpp"
 
 namespace cluster::agentlib {
 
@@ -144,6 +145,10 @@ class VolumePreparation {
       auto source = find_source(volume);
       if (!source) return std::move(source).error();
       mount.source = *std::move(source);
+      if (image_ != nullptr && is_root_volume(volume)) {
+        prepared_.root = mount.source;
+        return {};
+      }
       // Without root or an image, the task has the machine's ids anyway.
       if (volume.map_ids && image_ != nullptr && ::geteuid() == 0) {
         mount.maps_ids = may_map_ids(mount.source, options_.host_paths, agent_directory(), user());
@@ -230,7 +235,7 @@ class VolumePreparation {
     struct stat info {};
     std::vector<std::string> contents;
     const bool is_new = ::lstat(path.c_str(), &info) != 0;
-    if (image_ != nullptr && (is_new || takes_files_later(path))) {
+    if (image_ != nullptr && target != "/" && (is_new || takes_files_later(path))) {
       contents = LayeredFiles(image_->layers).find_directory(target);
     }
     if (!contents.empty()) {

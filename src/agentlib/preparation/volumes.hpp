@@ -34,6 +34,7 @@ struct PreparedVolumes {
   std::vector<MountPlan> mounts{};
   std::vector<std::string> created{};  // New persistent volumes, which belong to the agent's user.
   std::vector<std::string> empty_external{};  // These may be new. Their storage may keep its owner.
+  std::string root{};  // The directory of the volume that has the writable layer. Empty: none.
 };
 
 // The task's external volumes must be attached. Another new persistent volume begins with the files

@@ -19,6 +19,11 @@ inline constexpr const char* need_of_bind_options = "volumes.bind";  // `map_ids
 inline constexpr const char* need_of_built_images = "image.built";
 inline constexpr std::string_view built_image_prefix = "cluster://";
 
+// In a task with an image, this volume has the writable layer.
+inline bool is_root_volume(const VolumeMount& volume) {
+  return volume.kind == VolumeKind::persistent && volume.target == "/";
+}
+
 // Returns sorted names: "image", "isolate.pid", "network.bridge", "volumes" ... Default settings
 // need nothing.
 std::vector<std::string> needs_of(const TaskSettings&);

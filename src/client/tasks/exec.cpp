@@ -45,6 +45,11 @@ Result<wire::StartExec> exec_request_of(std::vector<std::string> command,
       .arguments = std::move(command),
       .size = options.size,
       .container = options.container};
+  if (!options.user.empty() || !options.directory.empty()) {
+    request.kind = options.terminal ? wire::ExecKind::terminal_as : wire::ExecKind::command_as;
+    request.arguments.insert(request.arguments.begin(),
+                             {options.directory.empty() ? "." : options.directory, options.user});
+  }
   for (const auto& [name, value] : options.environment) {
     if (name.empty() || name.find('=') != std::string::npos) {
       return Error{Errc::invalid_argument,
@@ -55,9 +60,7 @@ Result<wire::StartExec> exec_request_of(std::vector<std::string> command,
   return request;
 }
 
-Op<ExecSession> start_exec_call(Call call, std::string name, std::vector<std::string> command,
-                                StartExecOptions options) {
-  auto request = exec_request_of(std::move(command), options);
+Op<ExecSession> start_exec_call(Call call, std::string name, Result<wire::StartExec> request) {
   if (!request) co_return request.error();
   const auto task = co_await find_task(call, name);
   if (!task) co_return task.error();
@@ -70,7 +73,7 @@ Op<ExecSession> start_exec_call(Call call, std::string name, std::vector<std::st
 Op<ExecResult> exec_call(Call call, std::string name, std::vector<std::string> command,
                          ExecOptions options) {
   const StartExecOptions start{.environment = options.environment, .container = options.container};
-  const auto session = co_await start_exec_call(call, name, command, start);
+  const auto session = co_await start_exec_call(call, name, exec_request_of(command, start));
   if (!session) co_return session.error();
   const auto channel = find_channel(call, *session);
   if (!channel) co_return exec_closed_error();
@@ -160,11 +163,27 @@ Op<void> control_exec_call(Call call, ExecSession session, wire::ControlExec req
   co_return co_await channel->control(call, request);
 }
 
+Result<void> check_signal_number(std::uint32_t signal) {
+  if (signal > 0 && signal <= exec_signal_max) return {};
+  return Error{Errc::invalid_argument,
+               "signals have the numbers 1 to 64, not " + std::to_string(signal)};
+}
+
+Op<void> signal_task_call(Call call, std::string name, std::uint32_t signal) {
+  if (auto valid = check_signal_number(signal); !valid) co_return valid;
+  wire::StartExec request{.kind = wire::ExecKind::signal};
+  request.arguments.push_back(std::to_string(signal));
+  const auto session = co_await start_exec_call(call, name, request);
+  if (!session) co_return session.error();
+  const auto channel = find_channel(call, *session);
+  if (!channel) co_return exec_closed_error();
+  const auto result = co_await channel->read_all(call, 0);
+  if (!result) co_return result.error();
+  co_return Result<void>();
+}
+
 Op<void> signal_exec_call(Call call, ExecSession session, std::uint32_t signal) {
-  if (signal == 0 || signal > exec_signal_max) {
-    return Op<void>::ready(Error{
-        Errc::invalid_argument, "signals have the numbers 1 to 64, not " + std::to_string(signal)});
-  }
+  if (auto valid = check_signal_number(signal); !valid) return Op<void>::ready(valid.error());
   return control_exec_call(std::move(call), std::move(session),
                            {.signal = static_cast<std::uint8_t>(signal)});
 }
@@ -184,8 +203,23 @@ Op<ExecResult> Client::exec(std::string task, std::vector<std::string> command,
 Op<ExecSession> Client::start_exec(std::string task, std::vector<std::string> command,
                                    StartExecOptions options) const {
   task = calls::qualified_task(project_, task);
-  return calls::start(*this, calls::start_exec_call, std::move(task), std::move(command),
-                      std::move(options));
+  return calls::start(*this, calls::start_exec_call, std::move(task),
+                      calls::exec_request_of(std::move(command), options));
+}
+
+Op<ExecSession> Client::start_archive(std::string task, std::string path,
+                                      TaskArchiveOptions options) const {
+  task = calls::qualified_task(project_, task);
+  const char* action = options.extract ? "extract" : options.header_only ? "stat" : "read";
+  Result<wire::StartExec> request = wire::StartExec{.kind = wire::ExecKind::archive,
+                                                    .arguments = {action, std::move(path)},
+                                                    .container = std::move(options.container)};
+  return calls::start(*this, calls::start_exec_call, std::move(task), std::move(request));
+}
+
+Op<void> Client::signal_task(std::string task, std::uint32_t signal) const {
+  task = calls::qualified_task(project_, task);
+  return calls::start(*this, calls::signal_task_call, std::move(task), signal);
 }
 
 Op<ExecSession> Client::attach(std::string task, AttachOptions options) const {
