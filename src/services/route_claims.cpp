@@ -9,6 +9,7 @@
 #include "base/task/task_ports.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/project_names.hpp"
+#include "model/project_scope.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/job_lookup.hpp"
 #include "services/capacity_check.hpp"
@@ -28,7 +29,17 @@ bool is_claiming_version(const ServiceRecord& service, std::uint32_t number) {
                                        (is_deploying(service) || service.current == 0));
 }
 
+const std::string& claimant_of(const JobSpec& job) {
+  return job.service.empty() ? lookup_name_of(job) : job.service;
+}
+
+bool is_rival_job(const JobSpec& job, const JobRecord& other) {
+  return other.state == JobState::active && is_discoverable(other.spec) &&
+         (job.service.empty() || other.spec.service != job.service);
+}
+
 bool is_claiming_job(const ClusterState& state, const JobSpec& job) {
+  if (job.service.empty()) return true;
   const auto stored = find_service(state, job.service);
   return stored && !stored->record.is_stopping && is_claiming_version(stored->record, job.version);
 }
@@ -97,7 +108,7 @@ std::vector<PublishedPort> ports_of_routes(const std::vector<ExposeSettings>& ro
 }
 
 std::vector<PublishedPort> ports_of_version(const JobSpec& job) {
-  return published_ports_of(job.service, job.stages.front().settings.network);
+  return published_ports_of(claimant_of(job), job.stages.front().settings.network);
 }
 
 // Returns the first of `wanted` that overlaps one of `taken`, as text; empty if there is none.
@@ -127,8 +138,8 @@ std::string problem_of_published_ports(const ClusterState& state, const JobSpec&
   wanted.insert(wanted.end(), routed.begin(), routed.end());
   if (wanted.empty()) return {};
   for (const auto& [id, other] : state.jobs()) {
-    const std::string& name = other.spec.service;
-    if (name.empty() || name == job.service || other.state != JobState::active) continue;
+    const std::string& name = claimant_of(other.spec);
+    if (!is_rival_job(job, other)) continue;
     const std::string port = first_taken_port(wanted, ports_of_version(other.spec));
     if (!port.empty() && is_claiming_job(state, other.spec)) return taken_by(port, name);
   }
@@ -137,25 +148,24 @@ std::string problem_of_published_ports(const ClusterState& state, const JobSpec&
 
 // All roles share the default project, where an alias must not take the clients of another role.
 std::string problem_of_aliases(const ClusterState& state, const JobSpec& job) {
-  if (!project_of_name(job.service).empty()) return {};
+  if (!project_of_name(claimant_of(job)).empty()) return {};
   const auto aliases_of = [](const JobSpec& spec) -> const auto& {
     return spec.stages.front().settings.network.aliases;
   };
   const auto names_of = [&](const JobSpec& spec) {
-    std::vector<std::string> names{lower_case(spec.service)};
+    std::vector<std::string> names{lower_case(claimant_of(spec))};
     for (const ServiceAlias& alias : aliases_of(spec)) names.push_back(lower_case(alias.name));
     return names;
   };
   const std::vector<std::string> wanted = names_of(job);
   for (const auto& [id, record] : state.jobs()) {
     const JobSpec& other = record.spec;
-    if (record.state != JobState::active || other.service.empty() || other.service == job.service)
-      continue;
+    if (!is_rival_job(job, record)) continue;
     if (aliases_of(job).empty() && aliases_of(other).empty()) continue;
-    if (!project_of_name(other.service).empty() || role_of(other) == role_of(job)) continue;
+    if (!project_of_name(claimant_of(other)).empty() || role_of(other) == role_of(job)) continue;
     const auto taken = std::ranges::find_first_of(wanted, names_of(other));
     if (taken == wanted.end() || !is_claiming_job(state, other)) continue;
-    return "the name " + *taken + " belongs to " + rival_text(state, other.service) +
+    return "the name " + *taken + " belongs to " + rival_text(state, claimant_of(other)) +
            ", which has another role; use a project";
   }
   return {};
@@ -212,6 +222,13 @@ std::vector<RouteClaim> route_claims(const std::vector<RoutedService>& services)
     }
   }
   return claims;
+}
+
+std::string problem_of_job_claims(const ClusterState& state, const JobSpec& job) {
+  if (!is_discoverable(job)) return {};
+  std::string problem = problem_of_aliases(state, job);
+  if (!problem.empty() || ports_of_version(job).empty()) return problem;
+  return problem_of_published_ports(state, job, {}, routed_services(state));
 }
 
 Result<ChangedService> claim_routes(const ClusterState& state, const ServiceRecord* known,

@@ -20,7 +20,7 @@ void InstanceTable::mark(const JobId& id) {
     const std::set<std::string>& groups = allowing_.at(group_of(*job));
     marked_.insert(groups.begin(), groups.end());
   }
-  if (job != nullptr && job->spec.kind == JobKind::service) {
+  if (job != nullptr && is_discoverable(job->spec)) {
     const std::string& group = group_of(*job);
     if (group_of_job_.emplace(id, group).second) jobs_[group].insert(id);
     marked_.insert(group);

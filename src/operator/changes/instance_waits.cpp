@@ -78,7 +78,7 @@ void InstanceWaits::on_report(const TaskKey& key) {
 void InstanceWaits::mark(const JobId& id) {
   const JobRecord* job = state_.find(id);
   if (job == nullptr || table_.is_client(*job)) return mark_all();
-  if (job->spec.kind != JobKind::service) return;
+  if (!is_discoverable(job->spec)) return;
   if (!job->spec.service.empty()) return mark(job->spec.service);
   mark(job->spec.name);
   mark(id.value());

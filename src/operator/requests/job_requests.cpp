@@ -9,6 +9,7 @@
 #include "registry/state/access_objects.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/task_inputs.hpp"
+#include "services/route_claims.hpp"
 #include "wire/spec_codec.hpp"
 #include "wire/task_messages.hpp"
 
@@ -62,6 +63,8 @@ void submit_job(const Call& call, const wire::SubmitJobRequest& submit) {
     return call.fail(Errc::invalid_argument,
                      "an ordered service has versions; use `cluster deploy`");
   }
+  if (const std::string taken = services::problem_of_job_claims(call.state, spec); !taken.empty())
+    return call.fail(Errc::already_exists, taken);
   if (auto stored = registry::check_uploads(call.state, spec); !stored) {
     return call.reply(wire::Failure{std::move(stored).error()});
   }
