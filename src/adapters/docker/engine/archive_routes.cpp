@@ -1,0 +1,133 @@
+// The routes of `docker cp`. Archives pass through the master without being stored or unpacked.
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <utility>
+
+#include "adapters/docker/engine/container_runs.hpp"
+#include "adapters/docker/engine/routes.hpp"
+#include "agentlib/files/decompressed.hpp"
+#include "agentlib/files/tar_reader.hpp"
+#include "base/text/base64.hpp"
+#include "cluster/text.hpp"
+
+namespace cluster::docker {
+namespace {
+
+std::string archive_path(const Request& request) {
+  const std::string path = query_text(request.query, "path");
+  return path.starts_with('/') ? path : "/" + path;
+}
+
+Result<void> upload_archive(Request& request, const ExecSession& session) {
+  std::string pending;
+  const auto body = [&](char* to, std::size_t size,
+                        const std::stop_token& cancel) -> Result<std::size_t> {
+    if (pending.empty()) {
+      auto more = request.exchange.read(cancel);
+      if (!more) return more.error();
+      pending = *std::move(more);
+    }
+    const std::size_t count = pending.copy(to, size);
+    pending.erase(0, count);
+    return count;
+  };
+  const auto plain = agentlib::Decompressed::open(body, request.stop);
+  if (!plain) return plain.error();
+  for (std::string part(256 << 10, 0);;) {
+    const auto size = (*plain)->read(part.data(), part.size(), request.stop);
+    if (!size) return size.error();
+    if (*size == 0) break;
+    if (auto sent = request.client.write_exec(session, Bytes(part.substr(0, *size))).get(); !sent)
+      return sent;
+  }
+  if (auto complete = (*plain)->finish(request.stop); !complete) return complete;
+  return request.client.close_exec_input(session).get();
+}
+
+Result<void> run_archive(Request& request, const std::string& task,
+                         const TaskArchiveOptions& options,
+                         const std::function<void(std::string_view)>& on_output) {
+  const auto session = request.client.start_archive(task, archive_path(request), options).get();
+  if (!session) return session.error();
+  Result<void> result = options.extract ? upload_archive(request, *session) : Result<void>();
+  auto events = request.client.exec_output(*session);
+  for (std::string problems; result;) {
+    const auto next = events.next().get();
+    if (!next) result = next.error();
+    if (!next || !*next) break;
+    const ExecEvent& event = **next;
+    if (!event.output.empty()) on_output(event.output.view());
+    problems += event.error.view();
+    if (event.exit == TaskExit{.code = 2} && problems.find("Not a directory") == problems.npos) {
+      result = Error{Errc::not_found, "Could not find the file " + archive_path(request) +
+                                          " in container " + request.name};
+    } else if (event.has_ended && event.exit != TaskExit()) {
+      result = Error{event.exit ? Errc::invalid_argument : Errc::failed,
+                     std::string(without_spaces(problems)) + event.message};
+    }
+  }
+  static_cast<void>(lasting_client(request).close_exec(*session).get());
+  return result;
+}
+
+Result<Reply> stat_archive_path(Request& request, const std::string& task) {
+  std::string bytes;
+  const auto read = run_archive(request, task, {.header_only = true},
+                                [&](std::string_view part) { bytes += part; });
+  if (!read) return read.error();
+  agentlib::TarReader archive([&](char* to, std::size_t size) -> Result<std::size_t> {
+    const std::size_t count = bytes.copy(to, size);
+    bytes.erase(0, count);
+    return count;
+  });
+  const auto first = archive.next();
+  if (!first || !*first)
+    return Error{Errc::invalid_argument, archive_path(request) + " is a device or a socket"};
+  const agentlib::TarEntry& entry = **first;
+  std::uint32_t mode = entry.mode & 0777;  // The other bits are those of Go's FileMode.
+  if (entry.kind == agentlib::TarKind::directory) mode |= 1U << 31;
+  if (entry.kind == agentlib::TarKind::symbolic_link) mode |= 1U << 27;
+  if (entry.kind == agentlib::TarKind::fifo) mode |= 1U << 25;
+  const std::chrono::seconds modified(std::clamp<std::int64_t>(entry.modified, 0, UINT32_MAX));
+  std::string header;
+  append_base64(marathon::printed({{"name", entry.path.substr(0, entry.path.find('/'))},
+                                   {"size", entry.size},
+                                   {"mode", mode},
+                                   {"mtime", time_text(WallTime(modified))},
+                                   {"linkTarget", entry.link}}),
+                header);
+  return Reply{.content_type = "application/x-tar",
+               .headers = {{"X-Docker-Container-Path-Stat", header}}};
+}
+
+Result<Reply> serve_archive(Request& request, const Container& container) {
+  if (query_text(request.query, "path").empty())
+    return Error{Errc::invalid_argument, "bad parameter: path cannot be empty"};
+  if (auto allowed = request.exchange.require(Right::exec); !allowed) return allowed.error();
+  const std::string& method = request.exchange.request().method;
+  return with_container_files(request, container, [&](const std::string& task) -> Result<Reply> {
+    if (method == "PUT") {
+      if (auto done = run_archive(request, task, {.extract = true}, [](std::string_view) {}); !done)
+        return done.error();
+      return empty_reply(200);
+    }
+    auto head = stat_archive_path(request, task);
+    if (!head || method == "HEAD") return head;
+    request.exchange.begin_stream(*head);
+    if (!run_archive(request, task, {},
+                     [&](std::string_view part) { request.exchange.write(part); }))
+      request.exchange.abort();
+    return streamed_reply();
+  });
+}
+
+}  // namespace
+
+Routes archive_routes() {
+  return {{"HEAD", "/containers/*/archive", on_container<serve_archive>},
+          {"GET", "/containers/*/archive", on_container<serve_archive>},
+          {"PUT", "/containers/*/archive", on_container<serve_archive>}};
+}
+
+}  // namespace cluster::docker

@@ -1,0 +1,30 @@
+// Converts the body of /containers/create into a job. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "adapters/docker/engine/container.hpp"
+#include "adapters/docker/resources/attachments.hpp"
+#include "cluster/job_spec.hpp"
+
+namespace cluster::docker {
+
+struct ContainerConfig {
+  JobSpec job{};                             // It lacks its names, its networks and its layer.
+  std::vector<ContainerNetwork> networks{};  // They have no ids yet.
+  VolumeDefinitions volumes{};
+  bool auto_remove = false;
+  std::vector<std::string> warnings{};
+};
+
+// Fills in what the request leaves to the image, whose OCI configuration is `image`.
+Json with_image_defaults(Json body, const Json& image, const std::string& id);
+
+// `body` has the image's defaults. Fails for fields that are set and cannot be honoured.
+Result<ContainerConfig> convert_container(const Json& body, const std::string& id);
+
+// Reads an entry of EndpointsConfig.
+ContainerNetwork read_endpoint(marathon::ObjectReader& parent, const std::string& field);
+
+}  // namespace cluster::docker

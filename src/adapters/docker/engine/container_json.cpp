@@ -1,0 +1,306 @@
+#include "adapters/docker/engine/container_json.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdlib>
+#include <set>
+#include <utility>
+
+#include "adapters/docker/resources/attachments.hpp"
+#include "base/text/json_text.hpp"
+#include "base/text/json_writer.hpp"
+#include "base/text/line_pattern.hpp"
+#include "cluster/text.hpp"
+
+namespace cluster::docker {
+namespace {
+
+std::string_view container_state(const Container& container) {
+  return container.phase == ContainerPhase::starting ? "created" : word_of(container.phase);
+}
+
+std::string elapsed_words(std::uint64_t since, WallTime now) {
+  const auto seconds = static_cast<std::size_t>(
+      std::max<std::int64_t>((now - time_of(since)) / std::chrono::seconds(1), 0));
+  if (seconds == 0) return "Less than a second";
+  if (seconds < 60) return count_of(seconds, "second");
+  if (seconds < 3600) return seconds < 120 ? "About a minute" : count_of(seconds / 60, "minute");
+  const std::size_t hours = seconds / 3600;
+  return hours == 1   ? "About an hour"
+         : hours < 48 ? count_of(hours, "hour")
+                      : std::to_string(hours / 24) + " days";
+}
+
+std::string container_status(const Container& container, WallTime now) {
+  if (container.phase <= ContainerPhase::starting) return "Created";
+  if (container.phase != ContainerPhase::running) {
+    return (container.is_running() ? "Restarting (" : "Exited (") +
+           std::to_string(container.exit_code) + ") " + elapsed_words(container.finished, now) +
+           " ago";
+  }
+  const std::string& health = container.health;
+  return "Up " + elapsed_words(container.started, now) +
+         (health.empty()         ? ""
+          : health == "starting" ? " (health: starting)"
+                                 : " (" + health + ")");
+}
+
+std::string container_port_name(const PublishedPort& port) {
+  return std::to_string(port.target) + "/" + port.protocol;
+}
+std::string bound_address(const PublishedPort& port) {
+  return port.address.empty() ? "0.0.0.0" : port.address;
+}
+std::string network_mode_of(const Container& container) {
+  return container.networks.empty() ? "none" : container.networks.front().name;
+}
+
+void write_container_ports(JsonWriter& out, const Container& container) {
+  for (const PublishedPort& port : container.ports) {
+    out.open_object();
+    out.field("IP", bound_address(port));
+    out.field("PrivatePort", port.target);
+    out.field("PublicPort", port.port);
+    out.field("Type", port.protocol);
+    out.close_object();
+  }
+  for (const std::string& name : container.exposed) {
+    if (std::ranges::count(container.ports, name, container_port_name) > 0) continue;
+    out.open_object();
+    out.field("PrivatePort", std::strtoul(name.c_str(), nullptr, 10));
+    out.field("Type", name.ends_with("udp") ? "udp" : "tcp");
+    out.close_object();
+  }
+}
+
+void write_container_networks(JsonWriter& out, const Container& container) {
+  const std::string& address = container.address;
+  out.open_object();
+  out.key("Networks");
+  out.open_object();
+  for (const ContainerNetwork& network : container.networks) {
+    out.key(is_object_name(network.name) ? network.name : network.id);
+    out.open_object();
+    out.field("NetworkID", network.id);
+    out.field("IPAddress", address);
+    out.field("Gateway", address.empty() ? "" : address.substr(0, address.rfind('.')) + ".1");
+    out.close_object();
+  }
+  out.close_object();
+  out.close_object();
+}
+
+void write_container_summary(JsonWriter& out, const Container& container, WallTime now) {
+  out.open_object();
+  out.field("Id", container.id);
+  out.key("Names");
+  out.open_array();
+  out.value("/" + container.name);
+  out.close_array();
+  out.field("Image", container.image);
+  out.field("ImageID", container.image_id);
+  std::string command;
+  for (const std::string& word : container.command)
+    command +=
+        (command.empty() ? "" : " ") + (word.find(' ') == word.npos ? word : "'" + word + "'");
+  out.field("Command", command);
+  out.field("Created", container.created / 1000);
+  out.field("State", container_state(container));
+  out.field("Status", container_status(container, now));
+  out.key("Ports");
+  out.open_array();
+  if (container.is_running()) write_container_ports(out, container);
+  out.close_array();
+  out.key("Labels");
+  out.raw(container.labels.empty() ? "{}" : marathon::printed(container.labels));
+  out.key("HostConfig");
+  out.open_object();
+  out.field("NetworkMode", network_mode_of(container));
+  out.close_object();
+  out.key("NetworkSettings");
+  write_container_networks(out, container);
+  out.key("Mounts");
+  out.raw(container.mounts.empty() ? "[]"
+                                   : marathon::printed(mounts_json({.volumes = container.mounts})));
+  out.close_object();
+}
+
+Json container_network_details(const Container& container) {
+  std::string text;
+  JsonWriter out(text);
+  write_container_networks(out, container);
+  Json settings = json_from<Json>(text);
+  for (const ContainerNetwork& network : container.networks) {
+    Json& endpoint = settings["Networks"][network.name];
+    endpoint["Aliases"] = network.aliases;
+    endpoint["EndpointID"] = container.is_running() ? container.id : "";
+    endpoint["IPPrefixLen"] = container.address.empty() ? 0 : 24;
+    endpoint["MacAddress"] = endpoint["GlobalIPv6Address"] = "";
+  }
+  for (const char* name : {"IPAddress", "Gateway"})
+    settings[name] = text_at(json_at(settings["Networks"], "bridge"), name);
+  Json& ports = settings["Ports"] = Json::object();
+  if (!container.is_running()) return settings;
+  for (const std::string& name : container.exposed) ports[name] = nullptr;
+  for (const PublishedPort& port : container.ports)
+    ports[container_port_name(port)].push_back(
+        {{"HostIp", bound_address(port)}, {"HostPort", std::to_string(port.port)}});
+  return settings;
+}
+
+Json container_state_details(const Container& container) {
+  Json state = {{"Status", container_state(container)},
+                {"Running", container.is_running()},
+                {"Paused", false},
+                {"Restarting", container.phase == ContainerPhase::restarting},
+                {"OOMKilled", container.is_out_of_memory},
+                {"Dead", false},
+                {"Pid", 0},
+                {"ExitCode", container.exit_code},
+                {"Error", container.error},
+                {"StartedAt", time_text(time_of(container.started))},
+                {"FinishedAt", time_text(time_of(container.finished))}};
+  if (!container.health.empty())
+    state["Health"] = {{"Status", container.health}, {"FailingStreak", 0}, {"Log", Json::array()}};
+  return state;
+}
+
+// `wanted` is "80", "80/udp" or "8000-8080/tcp".
+bool is_port_in(const std::string& wanted, unsigned long port, bool is_udp) {
+  char* end = nullptr;
+  const unsigned long first = std::strtoul(wanted.c_str(), &end, 10);
+  const unsigned long last = *end == '-' ? std::strtoul(end + 1, nullptr, 10) : first;
+  return first <= port && port <= last && is_udp == wanted.ends_with("udp");
+}
+
+bool passes_filters(const Container& one, const Filters& filters) {
+  const auto some = [&](const char* key, const auto& items, auto fits) {
+    return filters.any(key, [&](const std::string& value) {
+      return std::ranges::any_of(items, [&](const auto& item) { return fits(item, value); });
+    });
+  };
+  return filters.match_labels(one.labels) && filters.is_prefix_of("id", one.id) &&
+         filters.equals("status", container_state(one)) &&
+         filters.equals("is-task", one.service_job.empty() ? "false" : "true") &&
+         filters.equals("health", one.health.empty() ? "none" : one.health) &&
+         filters.equals("exited",
+                        one.phase == ContainerPhase::exited ? std::to_string(one.exit_code) : "") &&
+         filters.any("ancestor",
+                     [&](const std::string& image) {
+                       return image == one.image || image + ":latest" == one.image ||
+                              image == one.image + ":latest" || image == one.image_id;
+                     }) &&
+         some("network", one.networks,
+              [](const auto& network, const auto& value) {
+                return network.name == value || network.id.starts_with(value);
+              }) &&
+         some("volume", one.mounts,
+              [](const auto& mount, const auto& value) {
+                return mount.source == value || mount.target == value;
+              }) &&
+         some("publish", one.ports,
+              [](const auto& port, const auto& value) {
+                return is_port_in(value, port.port, port.protocol == "udp");
+              }) &&
+         some("expose", one.exposed, [](const auto& port, const auto& value) {
+           return is_port_in(value, std::strtoul(port.c_str(), nullptr, 10), port.ends_with("udp"));
+         });
+}
+
+Result<void> keep_named_containers(std::vector<const Container*>& rows, const Filters& filters) {
+  if (filters.values("name").empty()) return {};
+  std::set<const Container*> named;
+  for (const std::string& expression : filters.values("name")) {
+    const auto pattern = LinePattern::compile(expression, false);
+    if (!pattern) return pattern.error();
+    for (const Container* one : rows) {
+      const std::string forms = one->name + "\n/" + one->name + "\n";
+      if (std::string_view lines = forms; pattern->take_match(lines)) named.insert(one);
+    }
+  }
+  std::erase_if(rows, [&](const Container* one) { return !named.contains(one); });
+  return {};
+}
+
+}  // namespace
+
+Result<std::vector<const Container*>> select_containers(const std::vector<Container>& all,
+                                                        const Query& query) {
+  const auto filters =
+      Filters::parse(query, {"ancestor", "before", "since", "expose", "publish", "exited", "health",
+                             "id", "is-task", "label", "name", "network", "status", "volume"});
+  if (!filters) return filters.error();
+  constexpr std::array<std::string_view, 7> states{"created", "restarting", "running", "removing",
+                                                   "paused",  "exited",     "dead"};
+  for (const std::string& state : filters->values("status")) {
+    if (std::ranges::count(states, state) == 0)
+      return Error{Errc::invalid_argument, "invalid filter 'status=" + state + "'"};
+  }
+  const auto limit = parse_whole_number(query_text(query, "limit"), 1, UINT32_MAX);
+  const bool shows_all = query_flag(query, "all") || limit || !filters->values("status").empty();
+  std::vector<const Container*> rows;
+  for (const Container& one : all) {
+    if ((shows_all || one.is_running()) && passes_filters(one, *filters)) rows.push_back(&one);
+  }
+  if (auto kept = keep_named_containers(rows, *filters); !kept) return kept.error();
+  for (const bool is_before : {true, false}) {
+    for (const std::string& name : filters->values(is_before ? "before" : "since")) {
+      auto other = std::ranges::find(all, name, &Container::name);
+      if (other == all.end())
+        other = std::ranges::find_if(
+            all, [&](const Container& one) { return one.id.starts_with(name); });
+      if (other == all.end()) return Error{Errc::not_found, "No such container: " + name};
+      std::erase_if(rows, [&](const Container* one) {
+        return is_before ? one->created >= other->created : one->created <= other->created;
+      });
+    }
+  }
+  std::ranges::sort(rows, std::greater(), &Container::created);
+  if (limit && rows.size() > *limit) rows.resize(*limit);
+  return rows;
+}
+
+std::string container_list_json(const std::vector<const Container*>& containers, WallTime now) {
+  std::string text;
+  JsonWriter out(text);
+  out.open_array();
+  for (const Container* container : containers) write_container_summary(out, *container, now);
+  out.close_array();
+  return text;
+}
+
+Json container_details(const Container& container, Json body) {
+  Json host = body["HostConfig"];
+  body.erase("HostConfig");
+  body.erase("NetworkingConfig");
+  body["Image"] = container.image;
+  body["Tty"] = container.has_terminal;
+  body["Labels"] = container.labels;
+  for (const char* name : {"OpenStdin", "StdinOnce", "AttachStdin", "AttachStdout", "AttachStderr"})
+    body[name] = body[name] == true;
+  // docker-py returns the output of `run` only with this driver.
+  host["LogConfig"] = {{"Type", "json-file"}, {"Config", Json::object()}};
+  host["NetworkMode"] = network_mode_of(container);
+  host["AutoRemove"] = container.auto_remove;
+  if (host["RestartPolicy"].is_null())
+    host["RestartPolicy"] = {{"Name", "no"}, {"MaximumRetryCount", 0}};
+  const std::vector<std::string>& command = container.command;
+  return {{"Id", container.id},
+          {"Name", "/" + container.name},
+          {"Created", time_text(time_of(container.created))},
+          {"Path", command.empty() ? "" : command.front()},
+          {"Args", std::vector(command.begin() + (command.empty() ? 0 : 1), command.end())},
+          {"State", container_state_details(container)},
+          {"Image", container.image_id},
+          {"RestartCount", container.restarts},
+          {"Driver", "overlay"},
+          {"Platform", "linux"},
+          {"Node", {{"ID", container.agent}, {"Name", container.host}}},
+          {"Config", std::move(body)},
+          {"HostConfig", std::move(host)},
+          {"Mounts", mounts_json({.volumes = container.mounts})},
+          {"NetworkSettings", container_network_details(container)}};
+}
+
+}  // namespace cluster::docker

@@ -1,0 +1,18 @@
+// Shows containers as Docker does, and selects them by its filters. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "adapters/docker/engine/container.hpp"
+
+namespace cluster::docker {
+
+// Applies the parameters all, limit and filters of /containers/json. The newest comes first.
+Result<std::vector<const Container*>> select_containers(const std::vector<Container>&,
+                                                        const Query&);
+std::string container_list_json(const std::vector<const Container*>&, WallTime now);
+// `body` is the stored request that has created it.
+Json container_details(const Container&, Json body);
+
+}  // namespace cluster::docker

@@ -1,0 +1,280 @@
+#include "adapters/docker/engine/container_runs.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <utility>
+
+#include "adapters/docker/engine/container_config.hpp"
+#include "adapters/docker/resources/resources.hpp"
+#include "base/random.hpp"
+#include "base/text/signal_name.hpp"
+
+namespace cluster::docker {
+namespace {
+
+constexpr std::chrono::seconds placement_time_max{45};  // docker-py gives up after a minute.
+constexpr std::chrono::seconds job_end_time_max{30};
+constexpr int port_choices_max = 5;
+
+Result<JobSpec> stored_job_of(const Scope& scope, const Container& container) {
+  const auto stored = read_record(scope, container_config_key(container.id));
+  if (!stored) return stored.error();
+  if (stored->is_null()) return Error{Errc::not_found, "No such container: " + container.id};
+  auto config = convert_container(json_at(*stored, "body"), container.id);
+  if (!config) return config.error();
+  config->job.stages.front().settings.image = text_at(*stored, "image");
+  return std::move(config->job);
+}
+
+Result<JobSpec> runnable_job_of(const Scope& scope, const Container& container) {
+  auto job = stored_job_of(scope, container);
+  if (!job) return job;
+  auto done = create_mounted_volumes(scope, job->stages.front().settings);
+  if (done) done = complete_job(scope, container, *job);
+  return done ? job : done.error();
+}
+
+Result<void> await_job_end(const Scope& scope, const std::string& job, Duration timeout) {
+  const auto ended =
+      scope.client.with({.timeout = timeout, .cancel = scope.stop}).wait(JobHandle{job}).get();
+  return ended || ended.error().code == Errc::not_found ? Result<void>() : ended.error();
+}
+
+// A layer must not be mounted twice.
+Result<void> end_copy_job(const Scope& scope, const Container& container) {
+  if (container.copy_job.empty() || await_job_end(scope, container.copy_job, job_end_time_max))
+    return {};
+  return Error{Errc::conflict,
+               "the container's files are being copied; wait, or run `cluster stop " +
+                   container.copy_job + "`"};
+}
+
+std::vector<PublishedPort> with_chosen_ports(std::vector<PublishedPort> ports) {
+  for (PublishedPort& port : ports) {
+    while (port.port == 0) {
+      const auto number = static_cast<std::uint16_t>(20000 + system_random() % 10000);
+      if (std::ranges::count(ports, number, &PublishedPort::port) == 0) port.port = number;
+    }
+  }
+  return ports;
+}
+
+// The record names the run before its job exists, so no job is ever without a container.
+Result<void> submit_run(const Scope& scope, Container& container, JobSpec job) {
+  TaskSettings& settings = job.stages.front().settings;
+  const std::vector<PublishedPort> wanted = settings.network.publish;
+  for (int choice = 1;; ++choice) {
+    auto begun = change_container(scope, container, [&](Container& now, Writes&) -> Result<void> {
+      if (now.is_active() && choice == 1) return {};
+      if (now.copy_job != container.copy_job)
+        return Error{Errc::conflict, "the container's files are being copied"};
+      if (choice == 1) now.run += 1;
+      now.phase = ContainerPhase::starting;
+      now.started = stamp_of(wall_now());
+      now.ports = with_chosen_ports(wanted);
+      now.health = settings.checks.empty() ? "" : "starting";
+      now.kept_until = now.exit_code = now.restarts = 0;
+      now.is_out_of_memory = false;
+      now.error = now.copy_job = "";
+      return {};
+    });
+    if (!begun) return begun.error();
+    container = *std::move(begun);
+    if (container.is_running()) return {};
+    job.id = JobId(container.job());
+    settings.network.publish = container.ports;
+    const auto submitted = lasting_client(scope).submit(job).get();
+    if (submitted) return {};
+    if (submitted.error().code != Errc::already_exists) return submitted.error();
+    if (scope.client.job(container.job()).get()) return {};  // Another request has started it.
+    if (container.ports == wanted || choice == port_choices_max) {
+      const std::string& why = submitted.error().context;
+      return Error{Errc::failed,
+                   why.starts_with("port") ? "port is already allocated: " + why : why};
+    }
+  }
+}
+
+// With a restart policy, the job goes on after the end of its command.
+Result<void> await_command_end(const Scope& scope, const Container& container, Duration timeout) {
+  const auto deadline = wall_now() + timeout;
+  for (Container now = container;
+       now.phase == ContainerPhase::running && now.restarts == container.restarts;) {
+    if (wall_now() > deadline) return Error{Errc::timed_out, "the command still runs"};
+    pause_for(scope, std::chrono::milliseconds(100));
+    auto fresh = find_container(scope, container.id);
+    if (!fresh) return fresh.error();
+    now = *std::move(fresh);
+  }
+  return {};
+}
+
+Result<void> signal_and_await(const Scope& scope, const Container& container, int signal,
+                              Duration timeout) {
+  const auto sent =
+      scope.client.signal_task(container.task(), static_cast<std::uint32_t>(signal)).get();
+  return sent && timeout > Duration() ? await_job_end(scope, container.job(), timeout) : sent;
+}
+
+}  // namespace
+
+Result<TaskInfo> await_launch(const Scope& scope, const std::string& job,
+                              const std::function<void(const std::string&)>& on_progress) {
+  const auto began = std::chrono::steady_clock::now();
+  for (std::string told;;) {
+    const auto found = latest_task(scope, job);
+    if (!found) return found.error();
+    if (!*found) return Error{Errc::failed, "the job " + job + " no longer exists"};
+    const TaskInfo& task = **found;
+    if (task.state == TaskState::running || is_terminal(task.state)) return task;
+    const auto waited = std::chrono::ceil<Duration>(std::chrono::steady_clock::now() - began);
+    if (task.agent.empty() && !task.why.empty() && waited > placement_time_max)
+      return Error{Errc::insufficient, "no agent can run it: " + task.why};
+    const std::string& why = task.why.empty() ? task.message : task.why;
+    if (on_progress && !why.empty() && std::exchange(told, why) != why) on_progress(why);
+    // Masters do not commit that a task runs, so there is no revision to wait for.
+    if (!pause_for(scope, std::clamp<Duration>(waited / 16, std::chrono::milliseconds(4),
+                                               std::chrono::milliseconds(500))))
+      return Error{Errc::cancelled, "the request was cancelled"};
+  }
+}
+
+void abandon_job(const Scope& scope, const std::string& job) {
+  static_cast<void>(lasting_client(scope).stop_job(job).get());
+}
+
+Result<void> complete_job(const Scope& scope, const Container& container, JobSpec& job) {
+  job.name = container.job_name();
+  TaskSettings& settings = job.stages.front().settings;
+  if (container.has_layer)
+    settings.volumes.insert(
+        settings.volumes.begin(),
+        {.kind = VolumeKind::persistent, .source = container.layer(), .target = "/"});
+  if (container.has_layer && !container.agent.empty()) {
+    const auto agent = scope.client.agent(container.agent).get();
+    if (agent ? agent->state != AgentPresence::gone : agent.error().code != Errc::not_found)
+      settings.placement.push_back({.attribute = "agent", .value = container.agent});
+  }
+  std::vector<NetworkAttachment> attachments;
+  for (const ContainerNetwork& network : container.networks) {
+    auto found = find_network(scope, network.id);
+    if (!found) return found.error();
+    found->aliases = network.aliases;
+    // As in Docker, only networks that a user has created resolve names.
+    for (const std::string& name : {container.name, container.short_id(), settings.hostname}) {
+      if (found->name != "bridge" && name.size() <= 63) found->aliases.push_back(name);
+    }
+    attachments.push_back(*std::move(found));
+  }
+  auto attached = attach_networks(attachments, job);
+  // Docker routes to a container regardless of its health.
+  settings.network.route_unready = settings.network.mode == NetworkMode::cluster;
+  return attached;
+}
+
+Result<void> start_container(const Scope& scope, Container container) {
+  auto job = runnable_job_of(scope, container);
+  if (!job) return job.error();
+  if (auto ended = end_copy_job(scope, container); !ended) return ended;
+  const auto submitted = submit_run(scope, container, *std::move(job));
+  auto task = submitted ? await_launch(scope, container.job()) : submitted.error();
+  if (!task) {
+    const Error error = task.error();
+    const bool is_final =
+        submitted ? error.code == Errc::insufficient : error.outcome == Outcome::not_applied;
+    if (!is_final || container.phase != ContainerPhase::starting) return error;
+    if (submitted) abandon_job(scope, container.job());
+    static_cast<void>(record_task(
+        scope, container,
+        {.state = TaskState::error, .message = error.context, .updated_at = wall_now()}));
+    return error;
+  }
+  const auto saved = record_task(scope, container, *task);
+  if (!saved && saved.error().code != Errc::not_found) return saved.error();
+  // Another request may have stopped or removed the container before its job existed.
+  if (!is_terminal(task->state) && (!saved || !saved->is_active() || saved->run != container.run))
+    abandon_job(scope, container.job());
+  if (has_failed_to_launch(*task) || (is_terminal(task->state) && !task->exit))
+    return Error{Errc::invalid_argument,
+                 "unable to start container process: " + launch_error_text(task->message)};
+  return {};
+}
+
+Result<void> stop_container(const Scope& request, const Container& container,
+                            std::optional<int> signal, std::optional<Duration> timeout) {
+  // A stop that has begun continues without its client.
+  const Scope scope{lasting_client(request), request.records, request.project, {}};
+  const auto job = stored_job_of(scope, container);
+  if (!job) return job.error();
+  const StageSpec& stage = job->stages.front();
+  const int own_signal = signal_number(stage.settings.stop_signal).value_or(SIGTERM);
+  const int first = signal.value_or(own_signal);
+  const Duration grace = timeout.value_or(stage.kill_grace);
+  const auto noted = scope.records.write(
+      {container_event(container, "kill", {{"signal", std::to_string(first)}})});
+  if (!noted) return noted.error();
+  // Stopping the job sends its own signal, and waits no longer than its own grace period.
+  bool has_waited = false;
+  if (container.is_running() && (first != own_signal || grace > stage.kill_grace)) {
+    const bool restarts = stage.settings.restart.restarts_max > 0;
+    auto done = signal_and_await(scope, container, first, restarts ? Duration() : grace);
+    if (done && restarts && first != SIGKILL) done = await_command_end(scope, container, grace);
+    has_waited = !done && done.error().code == Errc::timed_out;
+  }
+  const auto stopped = scope.client.stop_job(container.job()).get();
+  if (!stopped && stopped.error().code != Errc::not_found) return stopped.error();
+  if (has_waited || grace == Duration() || !await_job_end(scope, container.job(), grace)) {
+    static_cast<void>(signal_and_await(scope, container, SIGKILL, {}));
+    if (!await_job_end(scope, container.job(), job_end_time_max))
+      return Error{Errc::unreachable,
+                   "the container ends when its agent " + container.host + " responds again"};
+  }
+  const auto task = latest_task(scope, container.job());
+  if (!task) return task.error();
+  const auto saved =
+      record_task(scope, container,
+                  task->value_or(TaskInfo{.state = TaskState::killed, .updated_at = wall_now()}));
+  return saved || saved.error().code == Errc::not_found ? Result<void>() : saved.error();
+}
+
+Result<Reply> with_container_files(const Scope& scope, Container container,
+                                   const std::function<Result<Reply>(const std::string&)>& use) {
+  if (container.is_running()) return use(container.task());
+  if (auto ended = end_copy_job(scope, container); !ended) return ended.error();
+  const std::string id = container.job_name() + "-copy-" + random_id().substr(0, 8);
+  const auto claimed =
+      change_container(scope, container, [&](Container& now, Writes&) -> Result<void> {
+        if (now.is_active() || now.copy_job != container.copy_job)
+          return Error{Errc::conflict,
+                       "the container is starting, or its files are being copied; try again"};
+        now.copy_job = id;
+        now.has_layer = true;
+        return {};
+      });
+  if (!claimed) return claimed.error();
+  auto job = runnable_job_of(scope, *claimed);
+  if (!job) return job.error();
+  job->id = JobId(id);
+  TaskSettings& settings = job->stages.front().settings;
+  settings.builtin = BuiltinCommand::pause;
+  settings.network = {.mode = NetworkMode::none};
+  settings.standard_input = StandardInput::none;
+  settings.checks.clear();
+  settings.restart = {};
+  settings.time_max = std::chrono::hours(1);
+  const auto submitted = lasting_client(scope).submit(*std::move(job)).get();
+  auto task = submitted ? await_launch(scope, id) : submitted.error();
+  if (task && is_terminal(task->state)) task = Error{Errc::failed, task->message};
+  const auto place = [&](Container& now, Writes&) -> Result<void> {
+    now.agent = task->agent;
+    now.host = task->hostname;
+    return {};
+  };
+  const auto placed = task ? change_container(scope, *claimed, place) : task.error();
+  auto reply = placed ? use(task->id) : placed.error();
+  abandon_job(scope, id);
+  return reply;
+}
+
+}  // namespace cluster::docker

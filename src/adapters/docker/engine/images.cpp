@@ -1,0 +1,259 @@
+#include "adapters/docker/engine/images.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <utility>
+
+#include "adapters/docker/engine/container_runs.hpp"
+#include "adapters/docker/engine/routes.hpp"
+#include "base/text/line_pattern.hpp"
+
+namespace cluster::docker {
+namespace {
+
+constexpr const char* image_records = "images/";
+
+// No client can pull these names, which need no registry.
+bool is_native_image(std::string_view name) {
+  return name.starts_with("oci:/") || name.starts_with("docker-archive:/") ||
+         name.starts_with("cluster://");
+}
+
+std::string repository_of(std::string name) {
+  name.resize(std::min(name.find('@'), name.size()));
+  const std::size_t mark = name.find_last_of(":/");
+  return mark != name.npos && name[mark] == ':' ? name.substr(0, mark) : name;
+}
+
+std::string image_name_in(const Query& query, const std::string& parameter) {
+  const std::string name = query_text(query, parameter);
+  const std::string tag = query_text(query, "tag");
+  return familiar_image_name(
+      tag.empty() ? name : repository_of(name) + (tag.find(':') == tag.npos ? ":" : "@") + tag);
+}
+
+Result<Json> store_image(const Scope& scope, Json image, const std::string& name,
+                         const char* action) {
+  image["name"] = name;
+  const auto written = scope.records.write({{image_records + name, marathon::printed(image)},
+                                            event_record("image", action, name, {{"name", name}})});
+  if (!written) return written.error();
+  return image;
+}
+
+// A job pulls it, so credentials, permissions and quotas apply as for any task.
+Result<Json> describe_image(const Scope& scope, const std::string& name,
+                            const std::function<void(const std::string&)>& on_progress) {
+  JobSpec job{.name = "docker-pull"};
+  StageSpec& stage = job.stages.emplace_back();
+  stage.resources.set("cpus", Scalar::thousandths(1));
+  stage.settings.image = name;
+  stage.settings.network.mode = NetworkMode::none;
+  stage.settings.cpu_burst = true;
+  stage.settings.builtin = BuiltinCommand::describe_image;
+  job.settings.job_time_max = std::chrono::hours(1);
+  const auto handle = scope.client.submit(std::move(job)).get();
+  if (!handle) return handle.error();
+  const auto task = await_launch(scope, handle->id, on_progress);
+  if (!task) {
+    abandon_job(scope, handle->id);
+    return task.error();
+  }
+  if (is_terminal(task->state) && task->state != TaskState::finished)
+    return Error{Errc::not_found, "No such image: " + task->message};
+  std::string text;
+  for (auto logs = scope.client.logs(task->id, {.follow = true, .standard_error = false});
+       !text.ends_with('\n');) {
+    const auto event = logs.next().get();
+    if (!event) return event.error();
+    if (!*event || text.size() > hosting::record_size_max)
+      return Error{Errc::failed, "the agent has not described the image " + name};
+    text += (*event)->data.view();
+  }
+  auto image = marathon::parse_json(text);
+  if (!image) return image;
+  (*image)["source"] = is_native_image(name)
+                           ? name
+                           : name.substr(0, name.find('@')) + "@" + text_at(*image, "digest");
+  (*image)["pulled"] = stamp_of(wall_now());
+  return image;
+}
+
+Result<Json> pull_image(const Scope& scope, const std::string& name,
+                        const std::function<void(const std::string&)>& on_progress) {
+  const auto image = describe_image(scope, name, on_progress);
+  return image ? store_image(scope, *image, name, "pull") : image;
+}
+
+Result<Reply> get_distribution(Request& request) {
+  const auto image = describe_image(request, familiar_image_name(request.name), {});
+  if (!image) return image.error();
+  return json_reply(
+      {{"Descriptor", {{"digest", text_at(*image, "digest")}}}, {"Platforms", Json::array()}});
+}
+
+using ImagesByDigest = std::map<std::string, std::vector<Json>>;
+
+Result<ImagesByDigest> stored_images(const Scope& scope) {
+  const auto all = scope.records.list(image_records);
+  if (!all) return all.error();
+  ImagesByDigest images;
+  for (const hosting::Record& record : all->records) {
+    if (const auto image = marathon::parse_json(record.value))
+      images[text_at(*image, "digest")].push_back(*image);
+  }
+  return images;
+}
+
+Json image_summary(const Json& image, const std::vector<Json>& names) {
+  const std::string digest = text_at(image, "digest");
+  Json tags = Json::array();
+  for (const Json& one : names) {
+    if (text_at(one, "name").find('@') == std::string::npos) tags.push_back(text_at(one, "name"));
+  }
+  return {{"Id", digest},
+          {"ParentId", ""},
+          {"RepoTags", tags},
+          {"RepoDigests", Json::array({repository_of(text_at(image, "source")) + "@" + digest})},
+          {"Created", number_at(image, "pulled") / 1000},
+          {"Size", 0},
+          {"SharedSize", -1},
+          {"Containers", -1},
+          {"Labels", Json::object()}};
+}
+
+bool matches_reference(const std::string& wanted, const std::string& name) {
+  std::string expression = "^\\Q";
+  for (const char c : wanted) expression += c == '*' ? "\\E[^/\\n]*\\Q" : std::string(1, c);
+  const auto pattern = LinePattern::compile(expression + "\\E$", false);
+  const std::string forms = name + "\n" + repository_of(name) + "\n";
+  std::string_view lines = forms;
+  return pattern && pattern->take_match(lines);
+}
+
+Result<Reply> get_images(Request& request) {
+  const auto filters = Filters::parse(request.query, {"reference", "dangling", "label"});
+  if (!filters) return filters.error();
+  auto images = stored_images(request);
+  if (!images) return images.error();
+  Json rows = Json::array();
+  if (!filters->equals("dangling", "false") || !filters->match_labels({})) return json_reply(rows);
+  for (auto& [digest, names] : *images) {
+    std::erase_if(names, [&](const Json& one) {
+      return !filters->any("reference", [&](const std::string& wanted) {
+        return matches_reference(wanted, text_at(one, "name"));
+      });
+    });
+    if (!names.empty()) rows.push_back(image_summary(names.front(), names));
+  }
+  return json_reply(rows);
+}
+
+Result<Reply> get_image(Request& request) {
+  const auto image = find_image(request, request.name);
+  if (!image) return image.error();
+  auto images = stored_images(request);
+  if (!images) return images.error();
+  Json details = image_summary(*image, (*images)[text_at(*image, "digest")]);
+  details["Created"] = time_text(WallTime(std::chrono::milliseconds(number_at(*image, "pulled"))));
+  details["Config"] = json_at(*image, "config");
+  details["Os"] = "linux";
+  details["Architecture"] = engine_architecture;
+  details["RootFS"] = {{"Type", "layers"}};
+  return json_reply(details);
+}
+
+Result<Reply> post_image(Request& request) {
+  if (query_text(request.query, "fromImage").empty())
+    return Error{Errc::unsupported, "images cannot be imported; push the image to a registry"};
+  const std::string name = image_name_in(request.query, "fromImage");
+  bool is_streaming = false;
+  const auto send = [&](const Json& line) {
+    if (!std::exchange(is_streaming, true))
+      request.exchange.begin_stream({.content_type = "application/json"});
+    request.exchange.write(json_reply(line).body);
+  };
+  // Some clients notice only the errors that have an HTTP status, so the head waits a little.
+  const WallTime quiet_until = wall_now() + std::chrono::seconds(3);
+  const auto image = pull_image(request, name, [&](const std::string& text) {
+    if (wall_now() > quiet_until) send({{"status", text}});
+  });
+  if (!image && !is_streaming) return image.error();
+  if (image) {
+    send({{"status", "Digest: " + text_at(*image, "digest")}});
+    send({{"status", "Status: Downloaded newer image for " + name}});
+  } else {
+    send({{"error", image.error().context}, {"errorDetail", {{"message", image.error().context}}}});
+  }
+  return streamed_reply();
+}
+
+Result<Reply> tag_image(Request& request) {
+  if (query_text(request.query, "repo").empty())
+    return Error{Errc::invalid_argument, "the parameter repo is missing"};
+  auto image = find_image(request, request.name);
+  if (image) image = store_image(request, *image, image_name_in(request.query, "repo"), "tag");
+  if (!image) return image.error();
+  return empty_reply(201);
+}
+
+// Containers keep their digest, and agents delete unused layers by themselves.
+Result<Reply> delete_image(Request& request) {
+  const auto image = find_image(request, request.name);
+  if (!image) return image.error();
+  auto images = stored_images(request);
+  if (!images) return images.error();
+  const std::string digest = text_at(*image, "digest");
+  const bool is_by_name = text_at(*image, "name") == familiar_image_name(request.name);
+  Json removed = Json::array();
+  for (const Json& one : (*images)[digest]) {
+    const std::string name = text_at(one, "name");
+    if (is_by_name && name != text_at(*image, "name")) continue;
+    const auto written = request.records.write(
+        {{.key = image_records + name}, event_record("image", "untag", digest, {{"name", name}})});
+    if (!written) return written.error();
+    removed.push_back({{"Untagged", name}});
+  }
+  return json_reply(removed);
+}
+
+}  // namespace
+
+std::string familiar_image_name(std::string name) {
+  if (is_native_image(name)) return name;
+  for (const std::string_view prefix : {"index.docker.io/", "docker.io/", "library/"}) {
+    if (name.starts_with(prefix)) name.erase(0, prefix.size());
+  }
+  if (const std::size_t at = name.find('@'); at != name.npos)
+    return repository_of(name) + name.substr(at);
+  return repository_of(name) == name ? name + ":latest" : name;
+}
+
+Result<Json> find_image(const Scope& scope, const std::string& name) {
+  if (name.empty() || name.size() > 500)
+    return Error{Errc::invalid_argument, "the name of an image has 1 to 500 characters"};
+  auto image = read_record(scope, image_records + familiar_image_name(name));
+  if (!image || !image->is_null()) return image;
+  if (is_native_image(name)) return pull_image(scope, name, {});
+  const auto images = stored_images(scope);
+  if (!images) return images.error();
+  std::string id = name.substr(name.find('@') + 1);
+  if (!id.starts_with("sha256:")) id.insert(0, "sha256:");
+  const auto found = images->lower_bound(id);
+  constexpr std::size_t id_size_min = 13;  // Shorter ones, such as "db", are more likely names.
+  if (id.size() >= id_size_min && found != images->end() && found->first.starts_with(id))
+    return found->second.front();
+  return Error{Errc::not_found, "No such image: " + familiar_image_name(name)};
+}
+
+Routes image_routes() {
+  return {{"GET", "/images/json", get_images},
+          {"GET", "/images/*/json", get_image},
+          {"GET", "/distribution/*/json", get_distribution},
+          {"POST", "/images/create", post_image},
+          {"POST", "/images/*/tag", tag_image},
+          {"DELETE", "/images/*", delete_image}};
+}
+
+}  // namespace cluster::docker

@@ -1,0 +1,29 @@
+// Relays the output and input of commands in Docker's stream format.
+#pragma once
+
+#include <chrono>
+#include <stop_token>
+#include <string_view>
+
+#include "adapters/docker/common/request.hpp"
+
+namespace cluster::docker {
+
+class OutputStream {
+ public:
+  // Sends the response's head. The output of a terminal has no frames.
+  OutputStream(Request&, bool has_terminal, bool upgrades);
+  bool write(bool is_error, std::string_view data);  // Returns false if the client has left.
+
+ private:
+  Request& request_;
+  const bool has_terminal_;
+  std::chrono::steady_clock::time_point quiet_until_;
+};
+
+// Writes the request's input to the session. It succeeds at the end of that input.
+Result<void> relay_input(Request&, const ExecSession&, const std::stop_token&);
+
+Result<TerminalSize> terminal_size_in(const Query&);
+
+}  // namespace cluster::docker

@@ -1,0 +1,239 @@
+// The routes that follow a container: logs, attach, wait and stats.
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <thread>
+#include <utility>
+
+#include "adapters/docker/engine/container_store.hpp"
+#include "adapters/docker/engine/output_stream.hpp"
+#include "adapters/docker/engine/routes.hpp"
+
+namespace cluster::docker {
+namespace {
+
+struct LogCopy {
+  LogsOptions options{};
+  WallTime until{};
+  bool has_line_frames = false;  // Clients of /logs expect one line in each frame.
+};
+
+Result<void> copy_task_log(const Client& client, const std::string& task, LogCopy copy,
+                           OutputStream& out) {
+  const bool shows_times = copy.options.timestamps;
+  copy.options.timestamps = shows_times || copy.until != WallTime();
+  std::array<bool, 2> is_within_line{};
+  auto logs = client.logs(task, copy.options);
+  for (;;) {
+    const auto next = logs.next().get();
+    if (!next) return next.error();
+    if (!*next) return {};
+    const LogEvent& event = **next;
+    if (copy.until != WallTime() && event.at > copy.until) {
+      if (copy.options.follow) return {};
+      continue;
+    }
+    for (std::string_view rest = event.data.view(); !rest.empty();) {
+      const std::size_t end = copy.has_line_frames ? rest.find('\n') : rest.npos;
+      std::string line(rest.substr(0, end == rest.npos ? end : end + 1));
+      rest.remove_prefix(line.size());
+      const bool continues =
+          std::exchange(is_within_line[event.standard_error ? 1 : 0], end == rest.npos);
+      if (shows_times && !continues) line.insert(0, time_text(event.at) + " ");
+      if (!out.write(event.standard_error, line)) return {};
+    }
+  }
+}
+
+// Agents may have deleted the output of earlier runs. With `tail`, only the latest run counts.
+void copy_container_log(const Client& client, const Container& container, const LogCopy& copy,
+                        OutputStream& out) {
+  for (const std::string& task : container.tasks) {
+    const bool is_latest = task == container.tasks.back();
+    if (!is_latest && copy.options.tail) continue;
+    LogCopy part = copy;
+    part.options.follow = copy.options.follow && is_latest && container.is_running();
+    const auto copied = copy_task_log(client, task, part, out);
+    if (!copied && is_latest && copied.error().code != Errc::cancelled)
+      out.write(true, "Error grabbing logs: " + copied.error().context + "\n");
+  }
+}
+
+Result<Reply> get_container_logs(Request& request, const Container& container) {
+  auto options = parse_log_query(request.query, wall_now());
+  if (!options) return options.error();
+  const auto until = parse_time(query_text(request.query, "until"), wall_now());
+  if (!until) return until.error();
+  if (auto allowed = request.exchange.require(Right::output); !allowed) return allowed.error();
+  if (*until != WallTime() && *until <= wall_now()) options->follow = false;
+  OutputStream out(request, container.has_terminal, false);
+  copy_container_log(request.client, container, {*options, *until, true}, out);
+  return streamed_reply();
+}
+
+// Returns true if the client stays attached after the end of its input.
+bool feed_container(Request& request, const Container& container, bool closes_input,
+                    const std::stop_token& stop) {
+  const Client client = request.client.with({.cancel = stop});
+  auto session = client.attach(container.task()).get();
+  if (!session) return true;  // The command has ended already.
+  auto relayed = relay_input(request, *session, stop);
+  while (!relayed && relayed.error().code != Errc::cancelled) {  // The agent may have restarted.
+    static_cast<void>(lasting_client(request).close_exec(*session).get());
+    session = client.attach(container.task()).get();
+    if (!session) return true;
+    // A person notices lost keys, but a pipe must not continue after a gap.
+    if (!container.has_terminal) request.exchange.abort();
+    relayed = relay_input(request, *session, stop);
+  }
+  if (relayed && closes_input && client.close_exec_input(*session).get()) {
+    // Closing the session would discard the input that the command has not read yet.
+    auto events = client.exec_output(*session);
+    for (auto event = events.next().get(); event && *event;) event = events.next().get();
+  }
+  static_cast<void>(lasting_client(request).close_exec(*session).get());
+  return closes_input || !relayed;
+}
+
+Result<Reply> attach_container(Request& request, const Container& found) {
+  const auto stored = read_record(request, container_config_key(found.id));
+  if (!stored) return stored.error();
+  const Json& config = json_at(*stored, "body");
+  const bool has_input = query_flag(request.query, "stdin") && json_at(config, "OpenStdin") == true;
+  if (auto allowed = request.exchange.require(has_input ? Right::exec : Right::output); !allowed)
+    return allowed.error();
+  const bool replays = query_flag(request.query, "logs");
+  LogsOptions options{.follow = query_flag(request.query, "stream"),
+                      .standard_output = query_flag(request.query, "stdout"),
+                      .standard_error = query_flag(request.query, "stderr")};
+  ContainerWatch watch(request, found.id);
+  auto container = watch.next();
+  if (!container) return container.error();
+  OutputStream out(request, found.has_terminal, true);
+  if (!options.follow && !replays) return streamed_reply();
+  if (container->is_running()) {
+    // With `tail`, the response to the first input could precede the start of the reading.
+    if (!replays) options.since = wall_now();
+  } else if (options.follow && !(replays && container->phase == ContainerPhase::exited)) {
+    const Container before = *container;
+    const std::uint32_t run = before.run + (before.is_active() ? 0 : 1);
+    while (container && (container->run < run || container->phase == ContainerPhase::starting))
+      container = watch.next();
+    if (!container || container->tasks == before.tasks) return streamed_reply();
+    container->tasks = {container->task()};
+  }
+  const bool has_output = options.standard_output || options.standard_error;
+  const bool closes_input = json_at(config, "StdinOnce") == true && !found.has_terminal;
+  std::stop_source detached;
+  const std::stop_callback on_stop(request.stop, [&] { detached.request_stop(); });
+  const std::jthread input([&](const std::stop_token& stop) {
+    if (has_input && container->is_running() &&
+        !feed_container(request, *container, closes_input, stop))
+      detached.request_stop();
+  });
+  const Client client = request.client.with({.cancel = detached.get_token()});
+  if (has_output) {
+    copy_container_log(client, *container, {options}, out);
+  } else {
+    static_cast<void>(client.wait(JobHandle{container->job()}).get());
+  }
+  return streamed_reply();
+}
+
+Result<Reply> resize_container(Request& request) {
+  const auto size = terminal_size_in(request.query);
+  if (!size) return size.error();
+  const auto container = find_running_container(request, request.name);
+  if (!container) return container.error();
+  if (!container->has_terminal) return empty_reply(200);
+  const auto session = request.client.attach(container->task(), {.size = *size}).get();
+  if (!session) return session.error();
+  static_cast<void>(lasting_client(request).close_exec(*session).get());
+  return empty_reply(200);
+}
+
+Result<Reply> wait_for_container(Request& request, const Container& found) {
+  const std::string condition = query_text(request.query, "condition");
+  const bool wants_removal = condition == "removed";
+  if (!condition.empty() && condition != "not-running" && condition != "next-exit" &&
+      !wants_removal)
+    return Error{Errc::invalid_argument, "invalid condition: " + condition};
+  const std::uint32_t run = found.run + (condition == "next-exit" && !found.is_active() ? 1 : 0);
+  ContainerWatch watch(request, found.id);
+  auto container = watch.next();
+  // `docker run` starts the container only after it has this head.
+  request.exchange.begin_stream({.content_type = "application/json"});
+  Container last = found;
+  for (; container; container = watch.next()) {
+    last = *container;
+    if (!wants_removal && !last.is_active() && last.run >= run) break;
+    if (!last.is_running()) continue;
+    // If these fail, the leader's cleanup records the end.
+    static_cast<void>(request.client.wait(JobHandle{last.job()}).get());
+    static_cast<void>(find_container(request, last.id));
+  }
+  if (const auto task =
+          last.is_active() ? latest_task(request, last.job()) : std::optional<TaskInfo>();
+      task && *task)
+    follow_task(last, **task);
+  Json result = {{"StatusCode", last.exit_code}};
+  if (!container && container.error().code != Errc::not_found)
+    result = {{"StatusCode", 125}, {"Error", {{"Message", container.error().context}}}};
+  request.exchange.write(json_reply(result).body);
+  return streamed_reply();
+}
+
+// The system's time is that of one processor, so clients show 100% for each busy one.
+Json container_stats(const Container& container, const TaskUsage& usage, const Json& previous) {
+  const auto nanoseconds = [](auto time) { return std::chrono::nanoseconds(time).count(); };
+  const NetworkUsage network = usage.network.value_or(NetworkUsage());
+  return {{"id", container.id},
+          {"name", "/" + container.name},
+          {"read", time_text(usage.at)},
+          {"preread", previous.value("read", time_text({}))},
+          {"precpu_stats", previous.value("cpu_stats", Json::object())},
+          {"cpu_stats",
+           {{"cpu_usage", {{"total_usage", nanoseconds(usage.cpu_user + usage.cpu_system)}}},
+            {"system_cpu_usage", nanoseconds(usage.at.time_since_epoch())},
+            {"online_cpus", 1}}},
+          {"memory_stats", {{"usage", usage.memory_bytes}, {"limit", usage.memory_limit_bytes}}},
+          {"pids_stats", {{"current", usage.threads}}},
+          {"blkio_stats",
+           {{"io_service_bytes_recursive",
+             {{{"op", "read"}, {"value", usage.read_bytes}},
+              {{"op", "write"}, {"value", usage.written_bytes}}}}}},
+          {"networks",
+           {{"eth0", {{"rx_bytes", network.received_bytes}, {"tx_bytes", network.sent_bytes}}}}}};
+}
+
+Result<Reply> get_container_stats(Request& request, const Container& container) {
+  const bool streams = !request.query.contains("stream") || query_flag(request.query, "stream");
+  if (streams) request.exchange.begin_stream({.content_type = "application/json"});
+  for (Json stats = Json::object();;) {
+    const auto report = request.client.usage({.job = container.job()}).get();
+    if (!report) return streams ? Result<Reply>(streamed_reply()) : report.error();
+    TaskUsage usage;
+    for (const AgentUsage& agent : report->agents) {
+      const auto own = std::ranges::find(agent.tasks, TaskId(container.task()), &TaskUsage::task);
+      if (own != agent.tasks.end()) usage = *own;
+    }
+    const bool is_last = usage.task.empty() ||
+                         (!streams && (!stats.empty() || query_flag(request.query, "one-shot")));
+    stats = container_stats(container, usage, stats);
+    if (streams) request.exchange.write(json_reply(stats).body);
+    if (is_last || !pause_for(request, std::chrono::seconds(1)))
+      return streams ? streamed_reply() : json_reply(stats);
+  }
+}
+
+}  // namespace
+
+Routes stream_routes() {
+  return {{"GET", "/containers/*/logs", on_container<get_container_logs>},
+          {"POST", "/containers/*/attach", on_container<attach_container>},
+          {"POST", "/containers/*/resize", resize_container},
+          {"POST", "/containers/*/wait", on_container<wait_for_container>},
+          {"GET", "/containers/*/stats", on_container<get_container_stats>}};
+}
+
+}  // namespace cluster::docker

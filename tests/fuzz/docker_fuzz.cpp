@@ -1,0 +1,54 @@
+// link: cluster::docker
+// runs: 5000
+// Whatever a client of the Docker Engine API sends is converted or refused without harm.
+//
+// An input is used as a text, and its pairs of bytes also choose the fields and values of a
+// request.
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "adapters/docker/engine/container_config.hpp"
+#include "adapters/docker/engine/container_json.hpp"
+#include "adapters/docker/engine/images.hpp"
+
+using namespace cluster;
+using namespace cluster::docker;
+
+namespace {
+
+void convert(const Json& body) {
+  const std::string id(64, 'a');
+  const Json complete = with_image_defaults(body, {{"Cmd", {"sh"}}}, id);
+  const auto config = convert_container(complete, id);
+  if (!config) return;
+  static_cast<void>(config->job.normalized());
+  container_details({.mounts = config->job.stages.front().settings.volumes}, complete);
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const std::string text(data, data + size);
+  if (const auto body = marathon::parse_json(text); body && body->is_object()) convert(*body);
+  constexpr std::array own{"Cmd",          "Entrypoint",  "Env",         "Volumes",
+                           "ExposedPorts", "Healthcheck", "StopTimeout", "NetworkingConfig"};
+  constexpr std::array host{"Binds",   "Mounts",        "PortBindings", "Memory",
+                            "Ulimits", "RestartPolicy", "ExtraHosts",   "Devices"};
+  const Json object = {{text, text}};
+  const Json values = {
+      nullptr, true, -1, 1e300, text, Json::array({text}), object, Json::array({object})};
+  Json body = Json::object();
+  for (std::size_t i = 0; i + 1 < size && i < 6; i += 2)
+    (data[i] < 128 ? body[own[data[i] % own.size()]]
+                   : body["HostConfig"][host[data[i] % host.size()]]) =
+        values[data[i + 1] % values.size()];
+  convert(body);
+  static_cast<void>(select_containers({Container()}, {{"all", "1"}, {"filters", text}}));
+  static_cast<void>(parse_log_query({{"stdout", "1"}, {"since", text}, {"tail", text}}, {}));
+  static_cast<void>(decode_container(text, 1));
+  match_path("/images/*/json", without_version(text));
+  familiar_image_name(text);
+  return 0;
+}

@@ -1,0 +1,192 @@
+"""Docker's Engine API on the wire. `tools/acceptance docker` uses the real clients."""
+import base64
+import http.client
+import io
+import json
+import pathlib
+import shutil
+import socket
+import struct
+import sys
+import tarfile
+import unittest
+import urllib.parse
+
+from harness import HAS_ADAPTERS, SLOWNESS, ClusterTest, until
+from namespaces import command, run_in_namespaces
+from optional_apis import enable_api
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools/acceptance.d"))
+from docker_setup import Registry  # noqa: E402
+
+
+def streams_of(data):
+    streams = {}
+    while data:
+        stream, size = struct.unpack(">B3xI", data[:8])
+        streams[stream] = streams.get(stream, "") + data[8:8 + size].decode()
+        data = data[8 + size:]
+    return streams
+
+
+@unittest.skipUnless(HAS_ADAPTERS and all(map(shutil.which, ["skopeo", "busybox", "nft", "haproxy"])),
+                     "it needs the adapters, skopeo, busybox, nft and haproxy")
+class DockerTest(ClusterTest):
+    up = ("--masters", "1", "--agents", "2", "--agent-cpus", "2")
+
+    @classmethod
+    def setUpClass(cls):
+        command("ip", "link", "set", "lo", "up")
+        super().setUpClass()
+        cls.api = enable_api(cls.cluster, "docker")
+        cls.registry = Registry()
+        cls().send("POST", "/images/create?fromImage=" + cls.registry.image).read()
+
+    def send(self, method, path, body=None, status=200, token=""):
+        connection = http.client.HTTPConnection("127.0.0.1", self.api.port, timeout=20 * SLOWNESS)
+        self.addCleanup(connection.close)
+        connection.request(method, path, json.dumps(body) if isinstance(body, dict) else body,
+                           {"Authorization": "Bearer " + token} if token else {})
+        response = connection.getresponse()
+        if response.status != status:
+            self.fail(f"{method} {path}: {response.status} {response.read()}")
+        return response
+
+    def get(self, path, **options):
+        return json.load(self.send("GET", path, **options))
+
+    def create(self, script, name="", token="", **fields):
+        body = {"Image": self.registry.image, "Cmd": ["sh", "-c", script], **fields}
+        return "/containers/" + json.load(self.send("POST", "/containers/create?name=" + name, body, 201, token))["Id"]
+
+    def start(self, path, token=""):
+        self.send("POST", path + "/start", status=204, token=token)
+        return path
+
+    def wait(self, path):
+        return json.load(self.send("POST", path + "/wait"))["StatusCode"]
+
+    def upgrade(self, path):
+        link = self.enterContext(socket.create_connection(("127.0.0.1", self.api.port), 20 * SLOWNESS))
+        link.sendall(f"POST {path} HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n".encode())
+        file = self.enterContext(link.makefile("rb"))
+        self.assertIn(b" 101 ", file.readline())
+        while file.readline().strip():
+            pass
+        return link, file
+
+    def test_versions_names_and_errors(self):
+        self.assertEqual(self.send("HEAD", "/_ping").getheader("Api-Version"), "1.44")
+        self.assertEqual(self.get("/v1.24/version")["ApiVersion"], "1.44")
+        self.assertIn(b"No such image", self.send("POST", "/containers/create", {"Image": "none"}, 404).read())
+        self.assertIn(b"cluster deploy", self.send("POST", "/build", iter([b"x" * 5_000_000]), 501).read())
+        self.send("POST", "/containers/create", "[", 400)
+        path = self.create("true", "first")
+        self.send("POST", "/containers/create?name=first", {"Image": self.registry.image}, 409)
+        self.send("POST", path[:20] + "/rename?name=second", status=204)
+        self.assertEqual(self.get("/containers/second/json")["Name"], "/second")
+        self.send("POST", self.create("true", "first") + "/rename?name=second", status=409)
+        self.send("POST", path + "/stop", status=304)
+
+    def test_a_quick_exit_reaches_wait_attach_and_events(self):
+        events = self.send("GET", "/events?filters=" + urllib.parse.quote('{"event":["die"],"label":["quick"]}'))
+        path = self.create("echo o; echo e >&2; exit 3", Labels={"quick": "yes"}, HostConfig={"AutoRemove": True},
+                           Volumes={"/data": {}})
+        _, output = self.upgrade(path + "/attach?stream=1&stdout=1&stderr=1")
+        waits = [self.send("POST", path + "/wait?condition=" + one) for one in ("removed", "next-exit")]
+        self.start(path)
+        self.assertEqual([json.load(one) for one in waits], [{"StatusCode": 3}] * 2)
+        self.assertEqual(streams_of(output.read()), {1: "o\n", 2: "e\n"})
+        self.assertEqual(json.loads(events.readline())["Actor"]["Attributes"]["exitCode"], "3")
+        self.get(path + "/json", status=404)
+        until(lambda: not self.get("/volumes")["Volumes"], 20, "its anonymous volume is deleted")
+
+    def test_output_continues_after_the_input_and_a_later_attach_keeps_the_exit_code(self):
+        path = self.create("wc -c; exit 4", OpenStdin=True, StdinOnce=True)
+        link, output = self.upgrade(path + "/attach?stream=1&stdin=1&stdout=1")
+        link.sendall(b"abc")
+        link.shutdown(socket.SHUT_WR)
+        self.start(path)
+        self.assertEqual(streams_of(output.read()), {1: "3\n"})
+        self.assertEqual(streams_of(self.send("POST", path + "/attach?logs=1&stream=1&stdout=1").read()), {1: "3\n"})
+        self.assertEqual(self.wait(path), 4)
+
+    def test_a_terminal_needs_no_client_and_has_no_frames(self):
+        path = self.start(self.create("read line; stty size", Tty=True, OpenStdin=True))
+        self.send("POST", path + "/resize?h=31&w=91")
+        link, output = self.upgrade(path + "/attach?stream=1&stdin=1&stdout=1")
+        link.sendall(b"a\n")
+        self.assertEqual(output.read(), b"a\r\n31 91\r\n")
+
+    def test_exec_signals_ports_and_health(self):
+        ports = {"PortBindings": {"80/tcp": [{"HostPort": "8080"}]}}
+        path = self.start(self.create("trap '' TERM; exec httpd -f -h /www", HostConfig=ports, StopTimeout=3600,
+                                      Healthcheck={"Test": ["CMD", "false"], "Interval": 10**8, "Retries": 1}))
+        self.send("POST", path + "/start", status=304)
+        self.send("DELETE", path, status=409)
+        until(lambda: self.get(path + "/json")["State"]["Health"]["Status"] == "unhealthy", 20, "it is unhealthy")
+        refused = self.send("POST", self.create("true", HostConfig=ports) + "/start", status=500)
+        self.assertIn(b"already allocated", refused.read())
+        client = self.create("until wget -qO- 127.0.0.1:8080; do sleep 0.1; done", HostConfig={"NetworkMode": "host"})
+        self.assertEqual(self.wait(self.start(client)), 0)
+        body = {"Cmd": ["sh", "-c", "echo $(id -u) $PWD $HOSTNAME; exit 2"], "AttachStdout": True, "User": "web",
+                "WorkingDir": "/www", "Env": ["HOSTNAME=other"]}
+        run = "/exec/" + json.load(self.send("POST", path + "/exec", body, 201))["Id"]
+        self.assertEqual(streams_of(self.upgrade(run + "/start")[1].read()), {1: "33 /www other\n"})
+        self.assertEqual(self.get(run + "/json")["ExitCode"], 2)
+        self.send("POST", run + "/start", status=409)
+        body = {"Cmd": ["sh", "-c", "sleep 0.2; exit 7"]}
+        run = "/exec/" + json.load(self.send("POST", path + "/exec", body, 201))["Id"]
+        self.send("POST", run + "/start", {"Detach": True})
+        self.doCleanups()  # The command outlives its connection.
+        self.assertEqual(until(lambda: self.get(run + "/json")["ExitCode"], 20, "the command has ended"), 7)
+        self.send("POST", path + "/stop?t=0", status=204)
+        self.assertEqual(self.wait(path), 137)
+
+    def test_files_stay_between_starts_and_ended_containers_leave_room(self):
+        path = self.create("echo run >>/tmp/a/notes", HostConfig={"NanoCpus": 15 * 10**8})
+        data = io.BytesIO()
+        with tarfile.open(fileobj=data, mode="w:gz") as archive:
+            archive.addfile(tarfile.TarInfo("a/notes"))
+        self.send("PUT", path + "/archive?path=/tmp", iter([data.getvalue()]))
+        self.assertEqual([self.wait(self.start(path)) for _ in range(2)], [0, 0])
+        response = self.send("GET", path + "/archive?path=/tmp/a")
+        self.assertEqual(json.loads(base64.b64decode(response.getheader("X-Docker-Container-Path-Stat")))["mode"],
+                         1 << 31 | 0o755)
+        with tarfile.open(fileobj=io.BytesIO(response.read())) as archive:
+            self.assertEqual(archive.extractfile("a/notes").read(), b"run\nrun\n")
+
+    def test_restart_policies(self):
+        failing = self.start(self.create("exit 3", HostConfig={
+            "RestartPolicy": {"Name": "on-failure", "MaximumRetryCount": 1}}))
+        always = self.start(self.create("test -f /once && exec sleep 600; touch /once",
+                                        HostConfig={"RestartPolicy": {"Name": "always"}}))
+        until(lambda: (one := self.get(always + "/json"))["RestartCount"] == 1 and one["State"]["Status"] == "running",
+              20, "it runs again")
+        self.send("POST", always + "/stop?t=60", status=204)
+        self.assertEqual((self.wait(failing), self.wait(always)), (3, 143))
+
+    def test_with_permissions_teams_have_their_own_names(self):
+        self.cluster("rights", "grant", "local", "admin", check=True)
+        tokens = {}
+        for user, project, rights in (("ann", "a", "run kill exec output view"), ("bob", "b", "run output view"),
+                                      ("eve", "a", "view")):
+            self.cluster("projects", "create", project, "--role", project)
+            self.cluster("rights", "grant", user, *rights.split(), "--project", project, check=True)
+            tokens[user] = self.cluster("tokens", "make", user, check=True).stdout.strip()
+        for user in "bob", "ann":
+            self.send("POST", "/images/create?fromImage=" + self.registry.image, token=tokens[user]).read()
+            path = self.create("exec sleep 600", "web", tokens[user], Env=["KEY=secret"])
+        self.start(path, tokens["ann"])
+        self.get(path + "/json", status=404, token=tokens["bob"])
+        self.assertEqual(self.get(path + "/json", token=tokens["eve"])["Config"]["Env"], [])
+        for method, rest in (("POST", "/kill"), ("POST", "/exec"), ("GET", "/logs?stdout=1"), ("DELETE", "?force=1"),
+                             ("GET", "/archive?path=/")):
+            self.send(method, path + rest, status=403, token=tokens["eve"])
+        self.assertIn("a~layer-", self.cluster("volumes", "--json").stdout)
+        self.send("DELETE", path + "?force=1", status=204, token=tokens["ann"])
+        until(lambda: "a~layer-" not in self.cluster("volumes", "--json").stdout, 20, "its layer is deleted")
+
+
+if __name__ == "__main__":
+    run_in_namespaces("--net")

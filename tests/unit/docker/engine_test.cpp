@@ -1,0 +1,114 @@
+#include <string>
+#include <vector>
+
+#include "adapters/docker/engine/container_config.hpp"
+#include "adapters/docker/engine/container_json.hpp"
+#include "adapters/docker/engine/images.hpp"
+#include "tests/catch.hpp"
+
+using namespace cluster;
+using namespace cluster::docker;
+
+namespace {
+
+using EngineWords = std::vector<std::string>;
+
+Result<ContainerConfig> engine_config(const std::string& body) {
+  const std::string id(64, 'a');
+  const Json image = marathon::parse_json(R"({"Entrypoint": ["init"], "Cmd": ["serve"],
+      "Env": ["A=image", "B=image"], "Volumes": {"/data": {}}})")
+                         .value();
+  return convert_container(with_image_defaults(marathon::parse_json(body).value(), image, id), id);
+}
+
+StageSpec engine_stage(const std::string& body) {
+  return engine_config(body).value().job.stages.front();
+}
+
+}  // namespace
+
+TEST_CASE("a container inherits from its image as in Docker", "[engine]") {
+  CHECK(engine_stage("{}").command.argv == EngineWords{"init", "serve"});
+  CHECK(engine_stage(R"({"Cmd": "x"})").command.argv == EngineWords{"init", "x"});
+  CHECK(engine_stage(R"({"Entrypoint": ["x"]})").command.argv == EngineWords{"x"});
+  CHECK(engine_stage(R"({"Entrypoint": [""], "Cmd": ["x"]})").command.argv == EngineWords{"x"});
+  CHECK(engine_stage(R"({"Env": ["A=own"]})").command.environment ==
+        Labels{{"A", "own"}, {"B", "image"}});
+  CHECK(engine_stage("{}").settings.volumes.size() == 1);
+}
+
+TEST_CASE("only fields that are really set cause an error or a warning", "[engine]") {
+  CHECK(engine_config(R"({"Domainname": "", "HostConfig": {"MemorySwappiness": -1, "Links": null,
+      "CpuCount": 0, "BlkioDeviceReadBps": [], "Future": {"On": false}}})")
+            .value()
+            .warnings.empty());
+  CHECK(engine_config(R"({"HostConfig": {"CpuShares": 2}})").value().warnings.size() == 1);
+  CHECK(engine_config(R"({"HostConfig": {"Sysctls": {"a": "1"}}})").error().context ==
+        "HostConfig.Sysctls is not supported");
+  CHECK_FALSE(engine_config(R"({"HostConfig": 5})"));
+}
+
+TEST_CASE("a container needs no limits", "[engine]") {
+  const StageSpec stage = engine_stage("{}");
+  CHECK(stage.settings.cpu_burst);
+  CHECK(stage.resources.mem() == Scalar());
+  CHECK_FALSE(engine_stage(R"({"HostConfig": {"NanoCpus": 500000000}})").settings.cpu_burst);
+}
+
+TEST_CASE("a path in both Volumes and Binds is one mount", "[engine]") {
+  const StageSpec stage =
+      engine_stage(R"({"Volumes": {"/data/": {}}, "HostConfig": {"Binds": ["db:/data:rw"]}})");
+  REQUIRE(stage.settings.volumes.size() == 1);
+  CHECK(stage.settings.volumes.front().source == "db");
+}
+
+TEST_CASE("a quick exit yields both events once", "[engine]") {
+  Container container{.phase = ContainerPhase::starting};
+  const TaskInfo task{.id = "t",
+                      .state = TaskState::failed,
+                      .exit = TaskExit{.signal = 9},
+                      .reason = "memory_limit"};
+  CHECK(follow_task(container, task) == EngineWords{"start", "oom", "die"});
+  CHECK(follow_task(container, task).empty());
+  CHECK(container.exit_code == 137);
+}
+
+TEST_CASE("a container keeps running while a new leader has not heard its agent", "[engine]") {
+  Container container{.phase = ContainerPhase::starting};
+  CHECK(follow_task(container, {.id = "t", .state = TaskState::running, .ready = true}) ==
+        EngineWords{"start", "health_status: healthy"});
+  const Container before = container;
+  CHECK(follow_task(container, {.id = "t", .state = TaskState::staging}).empty());
+  CHECK(container == before);
+}
+
+TEST_CASE("a container's record keeps the fields of newer versions", "[engine]") {
+  const std::string text = R"({"future":[1],"id":"a","phase":"exited"})";
+  CHECK(encode_container(decode_container(text, 1).value()) == text);
+}
+
+TEST_CASE("containers need all labels of a filter and one of its other values", "[engine]") {
+  const std::vector<Container> all{
+      {.name = "web", .labels = {{"a", "b"}, {"c", "d"}}, .phase = ContainerPhase::running},
+      {.name = "web2", .labels = {{"a", "b"}}}};
+  const auto count = [&](const std::string& filters) {
+    return select_containers(all, {{"all", "True"}, {"filters", filters}}).value().size();
+  };
+  CHECK(count(R"({"label": {"a=b": true}})") == 2);
+  CHECK(count(R"({"label": ["a=b", "c"]})") == 1);
+  CHECK(count(R"({"name": ["^/web$"]})") == 1);
+  CHECK(count(R"({"status": ["created", "dead", "paused", "removing", "restarting"]})") == 1);
+  CHECK(select_containers(all, {}).value().size() == 1);
+  for (const char* bad : {R"({"status": ["up"]})", R"({"colour": []})", R"({"id": 1})", "["})
+    CHECK(select_containers(all, {{"filters", bad}}).error().code == Errc::invalid_argument);
+}
+
+TEST_CASE("paths may have any version and images any spelling", "[engine]") {
+  CHECK(without_version("/v1.24/volumes") == "/volumes");
+  CHECK(without_version("/volumes/a") == "/volumes/a");
+  CHECK(match_path("/images/*/json", "/images/a/b:1/json") == "a/b:1");
+  CHECK_FALSE(match_path("/images/*/json", "/images/json"));
+  CHECK(familiar_image_name("docker.io/library/alpine") == "alpine:latest");
+  CHECK(familiar_image_name("host:5000/a") == "host:5000/a:latest");
+  CHECK(familiar_image_name("a:1@sha256:00") == "a@sha256:00");
+}
