@@ -32,7 +32,8 @@ def compare(commands: list[list[str]], environment: dict[str, str], rounds: int)
     for _ in range(rounds):
         for number, command in enumerate(commands):
             began = time.monotonic()
-            lines[number] = subprocess.run(command, env=environment, capture_output=True, check=True).stdout.count(b"\n")
+            done = subprocess.run(command, env=environment, capture_output=True, check=True)
+            lines[number] = done.stdout.count(b"\n")
             times[number].append(time.monotonic() - began)
     for command, own, count in zip(commands, times, lines):
         median = statistics.median(own)
@@ -63,7 +64,8 @@ def main() -> None:
         docker = docker_setup.Docker(cluster, programs)
         environment = docker.environment | {"CLUSTER_DIR": cluster.home}
         native, run = [cluster.program, "run", "--image", image], [docker.program, "run", "--rm"]
-        compare([[*native, "--", "true"], [*run, image, "true"], [*native, "--set", "network.mode=cluster", "--", "true"],
+        compare([[*native, "--", "true"], [*run, image, "true"],
+                 [*native, "--set", "network.mode=cluster", "--", "true"],
                  [*run, "--network", "host", image, "true"]], environment, options.runs)
 
         address = environment["DOCKER_HOST"].removeprefix("tcp://")
