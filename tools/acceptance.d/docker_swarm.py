@@ -74,7 +74,8 @@ class Swarm:
               60, f"the published port says {text}")
 
     def nodes_of(self, service: str) -> list[str]:
-        return sorted(self.run("service", "ps", "-f", "desired-state=running", "--format", "{{.Node}}", service).split())
+        nodes = self.run("service", "ps", "-f", "desired-state=running", "--format", "{{.Node}}", service)
+        return sorted(nodes.split())
 
     def job(self, network: str, script: str) -> str:
         self.run("service", "create", "--name", "job", "--mode", "replicated-job", "--network", network,
@@ -157,7 +158,7 @@ class Swarm:
         self.run("volume", "rm", *(f"{stack}_data" for stack in PORTS))
         expect([self.run(kind, "ls", "-q") for kind in ("service", "secret", "config", "volume")], [""] * 4)
         operator = local_mesos.Operator(self.cluster)
-        until(lambda: not any(operator.rows(kind) for kind in ("services", "secrets", "volumes")), 60, "nothing is left")
+        until(lambda: not any(operator.rows(kind) for kind in ("services", "secrets", "volumes")), 60, "all is gone")
         self.run("service", "create", "--mode", "replicated-job", "--mount", "src=books_data,dst=/data",
                  "--constraint", f"node.hostname!={home}", self.registry.image, "test", "!", "-e", "/data/index.html")
 
