@@ -25,7 +25,7 @@ std::string address_of_member(const AgentRecord& agent, const TaskSpec& task) {
 // Returns 0 if the member has no port.
 std::uint16_t port_of_member(const TaskSpec& task) {
   if (address_of_task(task)) return port_of({}, task.settings.network, task.resources);
-  const std::vector<std::uint64_t> ports = first_ports(task.resources, 1);
+  const std::vector<std::uint64_t> ports = mapped_ports(task.resources, task.settings.network, 1);
   return static_cast<std::uint16_t>(ports.empty() ? 0 : ports.front());
 }
 

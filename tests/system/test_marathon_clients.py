@@ -108,6 +108,15 @@ class ClientsTest(unittest.TestCase):
         self.assertEqual(self.ask("DELETE", "/v2/queue/big/delay"), (204, ""))
         self.assertEqual(self.ask("DELETE", "/v2/queue/none/delay")[0], 404)
 
+    def test_a_resident_app_keeps_its_volume_when_it_is_bound_to_a_host(self):
+        self.create("/db", container={"volumes": [{"containerPath": "data", "persistent": {}}]})
+        [old] = self.settled("/db")
+        self.cluster("exec", old["id"], "--", "touch", "data/kept", check=True)
+        self.assertEqual(self.ask("PUT", "/v2/apps/db", {"constraints": [["hostname", "CLUSTER", "agent-1"]]})[0], 200)
+        [new] = self.settled("/db")
+        self.assertNotEqual(new["id"], old["id"])
+        self.cluster("exec", new["id"], "--", "test", "-e", "data/kept", check=True)
+
     def test_facts_about_the_cluster(self):
         self.assertEqual(self.get("/flags")["flags"]["quorum"], "1")
         self.assertTrue(self.get("/state-summary")["cluster"])

@@ -78,9 +78,11 @@ bool has_same_tasks(const App& current, const JobSpec& job) {
   return stage == current.job->spec.stages.front();
 }
 
-// True if the app would get other volumes although it does not ask for residency.
+// True if the app would get other volumes although the change does not add residency.
 bool loses_volumes(const App& current, const Json& definition, const StageSpec& next) {
-  if (current.job == nullptr || definition.contains("residency")) return false;
+  const bool adds_residency =
+      definition.contains("residency") && !current.definition.contains("residency");
+  if (current.job == nullptr || adds_residency) return false;
   const StageSpec& now = current.job->spec.stages.front();
   return has_persistent_volume(now) && has_persistent_volume(next) &&
          now.settings.ordered != next.settings.ordered;
@@ -239,9 +241,12 @@ class Planner {
   // changed. That includes instances which lack the API's defaults.
   ConvertedService convert(const Target& target, Json& definition, const App* current,
                            const std::set<std::uint32_t>& assigned) const {
+    const bool is_resident = current != nullptr && current->job != nullptr &&
+                             current->job->spec.stages.front().settings.ordered;
     const auto with_version = [&](const std::string& version) {
       definition["version"] = version;
-      return target.is_pod ? convert_pod(definition) : convert_app(definition, assigned);
+      return target.is_pod ? convert_pod(definition)
+                           : convert_app(definition, assigned, is_resident);
     };
     if (current != nullptr && current->job != nullptr && !target.is_restart) {
       ConvertedService same = with_version(version_of(*current->version));

@@ -62,14 +62,14 @@ void keep_instances(FieldReader<app_fields>& app, Conversion& to) {
 
 // A persistent volume stays on its machine. The only instance of an app that is bound to a machine
 // finds it there without further settings.
-void keep_volumes(FieldReader<app_fields>& app, Conversion& to) {
+void keep_volumes(FieldReader<app_fields>& app, bool is_resident, Conversion& to) {
   const auto is_place = [](const PlacementRule& rule) {
     return rule.rule == PlacementOperator::is && rule.weight == 0 &&
            (rule.attribute == "hostname" || rule.attribute == "agent");
   };
   const bool is_fixed =
       to.stage.instances <= 1 && std::ranges::any_of(to.stage.settings.placement, is_place);
-  if (to.has_persistent_volume && !is_fixed) return keep_instances(app, to);
+  if (to.has_persistent_volume && (is_resident || !is_fixed)) return keep_instances(app, to);
   const Json* residency = app.take("residency");
   if (residency != nullptr && !residency->empty()) {
     app.note("residency", "has no effect; the volumes say where an instance may run");
@@ -97,7 +97,8 @@ void read_fixed_fields(ObjectReader& app) {
 
 }  // namespace
 
-ConvertedService convert_app(const Json& app, const std::set<std::uint32_t>& assigned) {
+ConvertedService convert_app(const Json& app, const std::set<std::uint32_t>& assigned,
+                             bool is_resident) {
   ConvertedService result;
   FieldReader<app_fields> in(app, "", result.findings);
   const std::string id = absolute_id(in.text("id"));
@@ -122,7 +123,7 @@ ConvertedService convert_app(const Json& app, const std::set<std::uint32_t>& ass
   read_checks(in, to);
   read_constraints(in, to);
   read_upgrade(in, "upgradeStrategy", to);
-  keep_volumes(in, to);
+  keep_volumes(in, is_resident, to);
   read_unreachable(in, to);
   read_dependencies(in, id, to);
   read_backoff(in);

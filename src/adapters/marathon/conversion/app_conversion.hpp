@@ -22,7 +22,9 @@ struct ConvertedService {
 };
 
 // `assigned`: service ports that no user has chosen. Clients get no port for them.
-ConvertedService convert_app(const Json& app, const std::set<std::uint32_t>& assigned = {});
+// `is_resident`: it runs as an ordered service, and keeps those volumes whatever its constraints.
+ConvertedService convert_app(const Json& app, const std::set<std::uint32_t>& assigned = {},
+                             bool is_resident = false);
 ConvertedService convert_pod(const Json& pod);
 
 // An app may also depend on a group, which means all apps in it. Replaces the names of groups in
