@@ -80,6 +80,7 @@ nav:
       - Mesos API: mesos.md
       - Marathon API: marathon.md
       - Chronos API: chronos.md
+      - Docker, Swarm, ECS and DC/OS: platforms.md
       - Dependencies: dependencies.md
       - Glossary: glossary.md
   - Internals:

@@ -89,6 +89,22 @@ struct MasterStatus {
   missingKeys @15 :List(Text);
   format @16 :UInt32;
   isHttps @17 :Bool;
+  apis @18 :List(ApiListener);
+}
+
+struct ApiListener {
+  name @0 :Text;
+  port @1 :UInt32;
+  url @2 :Text;
+  problem @3 :Text;
+  isPortTaken @4 :Bool;
+}
+
+struct SetApi {
+  name @0 :Text;
+  port @1 :UInt32;
+  setsPackages @2 :Bool;
+  packages @3 :Text;
 }
 
 struct AgentRow {
@@ -123,6 +139,7 @@ struct TaskRow {
   role @10 :Text;
   taskClass @11 :Text;
   priority @12 :UInt32;
+  address @13 :UInt32;
 }
 
 struct LogTime {
@@ -274,6 +291,7 @@ struct StartVolumeOperation {
   framework @5 :Text;
   task @6 :Text;
   command @7 :List(Text);
+  move @8 :UInt64;
 }
 
 struct StepVolumeOperation {
@@ -417,6 +435,7 @@ struct ChangeAgent {
     gone @3 :Void;
     maintenance @4 :Registry.MaintenanceWindow;
     noMaintenance @5 :Void;
+    labels @6 :Registry.AgentLabelChange;
   }
 }
 
@@ -525,6 +544,7 @@ struct ResolveImage {
   image @0 :Text;
   task @1 :Text;
   credentials @2 :Data;
+  pulls @3 :Bool;
 }
 
 struct Plan {
@@ -694,6 +714,16 @@ struct AdminMessage {
     getProjects @149 :Text;       # JSON: src/wire/project_messages.hpp, like the next two
     changeProject @150 :Text;
     projects @151 :Text;
+    getMigrations @153 :Text;
+    describeProject @154 :Text;
+    planMigration @155 :Text;
+    changeMigration @156 :Text;
+    migrations @157 :Text;
+    projectReport @158 :Text;
+    getPools @159 :Text;          # JSON: src/wire/pool_messages.hpp, like the next two
+    changePool @160 :Text;
+    pools @161 :Text;
+    setApi @162 :SetApi;
   }
 }
 

@@ -73,6 +73,7 @@ struct AgentRecord {
   attributes @11 :List(Spec.Label);   # Since format 8.
   holder @12 :AgentHolder;            # Since format 10.
   network @13 :AgentNetwork;          # Since format 10.
+  labels @14 :List(Spec.Label);       # Since format 10.
 
   enum State {
     registered @0;
@@ -404,6 +405,16 @@ struct ScheduleMaintenance {
   window @1 :MaintenanceWindow;   # Absent: removes the window.
 }
 
+struct AgentLabelChange {
+  labels @0 :List(Spec.Label);
+  remove @1 :List(Text);
+}
+
+struct LabelAgent {
+  agent @0 :Text;
+  change @1 :AgentLabelChange;
+}
+
 struct DisconnectFramework {
   framework @0 :Text;
   at @1 :Int64;
@@ -580,6 +591,7 @@ struct Command {
     recordEvents @39 :RecordEvents;
     stopTask @40 :StopTask;
     explainLoss @41 :ExplainLoss;
+    labelAgent @42 :LabelAgent;
   }
 }
 

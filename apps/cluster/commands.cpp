@@ -51,6 +51,7 @@ void add_commands(CliCommand program) {
   ADD(certs);
   ADD(members);
   ADD(agents);
+  ADD(pools);
   ADD(doctor);
   ADD(secrets);
   ADD(rights);
@@ -63,6 +64,7 @@ void add_commands(CliCommand program) {
   ADD(reservations);
   ADD(backup);
   ADD(backup_schedule);
+  ADD(apis);
   ADD(restore);
   program.group("Jobs and tasks", true);
   ADD(job);
@@ -87,6 +89,10 @@ void add_commands(CliCommand program) {
   ADD(dns);
   ADD(ingress);
   ADD(routes);
+  program.group("Between clusters", true);
+  ADD(migrate);
+  ADD(migrations);
+  ADD(project_export);
   program.group("Keys and locks", true);
   ADD(kv);
   ADD(lock);

@@ -63,6 +63,18 @@ func (c *Client) ActivateAgent(
 	return invoke[AgentInfo](ctx, c, "activate_agent", given)
 }
 
+// LabelAgent changes the agent's labels, which placement rules compare like attributes. They
+// outlast its restarts.
+func (c *Client) LabelAgent(
+	ctx context.Context,
+	agent string,
+	change AgentLabelChange,
+	options ...ChangeOptions,
+) (AgentInfo, error) {
+	given := withOptions(arguments{"agent": agent, "change": change}, options)
+	return invoke[AgentInfo](ctx, c, "label_agent", given)
+}
+
 // ScheduleMaintenance drains the agent when the window begins, and activates it when it ends.
 func (c *Client) ScheduleMaintenance(
 	ctx context.Context,

@@ -101,6 +101,29 @@ func (c *Client) RemoveBackupSchedule(ctx context.Context, options ...ChangeOpti
 	return err
 }
 
+// Apis lists the optional APIs that the masters can serve, such as Docker's, with their addresses.
+func (c *Client) Apis(ctx context.Context) ([]OptionalApiInfo, error) {
+	given := arguments{}
+	return invoke[[]OptionalApiInfo](ctx, c, "apis", given)
+}
+
+// EnableAPI lets every master serve "docker", "ecs" or "dcos", and waits until the API responds. If
+// no master can serve it, the call fails and restores the previous port.
+func (c *Client) EnableAPI(
+	ctx context.Context,
+	name string,
+	options ...OptionalApiOptions,
+) (OptionalApiInfo, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[OptionalApiInfo](ctx, c, "enable_api", given)
+}
+
+// DisableAPI closes the API's port and connections. Its records and all workloads stay.
+func (c *Client) DisableAPI(ctx context.Context, name string) (OptionalApiInfo, error) {
+	given := arguments{"name": name}
+	return invoke[OptionalApiInfo](ctx, c, "disable_api", given)
+}
+
 // Metrics collects the metrics of all masters and connected agents.
 func (c *Client) Metrics(ctx context.Context) (ClusterMetrics, error) {
 	given := arguments{}

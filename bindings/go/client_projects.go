@@ -60,3 +60,43 @@ func (c *Client) ResolveName(ctx context.Context, name string) (string, error) {
 	given := arguments{"name": name}
 	return invoke[string](ctx, c, "resolve_name", given)
 }
+
+// ExportProject yields job files that deploy the project's services and schedules as they are now.
+func (c *Client) ExportProject(
+	ctx context.Context,
+	name string,
+	options ...ProjectExportOptions,
+) (ProjectExport, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[ProjectExport](ctx, c, "export_project", given)
+}
+
+// Migrate moves a project with its data to the cluster of the saved context `to`, while the stream
+// is read. The same call continues an interrupted migration, also on another machine.
+func (c *Client) Migrate(
+	ctx context.Context,
+	name string,
+	to string,
+	options ...MigrationOptions,
+) (*Stream[MigrationEvent], error) {
+	given := withOptions(arguments{"name": name, "to": to}, options)
+	return openStream[MigrationEvent](ctx, c, "migrate", given)
+}
+
+// AbortMigration lets the project of an unfinished migration run here again. If the target has
+// started it, it migrates back with the target's data.
+func (c *Client) AbortMigration(
+	ctx context.Context,
+	name string,
+	to string,
+	options ...AbortMigrationOptions,
+) (*Stream[MigrationEvent], error) {
+	given := withOptions(arguments{"name": name, "to": to}, options)
+	return openStream[MigrationEvent](ctx, c, "abort_migration", given)
+}
+
+// Migrations lists the latest migration of each project from or to this cluster.
+func (c *Client) Migrations(ctx context.Context) ([]MigrationInfo, error) {
+	given := arguments{}
+	return invoke[[]MigrationInfo](ctx, c, "migrations", given)
+}

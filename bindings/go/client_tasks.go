@@ -29,6 +29,13 @@ func (c *Client) KillTask(
 	return invoke[TaskInfo](ctx, c, "kill_task", given)
 }
 
+// SignalTask sends the signal with this number to the command of a running task.
+func (c *Client) SignalTask(ctx context.Context, task string, signal int) error {
+	given := arguments{"task": task, "signal": signal}
+	_, err := invoke[any](ctx, c, "signal_task", given)
+	return err
+}
+
 // WaitTask waits until the task has ended, in whatever state.
 func (c *Client) WaitTask(ctx context.Context, task TaskInfo) (TaskInfo, error) {
 	given := arguments{"task": task}
@@ -99,7 +106,8 @@ func (c *Client) StartExec(
 
 // Attach connects to the command of a task that has the setting `standard_input`, and thereby
 // starts it. Waits for the task's launch. The session outlasts a lost connection for a minute. Its
-// events have only the output of a terminal; `logs` has all other output.
+// events have only the output of a terminal; `logs` has all other output. With an open input the
+// command runs already, `logs` has all its output, and `close_exec` only detaches.
 func (c *Client) Attach(
 	ctx context.Context,
 	task string,
@@ -107,6 +115,19 @@ func (c *Client) Attach(
 ) (ExecSession, error) {
 	given := withOptions(arguments{"task": task}, options)
 	return invoke[ExecSession](ctx, c, "attach", given)
+}
+
+// StartArchive starts a session whose output is a tar archive of a path in a running task, or that
+// extracts one there. It acts as the root of the task's image. Its exit code is 2 if the path is
+// missing.
+func (c *Client) StartArchive(
+	ctx context.Context,
+	task string,
+	path string,
+	options ...TaskArchiveOptions,
+) (ExecSession, error) {
+	given := withOptions(arguments{"task": task, "path": path}, options)
+	return invoke[ExecSession](ctx, c, "start_archive", given)
 }
 
 // ExecOutput reads the session's output, and finally its exit status. Unread output blocks the

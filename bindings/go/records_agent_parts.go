@@ -49,3 +49,11 @@ type AgentFeature struct {
 	// Why the agent lacks it: "skopeo is not installed". Empty: it has it.
 	Missing string `json:"missing"`
 }
+
+// Changes some labels of an agent, and leaves the others as they are.
+type AgentLabelChange struct {
+	// These are added or replaced.
+	Labels map[string]string `json:"labels"`
+	// The labels with these names are removed.
+	Remove []string `json:"remove"`
+}

@@ -58,6 +58,8 @@ type AgentInfo struct {
 	Revision uint64 `json:"revision"`
 	// Its part of the task network: "10.112.7.0/24". Empty: it has none.
 	Subnet string `json:"subnet"`
+	// Operators set these. Placement rules treat them as attributes that override the agent's.
+	Labels map[string]string `json:"labels"`
 }
 
 // Says what still depends on an agent, as far as the caller may see it.

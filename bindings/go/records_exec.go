@@ -39,11 +39,24 @@ type StartExecOptions struct {
 	Environment map[string]string `json:"environment"`
 	// One of the task's containers. Default: its own command.
 	Container string `json:"container"`
+	// "name", "id" or "id:group" of the task's image. Default: the task's.
+	User string `json:"user"`
+	// The working directory. Default: the task's.
+	Directory string `json:"directory"`
 }
 
 type AttachOptions struct {
 	// For a task that has a terminal.
 	Size TerminalSize `json:"size"`
+}
+
+type TaskArchiveOptions struct {
+	// Extracts the session's input in the directory at the path.
+	Extract bool `json:"extract"`
+	// Writes only the tar header of the path itself.
+	HeaderOnly bool `json:"header_only"`
+	// One of the task's containers. Default: its own command.
+	Container string `json:"container"`
 }
 
 type ExecEvent struct {

@@ -10,6 +10,10 @@ const (
 	ProjectStateRemoving ProjectState = "removing"
 	// Only its data is left. Its name stays reserved for its role.
 	ProjectStateRemoved ProjectState = "removed"
+	// A migration from or to this cluster keeps new work out.
+	ProjectStateMigrating ProjectState = "migrating"
+	// It runs in another cluster. Its data here is outdated.
+	ProjectStateMigrated ProjectState = "migrated"
 )
 
 // A scope for the names of services, jobs, schedules, volumes and secrets.

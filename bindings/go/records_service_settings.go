@@ -180,4 +180,6 @@ type ServiceSettings struct {
 	PinImages *bool `json:"pin_images"`
 	// The routes after `expose`. A job file writes all of them as `[[expose]]`.
 	MoreRoutes []ExposeSettings `json:"more_routes"`
+	// One instance runs on each agent that suits the service, whatever `instances` says.
+	EveryAgent bool `json:"every_agent"`
 }

@@ -49,6 +49,8 @@ type PortMapping struct {
 	Protocol *string `json:"protocol"`
 	// Clients use this port at the address of the task's service. 0: `port`.
 	ServicePort int `json:"service_port"`
+	// The port of the machine, which the task's resources contain. 0: the lowest remaining one.
+	HostPort int `json:"host_port"`
 }
 
 // A port that clients use with an alias.
@@ -98,9 +100,9 @@ type NetworkSettings struct {
 	// Clients of the service are led to instances on their own machine if one is ready there, and
 	// otherwise to those whose agent has the same attribute `rack` or `zone`.
 	Near bool `json:"near"`
-	// Only for services.
+	// Only for jobs with one stage.
 	Aliases []ServiceAlias `json:"aliases"`
-	// Only for services.
+	// Only for jobs with one stage.
 	Publish []PublishedPort `json:"publish"`
 	// DNS search domains. Empty: those of the machine.
 	Search []string `json:"search"`
@@ -146,7 +148,8 @@ type VolumeMount struct {
 	// Empty: "host".
 	Kind   VolumeKind `json:"kind"`
 	Source string     `json:"source"`
-	// The path that a task with an image sees. Others find it below their sandbox: /data is ./data.
+	// The path that a task with an image sees. Others find it below their sandbox: /data is ./data. A
+	// persistent volume at "/" keeps the task's changes to its image.
 	Target   string `json:"target"`
 	ReadOnly bool   `json:"read_only"`
 	// In bytes. For `tmpfs`, 0 means half of the task's memory. That of a `persistent` volume counts
@@ -296,6 +299,8 @@ type TaskContainer struct {
 	Checks    []HealthCheck `json:"checks"`
 	// False: runs the command without the image's entrypoint. Nil: true.
 	ImageEntrypoint *bool `json:"image_entrypoint"`
+	// Its end is ignored: a sidecar is not restarted, and an init container may fail.
+	IgnoreExit bool `json:"ignore_exit"`
 }
 
 type PlacementOperator string
@@ -366,6 +371,10 @@ const (
 	StandardInputClient StandardInput = "client"
 	// The same, but the command has a terminal as its input and output.
 	StandardInputTerminal StandardInput = "terminal"
+	// The command starts at once, and its input stays open while any number of clients come and go.
+	StandardInputOpen StandardInput = "open"
+	// The same with a terminal, whose output becomes the task's standard output.
+	StandardInputOpenTerminal StandardInput = "open_terminal"
 )
 
 // Which end of the stages that it comes after lets a stage of a batch begin.
@@ -399,6 +408,17 @@ type StageResults struct {
 	// The file has the variable's text as the only entry of a JSON list.
 	Wrap bool `json:"wrap"`
 }
+
+// Replaces the command of a task with an image, and needs no program in that image.
+type BuiltinCommand string
+
+const (
+	BuiltinCommandNone BuiltinCommand = "none"
+	// Waits until the task is stopped, for example so that files can be copied.
+	BuiltinCommandPause BuiltinCommand = "pause"
+	// Prints the digest and the configuration of the image as JSON.
+	BuiltinCommandDescribeImage BuiltinCommand = "describe_image"
+)
 
 type TaskSettings struct {
 	// The root file system: "alpine:3", "docker://host:port/name:tag@digest", "oci:DIR:tag" or
@@ -511,4 +531,8 @@ type TaskSettings struct {
 	Project string `json:"project"`
 	// The task may use idle processors beyond its `cpus`.
 	CPUBurst bool `json:"cpu_burst"`
+	// Empty: "none".
+	Builtin BuiltinCommand `json:"builtin"`
+	// For batches: a task that was lost, drained or preempted has failed, and does not run again.
+	AtMostOnce bool `json:"at_most_once"`
 }

@@ -41,6 +41,8 @@ type TaskInfo struct {
 	Data []byte `json:"data"`
 	// None: no process has ended, or it was not measured.
 	Totals *TaskTotals `json:"totals"`
+	// Its address on the task network. Empty: it has none.
+	Address string `json:"address"`
 }
 
 type TaskListOptions struct {

@@ -20,6 +20,7 @@
 
 #include "cluster/client/access.hpp"
 #include "cluster/client/agents.hpp"
+#include "cluster/client/apis.hpp"
 #include "cluster/client/applications.hpp"
 #include "cluster/client/backup_schedule.hpp"
 #include "cluster/client/event_history.hpp"
@@ -32,9 +33,11 @@
 #include "cluster/client/login_link.hpp"
 #include "cluster/client/logs.hpp"
 #include "cluster/client/masters.hpp"
+#include "cluster/client/migrations.hpp"
 #include "cluster/client/monitoring.hpp"
 #include "cluster/client/options.hpp"
 #include "cluster/client/plans.hpp"
+#include "cluster/client/pools.hpp"
 #include "cluster/client/projects.hpp"
 #include "cluster/client/roles.hpp"
 #include "cluster/client/routes.hpp"
@@ -98,6 +101,20 @@ class Client {
   // that in this client's project. A client without one prefers the default project, and else takes
   // the only project that has one; it fails if several have. Never use it to choose what to change.
   Op<std::string> resolve_name(std::string name) const;
+  // Yields job files that deploy the project's services and schedules as they are now.
+  Op<ProjectExport> export_project(
+      std::string name, ProjectExportOptions options = defaults_of<ProjectExportOptions>()) const;
+  // Moves a project with its data to the cluster of the saved context `to`, while the stream is
+  // read. The same call continues an interrupted migration, also on another machine.
+  Stream<MigrationEvent> migrate(std::string name, std::string to,
+                                 MigrationOptions options = defaults_of<MigrationOptions>()) const;
+  // Lets the project of an unfinished migration run here again. If the target has started it, it
+  // migrates back with the target's data.
+  Stream<MigrationEvent> abort_migration(
+      std::string name, std::string to,
+      AbortMigrationOptions options = defaults_of<AbortMigrationOptions>()) const;
+  // Lists the latest migration of each project from or to this cluster.
+  Op<std::vector<MigrationInfo>> migrations() const;
 
   // Jobs and schedules.
 
@@ -238,6 +255,8 @@ class Client {
   // Asks the task with this id to end, and kills it after its grace period. A service replaces it.
   Op<TaskInfo> kill_task(std::string id,
                          ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Sends the signal with this number to the command of a running task.
+  Op<void> signal_task(std::string task, std::uint32_t signal) const;
   // Waits until the task has ended, in whatever state.
   Op<TaskInfo> wait(TaskInfo task) const;
   // Measures what running tasks use. Fails if agents are connected and none of them responds.
@@ -265,9 +284,15 @@ class Client {
                              StartExecOptions options = defaults_of<StartExecOptions>()) const;
   // Connects to the command of a task that has the setting `standard_input`, and thereby starts
   // it. Waits for the task's launch. The session outlasts a lost connection for a minute. Its
-  // events have only the output of a terminal; `logs` has all other output.
+  // events have only the output of a terminal; `logs` has all other output. With an open input
+  // the command runs already, `logs` has all its output, and `close_exec` only detaches.
   Op<ExecSession> attach(std::string task,
                          AttachOptions options = defaults_of<AttachOptions>()) const;
+  // Starts a session whose output is a tar archive of a path in a running task, or that extracts
+  // one there. It acts as the root of the task's image. Its exit code is 2 if the path is missing.
+  Op<ExecSession> start_archive(
+      std::string task, std::string path,
+      TaskArchiveOptions options = defaults_of<TaskArchiveOptions>()) const;
   // Reads the session's output, and finally its exit status. Unread output blocks the command.
   Stream<ExecEvent> exec_output(ExecSession session) const;
   // Appends to the command's input, in the order of the calls. Waits while the command does not
@@ -385,6 +410,10 @@ class Client {
   // Starts tasks on a drained or deactivated agent again.
   Op<AgentInfo> activate_agent(std::string agent,
                                ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Changes the agent's labels, which placement rules compare like attributes. They outlast its
+  // restarts.
+  Op<AgentInfo> label_agent(std::string agent, AgentLabelChange change,
+                            ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Drains the agent when the window begins, and activates it when it ends.
   Op<AgentInfo> schedule_maintenance(std::string agent, MaintenanceWindow window,
                                      ChangeOptions options = defaults_of<ChangeOptions>()) const;
@@ -437,6 +466,38 @@ class Client {
   // Releases the agents of one of the `reservations`.
   Op<void> remove_reservation(std::string name,
                               ChangeOptions options = defaults_of<ChangeOptions>()) const;
+
+  // Node pools and sites.
+
+  // Creates or replaces a node pool. Machines that exist keep their type and settings.
+  Op<PoolInfo> set_pool(PoolSpec pool, ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Lists the node pools by name, with their machines.
+  Op<std::vector<PoolInfo>> pools() const;
+  // Yields one of the `pools`, or fails with `not_found`.
+  Op<PoolInfo> pool(std::string name) const;
+  // Stops the pool from adding and removing machines.
+  Op<PoolInfo> pause_pool(std::string name,
+                          ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Continues a pool that an operator or a restore of the masters has paused.
+  Op<PoolInfo> resume_pool(std::string name,
+                           ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Begins to drain and delete all machines; the pool ends with the last one. `force` forgets the
+  // pool at once, and leaves its machines running.
+  Op<void> remove_pool(std::string name,
+                       ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Begins to drain and delete a machine. `force` deletes it at once, with its tasks and volumes.
+  Op<void> remove_pool_machine(std::string name, std::string machine,
+                               ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Waits until the pool `is_settled` or does not exist. Fails with `failed` if it then has
+  // problems, or if it is paused before.
+  Op<void> wait_for_pool(std::string name) const;
+  // Begins to drain all agents with an attribute ("cloud=a"), and keeps pools from adding such
+  // agents. Instances run until they are replaced, and ordered services move with their volumes.
+  // Fails if another service has a volume there. An interrupted call can be repeated.
+  Op<std::vector<AgentInfo>> drain_agents(
+      std::string attribute, DrainAgentsOptions options = defaults_of<DrainAgentsOptions>()) const;
+  // Undoes `drain_agents`, also before the drain is complete.
+  Op<std::vector<AgentInfo>> activate_agents(std::string attribute) const;
 
   // Secrets and permissions.
 
@@ -556,6 +617,14 @@ class Client {
   Op<BackupSchedule> wait(BackupSchedule backup) const;
   // Ends the scheduled backups. Their files stay.
   Op<void> remove_backup_schedule(ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Lists the optional APIs that the masters can serve, such as Docker's, with their addresses.
+  Op<std::vector<OptionalApiInfo>> apis() const;
+  // Lets every master serve "docker", "ecs" or "dcos", and waits until the API responds. If no
+  // master can serve it, the call fails and restores the previous port.
+  Op<OptionalApiInfo> enable_api(
+      std::string name, OptionalApiOptions settings = defaults_of<OptionalApiOptions>()) const;
+  // Closes the API's port and connections. Its records and all workloads stay.
+  Op<OptionalApiInfo> disable_api(std::string name) const;
   // Collects the metrics of all masters and connected agents.
   Op<ClusterMetrics> metrics() const;
   // Follows the cluster's state, as cluster/events.hpp describes. The first batch comes at once,

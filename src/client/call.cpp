@@ -12,7 +12,9 @@
 #include "registry/state/format.hpp"
 #include "runtime/transport.hpp"
 #include "wire/member_messages.hpp"
+#include "wire/pool_messages.hpp"
 #include "wire/project_messages.hpp"
+#include "wire/resource_messages.hpp"
 #include "wire/service_messages.hpp"
 #include "wire/task_messages.hpp"
 
@@ -29,14 +31,16 @@ bool needs_current_masters(const wire::AdminBody& body) {
   const auto is_new = [](const wire::DeployRequest& request) {
     const ServiceSettings& settings = request.settings;
     return !project_of(request.job).empty() || !settings.more_routes.empty() ||
-           (settings.expose && !is_basic_route(*settings.expose));
+           settings.every_agent || (settings.expose && !is_basic_route(*settings.expose));
   };
   if (const auto* submit = body.get_if<wire::SubmitJobRequest>())
     return !project_of(submit->job).empty();
   if (const auto* deploy = body.get_if<wire::DeployRequest>()) return is_new(*deploy);
+  if (const auto* agent = body.get_if<wire::ChangeAgentRequest>())
+    return std::holds_alternative<AgentLabelChange>(agent->to);
   if (const auto* plan = body.get_if<wire::PlanRequest>())
     return plan->deploy && is_new(*plan->deploy);
-  return body.is<wire::ChangeProjectRequest>();
+  return body.is<wire::ChangePoolRequest, wire::ChangeProjectRequest, wire::SetApiRequest>();
 }
 static_assert(registry::format_of_projects == registry::format_of_guards);
 

@@ -104,6 +104,12 @@ struct DeclareGone {
   WallTime at;
   CLUSTER_FIELDS(agent, reason, at)
 };
+// Changes the labels of an agent. It exists since format 10.
+struct LabelAgent {
+  AgentId agent;
+  AgentLabelChange change;
+  CLUSTER_FIELDS(agent, change)
+};
 struct ScheduleMaintenance {
   AgentId agent;
   std::optional<MaintenanceWindow> window;  // Empty: cancels the maintenance.
@@ -297,7 +303,7 @@ struct Audited {
       F("setDocument", SetDocument), F("removeDocument", RemoveDocument),                      \
       F("setInstances", SetInstances), F("retryJob", RetryJob), F("failJob", FailJob),         \
       F("resumeTasks", ResumeTasks), F("noChange", NoChange), F("recordEvents", RecordEvents), \
-      F("stopTask", StopTask), F("explainLoss", ExplainLoss)
+      F("stopTask", StopTask), F("explainLoss", ExplainLoss), F("labelAgent", LabelAgent)
 
 #define CLUSTER_NAMED(name, Type) Named<name, Type>
 using ClusterCommands = NamedTypes<CLUSTER_COMMANDS(CLUSTER_NAMED)>;
@@ -327,7 +333,7 @@ struct ClusterEvent {
     job_submitted,
     job_changed,
     format_raised,
-    agent_changed,  // Its service state, reservations, volumes or maintenance changed.
+    agent_changed,  // Its service state, labels, reservations, volumes or maintenance changed.
     framework_disconnected,
     role_changed,
     operation_changed,

@@ -30,6 +30,8 @@ std::string problem_of(const JobSpec&);
 std::string problem_of_applied(const JobSpec&, std::uint32_t format);
 // Returns the format of the state that a job needs, because earlier ones would ignore part of it.
 std::uint32_t format_for(const JobSpec&);
+// True for services, and for batches with aliases or published ports.
+bool is_discoverable(const JobSpec&);
 
 // True if the stage has a task for each number or text of a list. There may be very many, so the
 // state keeps only what later tasks need of those that have succeeded.

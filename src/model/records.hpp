@@ -62,10 +62,11 @@ struct AgentRecord {
   std::map<std::string, std::string> attributes{};  // "rack" -> "a7". Since format 8.
   AgentHolder holder{};                             // Who has registered last. Since format 10.
   AgentNetwork network{};                           // Since format 10.
+  std::map<std::string, std::string> labels{};      // Operators set these. Since format 10.
 
   CLUSTER_FIELDS(id, hostname, endpoint, total, isolation, state, since, service | added_later,
                  reservations, volumes, maintenance, attributes | added_later, holder | added_later,
-                 network | added_later)
+                 network | added_later, labels | added_later)
   friend bool operator==(const AgentRecord&, const AgentRecord&) = default;
 };
 constexpr AgentRecord::State last_value(AgentRecord::State) { return AgentRecord::State::gone; }

@@ -148,6 +148,13 @@ class ServiceCore {
   void save(Round&, const ServiceRecord&);
   void propose(Round&, ClusterCommand);
 
+  // every_agent.cpp
+  bool follow_agents(Round&);
+
+  // fence.cpp
+  void on_migration(Time now, const std::string& document);
+  void stop_fenced(Round&);
+
   // ordered.cpp
   std::vector<Number> numbers_of(const Round&) const;
   bool adjust_in_order(Round&);

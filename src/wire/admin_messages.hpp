@@ -13,7 +13,9 @@
 #include "wire/image_messages.hpp"
 #include "wire/input_messages.hpp"
 #include "wire/member_messages.hpp"
+#include "wire/migration_messages.hpp"
 #include "wire/monitor_messages.hpp"
+#include "wire/pool_messages.hpp"
 #include "wire/project_messages.hpp"
 #include "wire/resource_messages.hpp"
 #include "wire/schedule_messages.hpp"
@@ -29,12 +31,12 @@ using AgentRequests = JoinedTypes<ExecRequests, FileRequests, MonitorRequests, V
 using MasterRequests =
     JoinedTypes<TaskRequests, ResourceRequests, AccessRequests, MemberRequests, ServiceRequests,
                 ScheduleRequests, InputRequests, IdentityRequests, BackupRequests, ProjectRequests,
-                ImageQueries, EventRequests>::List;
+                PoolRequests, MigrationRequests, ImageQueries, EventRequests>::List;
 using AdminAnswers =
     JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers, MemberAnswers,
                 ExecAnswers, FileAnswers, MonitorAnswers, VolumeAnswers, ServiceAnswers,
-                ScheduleAnswers, IdentityAnswers, BackupAnswers, ProjectAnswers,
-                AgentHistoryAnswers, ImageAnswers, EventAnswers>::List;
+                ScheduleAnswers, IdentityAnswers, BackupAnswers, ProjectAnswers, PoolAnswers,
+                MigrationAnswers, AgentHistoryAnswers, ImageAnswers, EventAnswers>::List;
 
 using AdminBodies = JoinedTypes<AdminAnswers, MasterRequests, AgentRequests>::List;
 

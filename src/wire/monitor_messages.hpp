@@ -116,7 +116,8 @@ struct ResolveImage {
   std::string image;
   std::string task{};   // Asks instead for the digest that this running task of a job uses.
   Bytes credentials{};  // The value of `rules::registry_secret`; empty: there is none.
-  CLUSTER_FIELDS(image, task, credentials)
+  bool pulls = false;   // Pulls the image into the cache instead, and yields no digest.
+  CLUSTER_FIELDS(image, task, credentials, pulls)
   friend bool operator==(const ResolveImage&, const ResolveImage&) = default;
 };
 struct ImageDigest {

@@ -2,6 +2,8 @@
 #include "base/text/json_text.hpp"
 #include "model/service.hpp"
 #include "wire/event_messages.hpp"
+#include "wire/migration_messages.hpp"
+#include "wire/pool_messages.hpp"
 #include "wire/project_messages.hpp"
 #include "wire/resource_messages.hpp"
 #include "wire/schedule_messages.hpp"
@@ -52,6 +54,15 @@ CLUSTER_JSON_MESSAGE(ScheduleRows);
 CLUSTER_JSON_MESSAGE(GetProjects);
 CLUSTER_JSON_MESSAGE(ChangeProjectRequest);
 CLUSTER_JSON_MESSAGE(ProjectRows);
+CLUSTER_JSON_MESSAGE(GetPools);
+CLUSTER_JSON_MESSAGE(ChangePoolRequest);
+CLUSTER_JSON_MESSAGE(PoolRows);
+CLUSTER_JSON_MESSAGE(GetMigrations);
+CLUSTER_JSON_MESSAGE(DescribeProject);
+CLUSTER_JSON_MESSAGE(PlanMigration);
+CLUSTER_JSON_MESSAGE(ChangeMigration);
+CLUSTER_JSON_MESSAGE(MigrationRows);
+CLUSTER_JSON_MESSAGE(ProjectReport);
 CLUSTER_JSON_MESSAGE(GetBookings);
 CLUSTER_JSON_MESSAGE(ChangeBookingRequest);
 CLUSTER_JSON_MESSAGE(BookingRows);

@@ -89,9 +89,10 @@ struct TaskRow {
   std::optional<JobRef> job;
   std::string why;
   WallTime launched_at{};
-  TaskStanding standing{};  // A framework's task has the role of the framework, and no class.
+  TaskStanding standing{};    // A framework's task has the role of the framework, and no class.
+  std::uint32_t address = 0;  // On the task network; 0: none.
   CLUSTER_FIELDS(key, name, agent | may_be_empty, hostname, agent_endpoint, resources, status, job,
-                 why, launched_at, standing)
+                 why, launched_at, standing, address)
   friend bool operator==(const TaskRow&, const TaskRow&) = default;
 };
 struct TaskRows {

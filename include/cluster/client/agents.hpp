@@ -61,9 +61,11 @@ struct AgentInfo {
   std::optional<CertificateExpiry> certificate{};  // None: unknown, or it uses no TLS.
   std::uint64_t revision = 0;  // For `ChangeOptions`. Only equality has a meaning.
   std::string subnet{};        // Its part of the task network: "10.112.7.0/24". Empty: it has none.
+  // Operators set these. Placement rules treat them as attributes that override the agent's.
+  std::map<std::string, std::string> labels{};
   CLUSTER_FIELDS(id, hostname, endpoint, state, since, is_connected, mode, maintenance, total, used,
                  tasks, isolation, attributes, reservations, problems, features, version,
-                 certificate, revision, subnet)
+                 certificate, revision, subnet, labels)
   friend bool operator==(const AgentInfo&, const AgentInfo&) = default;
 };
 

@@ -40,9 +40,10 @@ struct TaskInfo {
   WallTime updated_at{};
   Bytes data{};  // Its result, or the data of its executor. Lists may omit it.
   std::optional<TaskTotals> totals{};  // None: no process has ended, or it was not measured.
+  std::string address{};               // Its address on the task network. Empty: it has none.
   CLUSTER_FIELDS(id, framework, name, state, why, exit, reason, message, healthy, ready, job, stage,
                  index, attempt, role, task_class, priority, resources, agent, hostname,
-                 agent_endpoint, launched_at, updated_at, data, totals)
+                 agent_endpoint, launched_at, updated_at, data, totals, address)
 };
 
 struct TaskTransition {

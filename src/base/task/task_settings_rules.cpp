@@ -6,6 +6,7 @@
 #include "base/task/external_volumes.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/task/task_needs.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "base/task/task_settings_json.hpp"
@@ -346,8 +347,19 @@ std::string problem_of(const TaskSettings& settings) {
   check([&] { return settings.role.empty() ? "" : problem_of_role(settings.role); });
   check([&] { return problem_of_priority(settings.priority); });
   check([&] { return problem_of_batch_settings(settings); });
+  const bool has_one_image = !settings.image.empty() && settings.containers.empty();
+  if (settings.builtin != BuiltinCommand::none && !has_one_image) {
+    check([] { return std::string("builtin needs an image, and no further containers"); });
+  }
   std::set<std::string> targets;
   for (const VolumeMount& volume : settings.volumes) {
+    if (is_root_volume(volume) && !settings.image.empty() &&
+        (!has_one_image || volume.shared || volume.read_only)) {
+      check([] {
+        return std::string(
+            "a volume at / cannot be shared, read-only, or used with further containers");
+      });
+    }
     if (!targets.insert(volume.target).second) {
       check([&] { return "two volumes have the target " + quoted_setting(volume.target); });
     }

@@ -15,6 +15,7 @@ std::vector<WebRoute> make_routes() {
   add_workload_routes(table);
   add_project_routes(table);
   add_resource_routes(table);
+  add_pool_routes(table);
   add_access_routes(table);
   add_cluster_routes(table);
   return std::move(table).routes();

@@ -57,6 +57,7 @@ bool is_recorded(const ClusterState& state, const wire::RegisterAgentRequest& re
                        [](const Reservation& one) { return !is_static(one); });
   std::ranges::sort(said.reservations, {}, &Reservation::holders);
   said.volumes = record->volumes;
+  said.labels = record->labels;
   said.maintenance = record->maintenance;
   return *record == said;
 }

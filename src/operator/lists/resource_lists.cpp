@@ -47,6 +47,8 @@ Cell share_cell(std::optional<double> share) {
 Listing list_of(const std::vector<AgentInfo>& agents, WallTime now) {
   const bool has_attributes =
       std::ranges::any_of(agents, [](const AgentInfo& row) { return !row.attributes.empty(); });
+  const bool has_labels =
+      std::ranges::any_of(agents, [](const AgentInfo& row) { return !row.labels.empty(); });
   const bool has_reserved =
       std::ranges::any_of(agents, [](const AgentInfo& row) { return !row.reservations.empty(); });
   Listing list({{"id", "AGENT"},
@@ -66,6 +68,7 @@ Listing list_of(const std::vector<AgentInfo>& agents, WallTime now) {
                 {"version", "VERSION"},
                 {"isolation", "ISOLATION"},
                 {"attributes", has_attributes ? "ATTRIBUTES" : ""},
+                {"labels", has_labels ? "LABELS" : ""},
                 {"reserved", has_reserved ? "RESERVED" : ""},
                 {"problem", "PROBLEM"},
                 {"subnet", ""}});
@@ -93,6 +96,7 @@ Listing list_of(const std::vector<AgentInfo>& agents, WallTime now) {
               row.version,
               row.isolation,
               row.attributes,
+              row.labels,
               reserved,
               problem_text(row.problems),
               row.subnet});
@@ -199,7 +203,8 @@ AgentInfo without_revision(wire::AgentRow row) {
           .features = std::move(row.features),
           .version = std::move(row.version),
           .certificate = row.certificate,
-          .subnet = agent.network.subnet == 0 ? "" : subnet_of(agent.network).text()};
+          .subnet = agent.network.subnet == 0 ? "" : subnet_of(agent.network).text(),
+          .labels = std::move(agent.labels)};
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "operator/lists/task_lists.hpp"
 
 #include "cluster/client/listings.hpp"
+#include "model/agent_network.hpp"
 #include "operator/lists/lists.hpp"
 #include "operator/queries/task_query.hpp"
 #include "wire/spec_codec.hpp"
@@ -62,7 +63,8 @@ TaskInfo operators::info_of(const wire::TaskRow& row) {
           .launched_at = row.launched_at,
           .updated_at = row.status.at,
           .data = row.status.data,
-          .totals = row.status.totals};
+          .totals = row.status.totals,
+          .address = row.address == 0 ? "" : task_address_text(row.address)};
 }
 
 TaskDescription operators::description_of(const wire::TaskAnswer& answer) {

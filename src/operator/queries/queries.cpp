@@ -6,12 +6,14 @@
 #include <utility>
 
 #include "base/task/spec_rules.hpp"
+#include "operator/migration/arrival_plan.hpp"
 #include "operator/queries/agents_of_view.hpp"
 #include "operator/queries/authority_query.hpp"
 #include "operator/queries/diff_query.hpp"
 #include "operator/queries/event_query.hpp"
 #include "operator/queries/image_query.hpp"
 #include "operator/queries/offer_holders.hpp"
+#include "operator/queries/pool_query.hpp"
 #include "operator/queries/project_queries.hpp"
 #include "operator/queries/role_queries.hpp"
 #include "operator/queries/schedule_queries.hpp"
@@ -211,6 +213,13 @@ wire::AdminBody plan_of(const View& view, const wire::PlanRequest& request,
   return *std::move(planned);
 }
 
+wire::AdminBody arrival_plan_of(const View& view, const wire::PlanMigration& request,
+                                const CallerRights&) {
+  auto planned = plan_arrival(view.state, view.live, request, view.live.at);
+  if (!planned) return wire::Failure{std::move(planned).error()};
+  return *std::move(planned);
+}
+
 struct QueryKind {
   QueryAccess access;
   bool (*matches)(const wire::AdminBody&);
@@ -240,11 +249,13 @@ constexpr std::array query_kinds = {
     query_kind<wire::GetJobs, job_rows>("list jobs"),
     query_kind<wire::GetJob, job_row>(),
     query_kind<wire::GetProjects, project_rows>("list projects"),
+    query_kind<wire::GetPools, pool_rows>(),
     query_kind<wire::GetRoles, role_rows>("list roles"),
     query_kind<wire::GetBookings, booking_rows>("list reservations"),
     query_kind<wire::GetServices, service_rows>(),
     query_kind<wire::GetExplanation, explanation>("see services"),
     query_kind<wire::PlanRequest, plan_of>(),
+    query_kind<wire::PlanMigration, arrival_plan_of>(),
     query_kind<wire::GetVersionDiff, version_diff>("see services"),
     query_kind<wire::GetEventHistory, event_history>("list events"),
     query_kind<wire::GetSchedules, schedule_rows>("list schedules"),

@@ -13,7 +13,8 @@ wire::TaskRow task_row(const KnownTask& task, const AgentRecord* agent) {
                     .resources = record.resources,
                     .status = *task.status,
                     .job = record.job,
-                    .launched_at = record.launched_at};
+                    .launched_at = record.launched_at,
+                    .address = record.details->address};
   row.status.state = task.state();
   if (agent != nullptr) {
     row.hostname = agent->hostname;

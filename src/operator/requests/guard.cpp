@@ -3,11 +3,13 @@
 #include <utility>
 
 #include "base/bytes/sha256.hpp"
+#include "model/pool.hpp"
 #include "model/project.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/revisions.hpp"
 #include "wire/access_messages.hpp"
 #include "wire/input_messages.hpp"
+#include "wire/pool_messages.hpp"
 #include "wire/project_messages.hpp"
 #include "wire/resource_messages.hpp"
 #include "wire/schedule_messages.hpp"
@@ -87,6 +89,8 @@ std::optional<ExpectedRevision> changed_row(const wire::AdminBody& body,
   }
   if (const auto* it = body.get_if<wire::ChangeProjectRequest>())
     return row(documents, document_of_project(it->name));
+  if (const auto* it = body.get_if<wire::ChangePoolRequest>())
+    return row(documents, pool_document<PoolRecord>(it->pool.name));
   if (const auto* it = body.get_if<wire::ChangeScheduleRequest>())
     return row(documents, document_of_schedule(it->name));
   if (const auto* it = body.get_if<wire::SubmitJobRequest>()) return row(jobs, it->job.id.value());

@@ -33,11 +33,14 @@ constexpr RequestKind request_kind() {
 using RequestKinds = std::span<const RequestKind>;
 RequestKinds access_requests();
 RequestKinds agent_requests();
+RequestKinds api_requests();
 RequestKinds backup_requests();
 RequestKinds booking_requests();
 RequestKinds identity_requests();
 RequestKinds input_requests();
 RequestKinds job_requests();
+RequestKinds pool_requests();
+RequestKinds migration_requests();
 RequestKinds project_requests();
 RequestKinds quota_requests();
 RequestKinds schedule_requests();
@@ -50,8 +53,9 @@ RequestKinds volume_backup_requests();
 inline const RequestKind* find_request_kind(const wire::AdminBody& body) {
   for (const auto table :
        {job_requests, task_requests, service_requests, schedule_requests, agent_requests,
-        quota_requests, booking_requests, backup_requests, volume_backup_requests, secret_requests,
-        access_requests, identity_requests, input_requests, project_requests}) {
+        api_requests, quota_requests, booking_requests, backup_requests, volume_backup_requests,
+        secret_requests, access_requests, identity_requests, input_requests, migration_requests,
+        pool_requests, project_requests}) {
     for (const RequestKind& kind : table()) {
       if (kind.matches(body)) return &kind;
     }

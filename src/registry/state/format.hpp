@@ -26,6 +26,7 @@
 //      - services have several ingress routes, and claims to their hosts and ports
 //      - ended tasks keep their peak memory and CPU time
 //      - audited commands can expect a revision, and rows of the audit trail have receipts
+//      - agents have labels; services can run on every agent
 //      - agents have subnets, and tasks addresses in them
 //      - the event history; kills have a cause, and lost tasks get one from a late report
 //
@@ -77,6 +78,8 @@ inline constexpr std::uint32_t format_of_guards = 10;
 inline constexpr std::uint32_t format_of_projects = 10;
 inline constexpr std::uint32_t format_of_task_network = 10;
 inline constexpr std::uint32_t format_of_task_totals = 10;
+inline constexpr std::uint32_t format_of_agent_labels = 10;
+inline constexpr std::uint32_t format_of_every_agent = 10;
 inline constexpr std::uint32_t format_of_routes = 10;
 
 // Fails with `unsupported` if this program cannot read the format. `by` is the version that raised

@@ -123,7 +123,11 @@ void call_for_masters(const Client& client, EmbeddedCluster& cluster) {
   value_of(client.set_backup_schedule(cluster.folder + "/backups"));
   value_of(client.backup_schedule());
   value_of(client.create_project("shop"));
+  value_of(client.set_pool({.name = "p", .provider = "none", .types = {{"m", "cpus:1;mem:1"}}}));
+  value_of(client.export_project("shop"));
+  value_of(client.migrations());
   value_of(client.remove_backup_schedule());
+  value_of(client.disable_api("docker"));
 }
 
 // `Registry` has its own connection, so a proxy records its requests.
@@ -177,6 +181,8 @@ TEST_CASE("every operator request is sent by a public call", "[client][coverage]
 
   // These need buildah and root, so tests/system/test_mounts.py makes their calls.
   sent.insert({"locateImages", "putImageBlob", "keepImage", "getHostPaths"});
+  // These need a second cluster, so tests/system/test_migration.py makes their calls.
+  sent.insert({"planMigration", "changeMigration"});
   RequestNames without_call;
   for (const auto name : JoinedTypes<wire::MasterRequests, wire::AgentRequests>::names) {
     if (!sent.contains(name)) without_call.insert(name);

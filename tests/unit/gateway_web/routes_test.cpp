@@ -38,6 +38,9 @@ TEST_CASE("every request of an operator has a route", "[gateway][routes]") {
       "putImageBlob",
       "keepImage",
       "getHostPaths",
+      // A migration needs the credentials of two clusters, which no master has.
+      "planMigration",
+      "changeMigration",
   };
   for (const WebRoute& route : web_routes()) {
     for (const std::string& request : route_words(route.requests)) offered.insert(request);

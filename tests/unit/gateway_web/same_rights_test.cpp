@@ -97,12 +97,17 @@ const std::map<std::string, WebRequest>& web_requests() {
       {"add member", {"POST", "members"}},
       {"transfer", {"POST", "members/9/lead"}},
       {"projects", {.path = "projects"}},
+      {"migrations", {.path = "migrations"}},
+      {"export project", {.path = "projects/default/export"}},
       {"create project", {"POST", "projects", R"({"name": "shop", "role": "web"})"}},
       {"change the default project", {"POST", "projects/default"}},
       {"release project", {"POST", "projects/none/remove", R"({"volumes": true})"}},
       {"volume backups", {.path = "volume-backups"}},
+      {"pools", {.path = "pools"}},
+      {"pause pool", {"POST", "pools/none/pause"}},
       {"backup schedule", {.path = "backup-schedule"}},
       {"schedule backups", {"POST", "backup-schedule"}},
+      {"disable api", {"POST", "apis/docker/disable"}},
       {"end backups", {"POST", "backup-schedule/remove"}},
       {"authority", {.path = "ca"}},
       {"rotate", {"POST", "ca/rotate"}},
@@ -201,10 +206,20 @@ TEST_CASE("HTTP refuses whatever the native protocol refuses, and nothing else",
           "[gateway][web][access]") {
   ServedMaster master;
   // No route makes exactly these requests, or only in a cluster that has a CA.
-  std::set<std::string> others = {
-      "reseal secret",   "locate images", "ACME secret", "record backup",    "node",
-      "read input",      "reseal the CA", "revoke",      "token for agents", "token for masters",
-      "token for a user"};
+  std::set<std::string> others = {"reseal secret",
+                                  "locate images",
+                                  "ACME secret",
+                                  "record backup",
+                                  "node",
+                                  "read input",
+                                  "reseal the CA",
+                                  "revoke",
+                                  "token for agents",
+                                  "token for masters",
+                                  "token for a user",
+                                  "read migrating secrets",
+                                  "plan migration",
+                                  "change migration"};
   for (const TableRow& row : request_table()) {
     CAPTURE(row.name);
     // tests/system/test_http_api.py checks what agents answer.

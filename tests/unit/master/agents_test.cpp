@@ -263,6 +263,17 @@ TEST_CASE("a new leader acknowledges a running task only if its agent repeats th
   CHECK(world.heard<wire::Update>(framework).empty());
 }
 
+TEST_CASE("an agent with labels registers at a new leader", "[master][agents]") {
+  World world;
+  world.apply(RaiseFormat{.format = 10, .by = "test"});
+  world.running();
+  world.apply(LabelAgent{.agent = AgentId("a"), .change = {.labels = {{"rack", "7"}}}});
+  world.lead();
+  const SessionId back = world.agent("a", "cpus:4;mem:1000");
+  CHECK(world.heard<wire::AgentRegistered>(back).size() == 1);
+  CHECK(world.state.find(AgentId("a"))->labels.at("rack") == "7");
+}
+
 TEST_CASE("an end that an agent reports by registering is committed like any other",
           "[master][agents]") {
   World world;

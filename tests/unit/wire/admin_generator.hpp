@@ -19,7 +19,8 @@ class AdminGenerator : public RandomValues {
     using JsonBodies =
         JoinedTypes<wire::ServiceRequests, wire::ServiceAnswers, wire::ScheduleRequests,
                     wire::ScheduleAnswers, wire::EventRequests, wire::EventAnswers,
-                    wire::ProjectRequests, wire::ProjectAnswers,
+                    wire::ProjectRequests, wire::ProjectAnswers, wire::PoolRequests,
+                    wire::PoolAnswers, wire::MigrationRequests, wire::MigrationAnswers,
                     NamedTypes<Named<"getBookings", wire::GetBookings>,
                                Named<"changeBooking", wire::ChangeBookingRequest>,
                                Named<"bookings", wire::BookingRows>>>;

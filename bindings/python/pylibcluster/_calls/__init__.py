@@ -11,6 +11,7 @@ from pylibcluster._calls.services import ServicesCalls
 from pylibcluster._calls.tasks import TasksCalls
 from pylibcluster._calls.volumes import VolumesCalls
 from pylibcluster._calls.agents import AgentsCalls
+from pylibcluster._calls.node import NodeCalls
 from pylibcluster._calls.secrets import SecretsCalls
 from pylibcluster._calls.cluster import ClusterCalls
 from pylibcluster._calls.masters import MastersCalls
@@ -23,6 +24,7 @@ class Calls(
     TasksCalls,
     VolumesCalls,
     AgentsCalls,
+    NodeCalls,
     SecretsCalls,
     ClusterCalls,
     MastersCalls,

@@ -105,6 +105,33 @@ class AgentsCalls(Caller):
             "force": force,
         })
 
+    async def label_agent(
+        self,
+        agent: str,
+        change: api.AgentLabelChange,
+        *,
+        expected_revision: int | None = None,
+        idempotency_key: str = "",
+        force: bool = False,
+        timeout: Seconds | None = None,
+    ) -> api.AgentInfo:
+        """Changes the agent's labels, which placement rules compare like attributes. They outlast
+        its restarts.
+
+        `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
+        secret, role or agent has this `revision`. 0: it must not exist.
+        `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
+        its first result. Default: a random key, which covers the client's own retries.
+        `force`: Overrides the safety check that the call describes.
+        """
+        return await self._call(api.AgentInfo, "label_agent", timeout, {
+            "agent": agent,
+            "change": change,
+            "expected_revision": expected_revision,
+            "idempotency_key": idempotency_key,
+            "force": force,
+        })
+
     async def schedule_maintenance(
         self,
         agent: str,

@@ -171,6 +171,42 @@ class MastersCalls(Caller):
             "force": force,
         })
 
+    async def apis(self, *, timeout: Seconds | None = None) -> list[api.OptionalApiInfo]:
+        """Lists the optional APIs that the masters can serve, such as Docker's, with their
+        addresses.
+        """
+        return await self._call(list[api.OptionalApiInfo], "apis", timeout, {})
+
+    async def enable_api(
+        self,
+        name: str,
+        *,
+        port: int = 0,
+        packages: str | None = None,
+        timeout: Seconds | None = None,
+    ) -> api.OptionalApiInfo:
+        """Lets every master serve "docker", "ecs" or "dcos", and waits until the API responds. If
+        no master can serve it, the call fails and restores the previous port.
+
+        `port`: Default: the present port, or else the API's usual one, or a free one above that.
+        `packages`: For "dcos": a directory with Universe packages on every master. Empty removes
+        it.
+        """
+        return await self._call(api.OptionalApiInfo, "enable_api", timeout, {
+            "name": name,
+            "port": port,
+            "packages": packages,
+        })
+
+    async def disable_api(
+        self,
+        name: str,
+        *,
+        timeout: Seconds | None = None,
+    ) -> api.OptionalApiInfo:
+        """Closes the API's port and connections. Its records and all workloads stay."""
+        return await self._call(api.OptionalApiInfo, "disable_api", timeout, {"name": name})
+
     async def metrics(self, *, timeout: Seconds | None = None) -> api.ClusterMetrics:
         """Collects the metrics of all masters and connected agents."""
         return await self._call(api.ClusterMetrics, "metrics", timeout, {})

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from pylibcluster import api
-from pylibcluster._connection import Caller
+from pylibcluster._connection import Caller, Stream
 from pylibcluster._records import Seconds
 
 
@@ -114,3 +114,67 @@ class ProjectsCalls(Caller):
         what to change.
         """
         return await self._call(str, "resolve_name", timeout, {"name": name})
+
+    async def export_project(
+        self,
+        name: str,
+        *,
+        directory: str = "",
+        timeout: Seconds | None = None,
+    ) -> api.ProjectExport:
+        """Yields job files that deploy the project's services and schedules as they are now.
+
+        `directory`: Also writes the files and their uploads to this new or empty directory of this
+        machine.
+        """
+        return await self._call(api.ProjectExport, "export_project", timeout, {
+            "name": name,
+            "directory": directory,
+        })
+
+    def migrate(
+        self,
+        name: str,
+        to: str,
+        *,
+        until: api.MigrationStep = api.MigrationStep.FINISH,
+        force: bool = False,
+        timeout: Seconds | None = None,
+    ) -> Stream[api.MigrationEvent]:
+        """Moves a project with its data to the cluster of the saved context `to`, while the stream
+        is read. The same call continues an interrupted migration, also on another machine.
+
+        `until`: The call ends after this step.
+        `force`: Migrates although host paths or external volumes stay behind, or instances lack
+        room.
+        """
+        return self._stream(api.MigrationEvent, "migrate", timeout, {
+            "name": name,
+            "to": to,
+            "until": until,
+            "force": force,
+        })
+
+    def abort_migration(
+        self,
+        name: str,
+        to: str,
+        *,
+        force: bool = False,
+        timeout: Seconds | None = None,
+    ) -> Stream[api.MigrationEvent]:
+        """Lets the project of an unfinished migration run here again. If the target has started it,
+        it migrates back with the target's data.
+
+        `force`: Restarts the source on its own data, and so loses the target's writes. If the
+        target does not respond, the caller guarantees that it runs nothing.
+        """
+        return self._stream(api.MigrationEvent, "abort_migration", timeout, {
+            "name": name,
+            "to": to,
+            "force": force,
+        })
+
+    async def migrations(self, *, timeout: Seconds | None = None) -> list[api.MigrationInfo]:
+        """Lists the latest migration of each project from or to this cluster."""
+        return await self._call(list[api.MigrationInfo], "migrations", timeout, {})

@@ -60,6 +60,10 @@ class TasksCalls(Caller):
             "force": force,
         })
 
+    async def signal_task(self, task: str, signal: int, *, timeout: Seconds | None = None) -> None:
+        """Sends the signal with this number to the command of a running task."""
+        await self._call(object, "signal_task", timeout, {"task": task, "signal": signal})
+
     async def wait_task(
         self,
         task: api.TaskInfo,
@@ -230,6 +234,8 @@ class TasksCalls(Caller):
         size: api.TerminalSize | None = None,
         environment: Mapping[str, str] | None = None,
         container: str = "",
+        user: str = "",
+        directory: str = "",
         timeout: Seconds | None = None,
     ) -> api.ExecSession:
         """Starts an interactive command in a running task. The session lasts until its last event
@@ -238,6 +244,8 @@ class TasksCalls(Caller):
         `terminal`: Gives the command a terminal, which merges its two output streams.
         `environment`: Is added to that of the task.
         `container`: One of the task's containers. Default: its own command.
+        `user`: "name", "id" or "id:group" of the task's image. Default: the task's.
+        `directory`: The working directory. Default: the task's.
         """
         return await self._call(api.ExecSession, "start_exec", timeout, {
             "task": task,
@@ -246,6 +254,8 @@ class TasksCalls(Caller):
             "size": size,
             "environment": environment,
             "container": container,
+            "user": user,
+            "directory": directory,
         })
 
     async def attach(
@@ -257,11 +267,38 @@ class TasksCalls(Caller):
     ) -> api.ExecSession:
         """Connects to the command of a task that has the setting `standard_input`, and thereby
         starts it. Waits for the task's launch. The session outlasts a lost connection for a minute.
-        Its events have only the output of a terminal; `logs` has all other output.
+        Its events have only the output of a terminal; `logs` has all other output. With an open
+        input the command runs already, `logs` has all its output, and `close_exec` only detaches.
 
         `size`: For a task that has a terminal.
         """
         return await self._call(api.ExecSession, "attach", timeout, {"task": task, "size": size})
+
+    async def start_archive(
+        self,
+        task: str,
+        path: str,
+        *,
+        extract: bool = False,
+        header_only: bool = False,
+        container: str = "",
+        timeout: Seconds | None = None,
+    ) -> api.ExecSession:
+        """Starts a session whose output is a tar archive of a path in a running task, or that
+        extracts one there. It acts as the root of the task's image. Its exit code is 2 if the path
+        is missing.
+
+        `extract`: Extracts the session's input in the directory at the path.
+        `header_only`: Writes only the tar header of the path itself.
+        `container`: One of the task's containers. Default: its own command.
+        """
+        return await self._call(api.ExecSession, "start_archive", timeout, {
+            "task": task,
+            "path": path,
+            "extract": extract,
+            "header_only": header_only,
+            "container": container,
+        })
 
     def exec_output(
         self,

@@ -8,6 +8,7 @@ from pylibcluster.api._access_records import AuditEntry, GrantRecord
 from pylibcluster.api._access import CallerInfo, NewToken, PermissionCheck, SecretInfo, TokenInfo
 from pylibcluster.api._agent_parts import (
     AgentFeature,
+    AgentLabelChange,
     AgentProblem,
     Holder,
     MaintenanceWindow,
@@ -21,6 +22,7 @@ from pylibcluster.api._agents import (
     DrainStatus,
     FrameworkInfo,
 )
+from pylibcluster.api._apis import OptionalApiInfo
 from pylibcluster.api._images import BuiltImage, ImageBuild
 from pylibcluster.api._service_settings import (
     DeploymentKind,
@@ -34,6 +36,7 @@ from pylibcluster.api._service_settings import (
     ServiceSettings,
 )
 from pylibcluster.api._task_settings import (
+    BuiltinCommand,
     CheckKind,
     CheckPurpose,
     ConfigTemplate,
@@ -140,6 +143,13 @@ from pylibcluster.api._masters import (
     MembershipInfo,
     NewMember,
 )
+from pylibcluster.api._migrations import (
+    MigrationEvent,
+    MigrationInfo,
+    MigrationState,
+    MigrationStep,
+    ProjectExport,
+)
 from pylibcluster.api._events import EventBatch, RowChange
 from pylibcluster.api._monitoring import (
     ClusterMetrics,
@@ -149,6 +159,14 @@ from pylibcluster.api._monitoring import (
     ProcessMetrics,
 )
 from pylibcluster.api._plans import ChangePlan, Explanation, PlannedStep, SpecChange, VersionDiff
+from pylibcluster.api._pools import (
+    PoolInfo,
+    PoolMachineInfo,
+    PoolMachineState,
+    PoolMachineType,
+    PoolSpec,
+    PoolState,
+)
 from pylibcluster.api._projects import ProjectChange, ProjectInfo, ProjectState
 from pylibcluster.api._roles import (
     AgentReservation,
@@ -189,14 +207,14 @@ from pylibcluster.api._volumes import (
 from pylibcluster.api._volume_backups import BackupFile, VolumeBackupInfo, VolumeResult
 
 __all__ = [
-    "AgentFeature", "AgentInfo", "AgentMode", "AgentPresence", "AgentProblem", "AgentReservation",
-    "AgentReservationSpec", "AgentReservationState", "AgentUsage", "AgentUse",
+    "AgentFeature", "AgentInfo", "AgentLabelChange", "AgentMode", "AgentPresence", "AgentProblem",
+    "AgentReservation", "AgentReservationSpec", "AgentReservationState", "AgentUsage", "AgentUse",
     "ApplicationDependency", "ApplicationEvent", "ApplicationEventKind", "ApplicationJob",
     "ApplicationSpec", "AuditEntry", "AuthorityInfo", "AuthoritySettings", "BackupFile",
-    "BackupSchedule", "BackupScheduleOptions", "BuiltImage", "CallerInfo", "CertificateExpiry",
-    "ChangePlan", "CheckKind", "CheckPurpose", "ClusterMetrics", "ClusterStatus", "Command",
-    "ConfigTemplate", "ContainerKind", "Demand", "DependencyCondition", "Deployment",
-    "DeploymentGoal", "DeploymentKind", "DeploymentOutcome", "DeploymentProgress",
+    "BackupSchedule", "BackupScheduleOptions", "BuiltImage", "BuiltinCommand", "CallerInfo",
+    "CertificateExpiry", "ChangePlan", "CheckKind", "CheckPurpose", "ClusterMetrics",
+    "ClusterStatus", "Command", "ConfigTemplate", "ContainerKind", "Demand", "DependencyCondition",
+    "Deployment", "DeploymentGoal", "DeploymentKind", "DeploymentOutcome", "DeploymentProgress",
     "DeploymentSettings", "DeploymentState", "DeploymentWait", "Download", "DrainStatus",
     "EventBatch", "EventHistory", "EventSeverity", "ExecEvent", "ExecResult", "ExecSession",
     "Explanation", "ExposeSettings", "ExternalVolume", "FileInfo", "Finding", "FindingSeverity",
@@ -207,23 +225,25 @@ __all__ = [
     "LaunchPhase", "Leadership", "LinuxNamespace", "LogBatch", "LogEvent", "LogEventKind",
     "LogRange", "LoginLink", "MaintenanceWindow", "MasterBackup", "MasterInfo", "MasterPeer",
     "MemberAddress", "MemberChange", "MemberInfo", "MemberRole", "MembershipInfo", "Metric",
-    "MetricKind", "MissedRuns", "NetworkMode", "NetworkSettings", "NetworkUsage", "NewJoinToken",
-    "NewMember", "NewToken", "NodeState", "NodeStatus", "NodeStatusAgentPart", "NodeStatusOther",
-    "PermissionCheck", "PlacementOperator", "PlacementRule", "PlannedStep", "PortMapping",
-    "ProcessLimit", "ProcessMetrics", "ProjectChange", "ProjectInfo", "ProjectState",
-    "PublishedPort", "QuotaChange", "RecordedEvent", "Reservation", "Resources", "RestartPolicy",
-    "RoleInfo", "RotationStage", "RowChange", "RunOverlap", "ScalingDecision", "ScalingInfo",
-    "ScalingMetric", "ScalingRule", "ScalingRuleInfo", "ScalingSettings", "ScalingStep",
-    "ScheduleInfo", "ScheduleSettings", "Seconds", "SecretInfo", "SecretUse", "ServiceAlias",
-    "ServiceAliasPort", "ServiceDeployment", "ServiceInfo", "ServiceSettings", "ServiceVersion",
-    "SkippedAgent", "SpecChange", "StageCondition", "StageDownload", "StageFiles", "StageInfo",
-    "StageOutcome", "StageResults", "StageSpec", "StandardInput", "TaskClass", "TaskContainer",
-    "TaskDescription", "TaskExit", "TaskInfo", "TaskLogLine", "TaskPressure", "TaskResult",
-    "TaskSettings", "TaskSpec", "TaskState", "TaskTotals", "TaskTransition", "TaskUsage",
-    "TerminalSize", "TokenInfo", "Upload", "UsageHistory", "UsagePoint", "UsageReport",
-    "VersionCount", "VersionDiff", "VolumeBackupInfo", "VolumeInfo", "VolumeKind", "VolumeList",
-    "VolumeMount", "VolumeMoveInfo", "VolumeMoveState", "VolumeRef", "VolumeResult", "VolumeState",
-    "WaitingTasks"
+    "MetricKind", "MigrationEvent", "MigrationInfo", "MigrationState", "MigrationStep",
+    "MissedRuns", "NetworkMode", "NetworkSettings", "NetworkUsage", "NewJoinToken", "NewMember",
+    "NewToken", "NodeState", "NodeStatus", "NodeStatusAgentPart", "NodeStatusOther",
+    "OptionalApiInfo", "PermissionCheck", "PlacementOperator", "PlacementRule", "PlannedStep",
+    "PoolInfo", "PoolMachineInfo", "PoolMachineState", "PoolMachineType", "PoolSpec", "PoolState",
+    "PortMapping", "ProcessLimit", "ProcessMetrics", "ProjectChange", "ProjectExport",
+    "ProjectInfo", "ProjectState", "PublishedPort", "QuotaChange", "RecordedEvent", "Reservation",
+    "Resources", "RestartPolicy", "RoleInfo", "RotationStage", "RowChange", "RunOverlap",
+    "ScalingDecision", "ScalingInfo", "ScalingMetric", "ScalingRule", "ScalingRuleInfo",
+    "ScalingSettings", "ScalingStep", "ScheduleInfo", "ScheduleSettings", "Seconds", "SecretInfo",
+    "SecretUse", "ServiceAlias", "ServiceAliasPort", "ServiceDeployment", "ServiceInfo",
+    "ServiceSettings", "ServiceVersion", "SkippedAgent", "SpecChange", "StageCondition",
+    "StageDownload", "StageFiles", "StageInfo", "StageOutcome", "StageResults", "StageSpec",
+    "StandardInput", "TaskClass", "TaskContainer", "TaskDescription", "TaskExit", "TaskInfo",
+    "TaskLogLine", "TaskPressure", "TaskResult", "TaskSettings", "TaskSpec", "TaskState",
+    "TaskTotals", "TaskTransition", "TaskUsage", "TerminalSize", "TokenInfo", "Upload",
+    "UsageHistory", "UsagePoint", "UsageReport", "VersionCount", "VersionDiff", "VolumeBackupInfo",
+    "VolumeInfo", "VolumeKind", "VolumeList", "VolumeMount", "VolumeMoveInfo", "VolumeMoveState",
+    "VolumeRef", "VolumeResult", "VolumeState", "WaitingTasks"
 ]
 
 show_fields({name: globals()[name] for name in __all__})

@@ -56,3 +56,12 @@ class AgentFeature:
     name: str = ""
     #: Why the agent lacks it: "skopeo is not installed". Empty: it has it.
     missing: str = ""
+
+
+@dataclass(slots=True, kw_only=True)
+class AgentLabelChange:
+    """Changes some labels of an agent, and leaves the others as they are."""
+    #: These are added or replaced.
+    labels: dict[str, str] = field(default_factory=dict)
+    #: The labels with these names are removed.
+    remove: list[str] = field(default_factory=list)

@@ -63,6 +63,8 @@ class AgentInfo:
     revision: int = 0
     #: Its part of the task network: "10.112.7.0/24". Empty: it has none.
     subnet: str = ""
+    #: Operators set these. Placement rules treat them as attributes that override the agent's.
+    labels: dict[str, str] = field(default_factory=dict)
 
 
 @dataclass(slots=True, kw_only=True)

@@ -12,6 +12,10 @@ class ProjectState(OpenEnum):
     REMOVING = "removing"
     #: Only its data is left. Its name stays reserved for its role.
     REMOVED = "removed"
+    #: A migration from or to this cluster keeps new work out.
+    MIGRATING = "migrating"
+    #: It runs in another cluster. Its data here is outdated.
+    MIGRATED = "migrated"
 
 
 @dataclass(slots=True, kw_only=True)

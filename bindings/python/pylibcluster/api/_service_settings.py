@@ -177,3 +177,5 @@ class ServiceSettings:
     pin_images: bool = True
     #: The routes after `expose`. A job file writes all of them as `[[expose]]`.
     more_routes: list[ExposeSettings] = field(default_factory=list)
+    #: One instance runs on each agent that suits the service, whatever `instances` says.
+    every_agent: bool = False

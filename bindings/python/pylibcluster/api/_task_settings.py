@@ -47,6 +47,8 @@ class PortMapping:
     protocol: str = "tcp"
     #: Clients use this port at the address of the task's service. 0: `port`.
     service_port: int = 0
+    #: The port of the machine, which the task's resources contain. 0: the lowest remaining one.
+    host_port: int = 0
 
 
 @dataclass(slots=True, kw_only=True)
@@ -99,9 +101,9 @@ class NetworkSettings:
     #: Clients of the service are led to instances on their own machine if one is ready there, and
     #: otherwise to those whose agent has the same attribute `rack` or `zone`.
     near: bool = False
-    #: Only for services.
+    #: Only for jobs with one stage.
     aliases: list[ServiceAlias] = field(default_factory=list)
-    #: Only for services.
+    #: Only for jobs with one stage.
     publish: list[PublishedPort] = field(default_factory=list)
     #: DNS search domains. Empty: those of the machine.
     search: list[str] = field(default_factory=list)
@@ -147,6 +149,7 @@ class VolumeMount:
     kind: VolumeKind = VolumeKind.HOST
     source: str = ""
     #: The path that a task with an image sees. Others find it below their sandbox: /data is ./data.
+    #: A persistent volume at "/" keeps the task's changes to its image.
     target: str = ""
     read_only: bool = False
     #: In bytes. For `tmpfs`, 0 means half of the task's memory. That of a `persistent` volume
@@ -294,6 +297,8 @@ class TaskContainer:
     checks: list[HealthCheck] = field(default_factory=list)
     #: False: runs the command without the image's entrypoint.
     image_entrypoint: bool = True
+    #: Its end is ignored: a sidecar is not restarted, and an init container may fail.
+    ignore_exit: bool = False
 
 
 class PlacementOperator(OpenEnum):
@@ -360,6 +365,10 @@ class StandardInput(OpenEnum):
     CLIENT = "client"
     #: The same, but the command has a terminal as its input and output.
     TERMINAL = "terminal"
+    #: The command starts at once, and its input stays open while any number of clients come and go.
+    OPEN = "open"
+    #: The same with a terminal, whose output becomes the task's standard output.
+    OPEN_TERMINAL = "open_terminal"
 
 
 class StageCondition(OpenEnum):
@@ -394,6 +403,15 @@ class StageResults:
     variable: str = ""
     #: The file has the variable's text as the only entry of a JSON list.
     wrap: bool = False
+
+
+class BuiltinCommand(OpenEnum):
+    """Replaces the command of a task with an image, and needs no program in that image."""
+    NONE = "none"
+    #: Waits until the task is stopped, for example so that files can be copied.
+    PAUSE = "pause"
+    #: Prints the digest and the configuration of the image as JSON.
+    DESCRIBE_IMAGE = "describe_image"
 
 
 @dataclass(slots=True, kw_only=True)
@@ -508,3 +526,6 @@ class TaskSettings:
     project: str = ""
     #: The task may use idle processors beyond its `cpus`.
     cpu_burst: bool = False
+    builtin: BuiltinCommand = BuiltinCommand.NONE
+    #: For batches: a task that was lost, drained or preempted has failed, and does not run again.
+    at_most_once: bool = False

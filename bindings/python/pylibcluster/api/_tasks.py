@@ -45,6 +45,8 @@ class TaskInfo:
     data: bytes = b""
     #: None: no process has ended, or it was not measured.
     totals: TaskTotals | None = None
+    #: Its address on the task network. Empty: it has none.
+    address: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

@@ -44,3 +44,10 @@ static void describe(Type& type, const AgentFeature& plain) {
   add(type, plain.missing, "missing",
       "Why the agent lacks it: \"skopeo is not installed\". Empty: it has it.");
 }
+
+static void describe(Type& type, const AgentLabelChange& plain) {
+  set_record(type, "AgentLabelChange",
+      "Changes some labels of an agent, and leaves the others as they are.");
+  add(type, plain.labels, "labels", "These are added or replaced.");
+  add(type, plain.remove, "remove", "The labels with these names are removed.");
+}

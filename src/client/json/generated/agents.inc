@@ -38,6 +38,9 @@ static void describe(Type& type, const AgentInfo& plain) {
   add(type, plain.revision, "revision", "For `ChangeOptions`. Only equality has a meaning.");
   add(type, plain.subnet, "subnet",
       "Its part of the task network: \"10.112.7.0/24\". Empty: it has none.");
+  add(type, plain.labels, "labels",
+      "Operators set these. Placement rules treat them as attributes that override the "
+      "agent's.");
 }
 
 static void describe(Type& type, const DrainStatus& plain) {

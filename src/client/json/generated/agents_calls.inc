@@ -65,6 +65,17 @@ static void add_agents_calls(std::vector<Method>& table) {
     encode_result(client.activate_agent(take<std::string>(given, 0), take<ChangeOptions>(given, 1)), done);
   };
 
+  method = &add_method(table, "label_agent", subject,
+      "Changes the agent's labels, which placement rules compare like attributes. They "
+      "outlast its restarts.");
+  add_parameter<std::string>(*method, "agent");
+  add_parameter<AgentLabelChange>(*method, "change");
+  add_parameter<ChangeOptions>(*method);
+  method->result = &type_of<AgentInfo>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.label_agent(take<std::string>(given, 0), take<AgentLabelChange>(given, 1), take<ChangeOptions>(given, 2)), done);
+  };
+
   method = &add_method(table, "schedule_maintenance", subject,
       "Drains the agent when the window begins, and activates it when it ends.");
   add_parameter<std::string>(*method, "agent");

@@ -8,6 +8,7 @@ namespace cluster::client_json {
 #include "client/json/generated/agent_parts.inc"
 #include "client/json/generated/certificate_expiry.inc"
 #include "client/json/generated/agents.inc"
+#include "client/json/generated/apis.inc"
 #include "client/json/generated/images.inc"
 #include "client/json/generated/service_settings.inc"
 #include "client/json/generated/task_settings.inc"
@@ -31,10 +32,12 @@ namespace cluster::client_json {
 #include "client/json/generated/log.inc"
 #include "client/json/generated/node_status.inc"
 #include "client/json/generated/masters.inc"
+#include "client/json/generated/migrations.inc"
 #include "client/json/generated/events.inc"
 #include "client/json/generated/monitoring.inc"
 #include "client/json/generated/options.inc"
 #include "client/json/generated/plans.inc"
+#include "client/json/generated/pools.inc"
 #include "client/json/generated/projects.inc"
 #include "client/json/generated/roles.inc"
 #include "client/json/generated/routes.inc"
@@ -51,6 +54,7 @@ namespace cluster::client_json {
 #include "client/json/generated/tasks_calls.inc"
 #include "client/json/generated/volumes_calls.inc"
 #include "client/json/generated/agents_calls.inc"
+#include "client/json/generated/node_calls.inc"
 #include "client/json/generated/secrets_calls.inc"
 #include "client/json/generated/cluster_calls.inc"
 #include "client/json/generated/masters_calls.inc"
@@ -63,6 +67,7 @@ static std::vector<Method> make_table() {
   add_tasks_calls(table);
   add_volumes_calls(table);
   add_agents_calls(table);
+  add_node_calls(table);
   add_secrets_calls(table);
   add_cluster_calls(table);
   add_masters_calls(table);
@@ -90,11 +95,14 @@ template const Shape& public_shape<Holder>();
 template const Shape& public_shape<Reservation>();
 template const Shape& public_shape<AgentProblem>();
 template const Shape& public_shape<AgentFeature>();
+template const Shape& public_shape<AgentLabelChange>();
 template const Shape& public_shape<CertificateExpiry>();
 template const Shape& public_shape<AgentInfo>();
 template const Shape& public_shape<DrainStatus>();
 template const Shape& public_shape<StopAgentOptions>();
 template const Shape& public_shape<FrameworkInfo>();
+template const Shape& public_shape<OptionalApiInfo>();
+template const Shape& public_shape<OptionalApiOptions>();
 template const Shape& public_shape<BuiltImage>();
 template const Shape& public_shape<ImageBuild>();
 template const Shape& public_shape<ImageBuildOptions>();
@@ -149,6 +157,7 @@ template const Shape& public_shape<ExecSession>();
 template const Shape& public_shape<TerminalSize>();
 template const Shape& public_shape<StartExecOptions>();
 template const Shape& public_shape<AttachOptions>();
+template const Shape& public_shape<TaskArchiveOptions>();
 template const Shape& public_shape<ExecEvent>();
 template const Shape& public_shape<FileInfo>();
 template const Shape& public_shape<ReadFileOptions>();
@@ -207,6 +216,12 @@ template const Shape& public_shape<NewMemberOptions>();
 template const Shape& public_shape<MemberAddress>();
 template const Shape& public_shape<MemberChange>();
 template const Shape& public_shape<MasterBackup>();
+template const Shape& public_shape<ProjectExport>();
+template const Shape& public_shape<ProjectExportOptions>();
+template const Shape& public_shape<MigrationEvent>();
+template const Shape& public_shape<MigrationOptions>();
+template const Shape& public_shape<AbortMigrationOptions>();
+template const Shape& public_shape<MigrationInfo>();
 template const Shape& public_shape<RowChange>();
 template const Shape& public_shape<EventBatch>();
 template const Shape& public_shape<ClusterStatus>();
@@ -226,6 +241,11 @@ template const Shape& public_shape<Explanation>();
 template const Shape& public_shape<WhyOptions>();
 template const Shape& public_shape<VersionDiff>();
 template const Shape& public_shape<VersionDiffOptions>();
+template const Shape& public_shape<PoolMachineType>();
+template const Shape& public_shape<PoolSpec>();
+template const Shape& public_shape<PoolMachineInfo>();
+template const Shape& public_shape<PoolInfo>();
+template const Shape& public_shape<DrainAgentsOptions>();
 template const Shape& public_shape<ProjectInfo>();
 template const Shape& public_shape<ProjectOptions>();
 template const Shape& public_shape<ProjectChange>();

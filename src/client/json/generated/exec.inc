@@ -39,11 +39,22 @@ static void describe(Type& type, const StartExecOptions& plain) {
   add(type, plain.environment, "environment", "Is added to that of the task.");
   add(type, plain.container, "container",
       "One of the task's containers. Default: its own command.");
+  add(type, plain.user, "user",
+      "\"name\", \"id\" or \"id:group\" of the task's image. Default: the task's.");
+  add(type, plain.directory, "directory", "The working directory. Default: the task's.");
 }
 
 static void describe(Type& type, const AttachOptions& plain) {
   set_record(type, "AttachOptions", "");
   add(type, plain.size, "size", "For a task that has a terminal.");
+}
+
+static void describe(Type& type, const TaskArchiveOptions& plain) {
+  set_record(type, "TaskArchiveOptions", "");
+  add(type, plain.extract, "extract", "Extracts the session's input in the directory at the path.");
+  add(type, plain.header_only, "header_only", "Writes only the tar header of the path itself.");
+  add(type, plain.container, "container",
+      "One of the task's containers. Default: its own command.");
 }
 
 static void describe(Type& type, const ExecEvent& plain) {

@@ -108,6 +108,32 @@ static void add_masters_calls(std::vector<Method>& table) {
     encode_result(client.remove_backup_schedule(take<ChangeOptions>(given, 0)), done);
   };
 
+  method = &add_method(table, "apis", subject,
+      "Lists the optional APIs that the masters can serve, such as Docker's, with their "
+      "addresses.");
+  method->result = &type_of<std::vector<OptionalApiInfo>>();
+  method->call = [](const Client& client, Arguments&, Promise<std::string>& done) {
+    encode_result(client.apis(), done);
+  };
+
+  method = &add_method(table, "enable_api", subject,
+      "Lets every master serve \"docker\", \"ecs\" or \"dcos\", and waits until the API responds. "
+      "If no master can serve it, the call fails and restores the previous port.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<OptionalApiOptions>(*method);
+  method->result = &type_of<OptionalApiInfo>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.enable_api(take<std::string>(given, 0), take<OptionalApiOptions>(given, 1)), done);
+  };
+
+  method = &add_method(table, "disable_api", subject,
+      "Closes the API's port and connections. Its records and all workloads stay.");
+  add_parameter<std::string>(*method, "name");
+  method->result = &type_of<OptionalApiInfo>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.disable_api(take<std::string>(given, 0)), done);
+  };
+
   method = &add_method(table, "metrics", subject,
       "Collects the metrics of all masters and connected agents.");
   method->result = &type_of<ClusterMetrics>();

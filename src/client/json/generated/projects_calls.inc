@@ -60,4 +60,43 @@ static void add_projects_calls(std::vector<Method>& table) {
   method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
     encode_result(client.resolve_name(take<std::string>(given, 0)), done);
   };
+
+  method = &add_method(table, "export_project", subject,
+      "Yields job files that deploy the project's services and schedules as they are now.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<ProjectExportOptions>(*method);
+  method->result = &type_of<ProjectExport>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.export_project(take<std::string>(given, 0), take<ProjectExportOptions>(given, 1)), done);
+  };
+
+  method = &add_method(table, "migrate", subject,
+      "Moves a project with its data to the cluster of the saved context `to`, while the "
+      "stream is read. The same call continues an interrupted migration, also on another "
+      "machine.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<std::string>(*method, "to");
+  add_parameter<MigrationOptions>(*method);
+  method->result = &type_of<MigrationEvent>();
+  method->open = [](const Client& client, Arguments& given) {
+    return encode_values(client.migrate(take<std::string>(given, 0), take<std::string>(given, 1), take<MigrationOptions>(given, 2)));
+  };
+
+  method = &add_method(table, "abort_migration", subject,
+      "Lets the project of an unfinished migration run here again. If the target has started "
+      "it, it migrates back with the target's data.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<std::string>(*method, "to");
+  add_parameter<AbortMigrationOptions>(*method);
+  method->result = &type_of<MigrationEvent>();
+  method->open = [](const Client& client, Arguments& given) {
+    return encode_values(client.abort_migration(take<std::string>(given, 0), take<std::string>(given, 1), take<AbortMigrationOptions>(given, 2)));
+  };
+
+  method = &add_method(table, "migrations", subject,
+      "Lists the latest migration of each project from or to this cluster.");
+  method->result = &type_of<std::vector<MigrationInfo>>();
+  method->call = [](const Client& client, Arguments&, Promise<std::string>& done) {
+    encode_result(client.migrations(), done);
+  };
 }

@@ -156,4 +156,6 @@ static void describe(Type& type, const ServiceSettings& plain) {
       "False: each new instance gets what the tags mean at that time.");
   add(type, plain.more_routes, "more_routes",
       "The routes after `expose`. A job file writes all of them as `[[expose]]`.");
+  add(type, plain.every_agent, "every_agent",
+      "One instance runs on each agent that suits the service, whatever `instances` says.");
 }

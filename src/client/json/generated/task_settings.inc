@@ -36,6 +36,9 @@ static void describe(Type& type, const PortMapping& plain) {
   add(type, plain.protocol, "protocol", "Or \"udp\".");
   add(type, plain.service_port, "service_port",
       "Clients use this port at the address of the task's service. 0: `port`.");
+  add(type, plain.host_port, "host_port",
+      "The port of the machine, which the task's resources contain. 0: the lowest remaining "
+      "one.");
 }
 
 static void describe(Type& type, const ServiceAliasPort& plain) {
@@ -80,8 +83,8 @@ static void describe(Type& type, const NetworkSettings& plain) {
   add(type, plain.near, "near",
       "Clients of the service are led to instances on their own machine if one is ready "
       "there, and otherwise to those whose agent has the same attribute `rack` or `zone`.");
-  add(type, plain.aliases, "aliases", "Only for services.");
-  add(type, plain.publish, "publish", "Only for services.");
+  add(type, plain.aliases, "aliases", "Only for jobs with one stage.");
+  add(type, plain.publish, "publish", "Only for jobs with one stage.");
   add(type, plain.search, "search", "DNS search domains. Empty: those of the machine.");
   add(type, plain.route_unready, "route_unready",
       "While no instance is ready, the service's names and published ports route to running "
@@ -123,7 +126,7 @@ static void describe(Type& type, const VolumeMount& plain) {
   add(type, plain.source, "source", "");
   add(type, plain.target, "target",
       "The path that a task with an image sees. Others find it below their sandbox: /data is "
-      "./data.");
+      "./data. A persistent volume at \"/\" keeps the task's changes to its image.");
   add(type, plain.read_only, "read_only", "");
   add(type, plain.size_max, "size_max",
       "In bytes. For `tmpfs`, 0 means half of the task's memory. That of a `persistent` "
@@ -241,6 +244,8 @@ static void describe(Type& type, const TaskContainer& plain) {
   add(type, plain.checks, "checks", "");
   add(type, plain.image_entrypoint, "image_entrypoint",
       "False: runs the command without the image's entrypoint.");
+  add(type, plain.ignore_exit, "ignore_exit",
+      "Its end is ignored: a sidecar is not restarted, and an init container may fail.");
 }
 
 static void describe(Type& type, const PlacementOperator&) {
@@ -294,12 +299,21 @@ static void describe(Type& type, const StageFiles& plain) {
 }
 
 static void describe(Type& type, const StandardInput&) {
-  static constexpr std::string_view words[] = {"none", "client", "terminal"};
+  static constexpr std::string_view words[] = {
+      "none",
+      "client",
+      "terminal",
+      "open",
+      "open_terminal",
+  };
   set_enum(type, words, "StandardInput",
       "Where the task's command gets its standard input from. `none`: It is empty. `client`: "
       "From whoever connects to the task, such as `cluster run --interactive` and `--tty`. "
       "The command starts when somebody has connected, and ends when that connection has "
-      "ended. `terminal`: The same, but the command has a terminal as its input and output.");
+      "ended. `terminal`: The same, but the command has a terminal as its input and output. "
+      "`open`: The command starts at once, and its input stays open while any number of "
+      "clients come and go. `open_terminal`: The same with a terminal, whose output becomes "
+      "the task's standard output.");
 }
 
 static void describe(Type& type, const StageCondition&) {
@@ -331,6 +345,14 @@ static void describe(Type& type, const StageResults& plain) {
       "This variable of the task has them. Empty: the agent asks the masters.");
   add(type, plain.wrap, "wrap",
       "The file has the variable's text as the only entry of a JSON list.");
+}
+
+static void describe(Type& type, const BuiltinCommand&) {
+  static constexpr std::string_view words[] = {"none", "pause", "describe_image"};
+  set_enum(type, words, "BuiltinCommand",
+      "Replaces the command of a task with an image, and needs no program in that image. "
+      "`pause`: Waits until the task is stopped, for example so that files can be copied. "
+      "`describe_image`: Prints the digest and the configuration of the image as JSON.");
 }
 
 static void describe(Type& type, const TaskSettings& plain) {
@@ -435,4 +457,8 @@ static void describe(Type& type, const TaskSettings& plain) {
       "The client sets it from `JobSpec::project`. Empty: the default project. Only for tasks"
       " of jobs.");
   add(type, plain.cpu_burst, "cpu_burst", "The task may use idle processors beyond its `cpus`.");
+  add(type, plain.builtin, "builtin", "");
+  add(type, plain.at_most_once, "at_most_once",
+      "For batches: a task that was lost, drained or preempted has failed, and does not run "
+      "again.");
 }

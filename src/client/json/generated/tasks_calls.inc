@@ -29,6 +29,14 @@ static void add_tasks_calls(std::vector<Method>& table) {
     encode_result(client.kill_task(take<std::string>(given, 0), take<ChangeOptions>(given, 1)), done);
   };
 
+  method = &add_method(table, "signal_task", subject,
+      "Sends the signal with this number to the command of a running task.");
+  add_parameter<std::string>(*method, "task");
+  add_parameter<std::uint32_t>(*method, "signal");
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.signal_task(take<std::string>(given, 0), take<std::uint32_t>(given, 1)), done);
+  };
+
   method = &add_method(table, "wait_task", subject,
       "Waits until the task has ended, in whatever state.");
   add_parameter<TaskInfo>(*method, "task");
@@ -101,12 +109,26 @@ static void add_tasks_calls(std::vector<Method>& table) {
   method = &add_method(table, "attach", subject,
       "Connects to the command of a task that has the setting `standard_input`, and thereby "
       "starts it. Waits for the task's launch. The session outlasts a lost connection for a "
-      "minute. Its events have only the output of a terminal; `logs` has all other output.");
+      "minute. Its events have only the output of a terminal; `logs` has all other output. "
+      "With an open input the command runs already, `logs` has all its output, and "
+      "`close_exec` only detaches.");
   add_parameter<std::string>(*method, "task");
   add_parameter<AttachOptions>(*method);
   method->result = &type_of<ExecSession>();
   method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
     encode_result(client.attach(take<std::string>(given, 0), take<AttachOptions>(given, 1)), done);
+  };
+
+  method = &add_method(table, "start_archive", subject,
+      "Starts a session whose output is a tar archive of a path in a running task, or that "
+      "extracts one there. It acts as the root of the task's image. Its exit code is 2 if the"
+      " path is missing.");
+  add_parameter<std::string>(*method, "task");
+  add_parameter<std::string>(*method, "path");
+  add_parameter<TaskArchiveOptions>(*method);
+  method->result = &type_of<ExecSession>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.start_archive(take<std::string>(given, 0), take<std::string>(given, 1), take<TaskArchiveOptions>(given, 2)), done);
   };
 
   method = &add_method(table, "exec_output", subject,

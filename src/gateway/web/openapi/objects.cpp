@@ -95,7 +95,7 @@ constexpr ObjectType all_object_types[] = {
     {"AgentRow", "An agent. `service` says whether it is active or drained; `mem` is in MiB.",
      "id hostname endpoint version state service maintenance_begins maintenance_ends tasks:integer "
      "cpus_used:number cpus:number mem_used:number mem:number resources since isolation "
-     "attributes:{string} reserved:{string} problem subnet"},
+     "attributes:{string} labels:{string} reserved:{string} problem subnet"},
     {"AgentDetails", "An agent with its problems and features.",
      "...AgentRow revision:integer total used problems:[AgentProblem] features:[FeatureSupport] "
      "reservations?:[ReservedPart] volumes?:[ReservedVolume] maintenance?:Period"},

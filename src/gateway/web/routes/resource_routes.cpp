@@ -42,6 +42,9 @@ void add_agent_routes(RouteTable& table) {
       .changes(agent_action<Mode::active>);
   change("agents/{agent}/gone", "remove_agent", "Declare an agent permanently gone")
       .changes(agent_removal);
+  change("agents/{agent}/labels", "label_agent", "Set or remove labels of an agent")
+      .calls("labels remove")
+      .spreads("change", "labels remove");
   change("agents/{agent}/maintenance", "schedule_maintenance", "Set a maintenance window")
       .calls("begins ends")
       .spreads("window", "begins ends");

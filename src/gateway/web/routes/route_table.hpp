@@ -69,6 +69,7 @@ class RouteTable {
 void add_workload_routes(RouteTable&);
 void add_project_routes(RouteTable&);
 void add_resource_routes(RouteTable&);
+void add_pool_routes(RouteTable&);
 void add_access_routes(RouteTable&);
 void add_cluster_routes(RouteTable&);
 
