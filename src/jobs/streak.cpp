@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "jobs/gangs.hpp"
-#include "jobs/task.hpp"
+#include "model/importance.hpp"
 
 namespace cluster::jobs {
 namespace {

@@ -11,6 +11,7 @@ import sys
 import termios
 import time
 import urllib.request
+from collections.abc import Callable
 
 import compose_shop
 import docker_setup
@@ -58,7 +59,7 @@ def expect_in(part: str, text: str) -> None:
 def page_at(published: str) -> str:
     url = f"http://127.0.0.1:{published.rpartition(':')[2]}"
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    return str(until(lambda: opener.open(url, timeout=5).read().decode().strip(), 30, f"{url} responds"))
+    return str(until(lambda: str(opener.open(url, timeout=5).read(), "utf-8").strip(), 30, f"{url} responds"))
 
 
 def converse(docker: Docker, arguments: list[str], last_keys: bytes) -> int:
@@ -181,7 +182,7 @@ def enter_a_service(docker: Docker, image: str) -> None:
 
 
 def use(cluster: local_mesos.Cluster, docker: Docker, python: str) -> None:
-    def kill_leader(*_: object) -> None:
+    def kill_leader(docker: Docker, _: str) -> None:
         before = docker.run("ps", "-q")
         cluster.kill(cluster.leader())
         until(lambda: docker.attempt(["ps"]).returncode == 0, 60, "another master serves the address")
@@ -194,8 +195,10 @@ def use(cluster: local_mesos.Cluster, docker: Docker, python: str) -> None:
         expect(subprocess.run([python, program, name], env=environment, timeout=300, check=False).returncode, 0)
 
     image = docker_setup.Registry().image
-    for step in (run_commands, use_terminals, copy_files, start_servers, compose_up, kill_leader, remove_servers,
-                 compose_down, use_python, enter_a_service):
+    story: list[Callable[[Docker, str], None]] = [
+        run_commands, use_terminals, copy_files, start_servers, compose_up, kill_leader, remove_servers,
+        compose_down, use_python, enter_a_service]
+    for step in story:
         print(step.__name__.replace("_", " "), flush=True)
         step(docker, image)
     until(lambda: "layer-" not in local_mesos.Operator(cluster).run("volumes"), 60, "the layers are deleted")

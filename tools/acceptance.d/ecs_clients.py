@@ -47,7 +47,7 @@ def web_definition(session: Session, port: int, line: str = SERVE) -> dict[str, 
 
 
 def expect_page(port: int, word: str) -> None:
-    until(lambda: urllib.request.urlopen(f"http://127.0.0.1:{port}", timeout=2).read().decode().strip() == word, 30,
+    until(lambda: str(urllib.request.urlopen(f"http://127.0.0.1:{port}", timeout=2).read(), "utf-8").strip() == word, 30,
           f"port {port} serves {word}")
 
 

@@ -85,7 +85,7 @@ def use(cluster: local_mesos.Cluster, visitor: Visitor) -> None:
     local_mesos.Operator(cluster).run("agents", "drain", agent, "--wait")
     expect_routes(cluster, visitor, 2, "after a drain")
     cluster.kill(cluster.leader())
-    local_mesos.until(lambda: call(cluster, path, "PUT", {"env": {"COLOUR": "red"}}), 60, "the next leader deploys")
+    local_mesos.until(lambda: bool(call(cluster, path, "PUT", {"env": {"COLOUR": "red"}})), 60, "the next leader deploys")
     expect_routes(cluster, visitor, 2, "after a failover and a deployment")
 
 

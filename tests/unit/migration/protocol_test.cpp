@@ -48,7 +48,7 @@ struct TwoClusters final : calls::MigrationHost {
   Time now() override { return a.now; }
   std::string new_id() override { return std::to_string(random.next()); }
   void report(MigrationEvent) override {}
-  Result<void> sleep(Duration) override {
+  Result<void> sleep(Duration) override {  // The driver pauses here before its next poll.
     tick();
     REQUIRE(++sleeps < 3000);
     return {};

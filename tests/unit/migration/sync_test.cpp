@@ -60,7 +60,7 @@ struct SyncedFolders {
 
 void change_randomly(const SyncedFolders& folders, Random& random) {
   const std::vector<std::string> names{"a", "b", "c", "a/a", "a/b", "a.b", "b/a"};
-  const std::string name = names[random.below(names.size())];
+  const std::string& name = names[random.below(names.size())];
   const std::string path = folders.base + "/from/" + name;
   const std::string other = folders.base + "/from/" + names[random.below(names.size())];
   const std::uint64_t size = random.below(random.chance(1, 4) ? 3'000'000 : 30'000);

@@ -180,7 +180,7 @@ Result<void> start_container(const Scope& scope, Container container) {
   const auto submitted = submit_run(scope, container, *std::move(job));
   auto task = submitted ? await_launch(scope, container.job()) : submitted.error();
   if (!task) {
-    const Error error = task.error();
+    const Error& error = task.error();
     const bool is_final =
         submitted ? error.code == Errc::insufficient : error.outcome == Outcome::not_applied;
     if (!is_final || container.phase != ContainerPhase::starting) return error;
