@@ -150,7 +150,7 @@ class Story:
         for instance in set(instances()) - {bystander}:
             self.boot(instance)
         until(lambda: len(self.rows("instances", "web")) == 4, PATIENCE, "all instances run")
-        until(lambda: bool(self.rows("pools")[0]["is_settled"]), PATIENCE, "both machines have joined")
+        until(lambda: bool(bool(self.rows("pools")[0]["is_settled"])), PATIENCE, "both machines have joined")
         print(self.cluster("pools"), flush=True)
         expect({one["provider_id"] for one in self.rows("pools")[0]["machines"]}, set(instances()) - {bystander},
                "the new leader knows the machines whose creation it has not seen")
