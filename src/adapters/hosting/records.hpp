@@ -17,7 +17,8 @@
 
 namespace cluster::hosting {
 
-inline constexpr std::size_t record_size_max = 1u << 20;
+// All records of a write must also fit into one log entry, which has 1 MiB by default.
+inline constexpr std::size_t record_size_max = 960u << 10;
 
 struct Record {
   std::string key{};
