@@ -70,6 +70,8 @@ class World {
       ServiceRecord next = service;
       next.current = next.deployment->to;
       next.deployment->state = DeploymentState::succeeded;
+      std::ranges::find(next.versions, next.current, &ServiceVersion::number)->outcome =
+          DeploymentState::succeeded;
       store(next, {});
     }
   }
@@ -421,7 +423,10 @@ TEST_CASE("listeners are told what happened to apps", "[gateway][marathon]") {
   // Its instance does not run yet, so the app is being scaled.
   CHECK(look().empty());
   world.update("/web", R"({"instances": 0})");
-  CHECK(look() == Ids{"deployment_step_success", "deployment_success", "group_change_success"});
+  // The first deployment ends, and the scaling is another one.
+  CHECK(look() == Ids{"deployment_step_success", "deployment_success", "group_change_success",
+                      "deployment_info", "deployment_step_success", "deployment_success",
+                      "group_change_success"});
 }
 
 TEST_CASE("each request has its own deployment, and cancelling leaves other apps alone",
@@ -436,8 +441,9 @@ TEST_CASE("each request has its own deployment, and cancelling leaves other apps
     }));
   };
   const auto cancel = [&](const std::string& id) {
-    return id_in(world.run(
-        [&](const Reading& reading) { return plan_deployment_end(reading, id, world.options()); }));
+    return id_in(world.run([&](const Reading& reading) {
+      return plan_deployment_end(reading, id, {.version = world.options().version});
+    }));
   };
   const std::string created =
       put_group(R"({"apps": [{"id": "a", "cmd": "x"}, {"id": "b", "cmd": "x"}]})");
