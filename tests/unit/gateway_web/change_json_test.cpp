@@ -169,9 +169,9 @@ TEST_CASE("a wrong change says what is right", "[gateway][web]") {
         R"(write a weight over 0: {"weight": 2.5})");
   CHECK(problem_with("plan").starts_with("send a job file"));
   CHECK(problem_with("services/web/explode").starts_with("there is no POST"));
-  CHECK(
-      problem_with("agents/a/explode").find("are drain, deactivate, activate, gone, maintenance") !=
-      std::string::npos);
+  CHECK(problem_with("agents/a/explode")
+            .find("are drain, deactivate, activate, gone, labels, maintenance") !=
+        std::string::npos);
 }
 
 }  // namespace cluster::gateway
