@@ -83,6 +83,10 @@ void Step::report(Pool& pool, const std::string& problem) const {
 }
 
 void Step::fail_type(Pool& pool, const Machine& machine, const std::string& why) const {
+  // The failed machine may have been a replacement, which says nothing against another attempt.
+  for (auto& [name, any] : pools) {
+    for (auto& [id, other] : any.machines) other.replaceable_at = {};
+  }
   const auto found = pool.status.record.types.find(machine.record.info.type);
   if (found == pool.status.record.types.end()) return;
   PoolTypeStatus& type = found->second;

@@ -43,7 +43,10 @@ std::size_t vary_demand(PoolFixture& world, Random& random) {
 
 TEST_CASE("after random faults no machine is leaked and steady demand causes no churn", "[pools]") {
   const char* seeds = std::getenv("CLUSTER_POOL_SEEDS");
-  for (std::uint64_t seed = 1; seed <= (seeds == nullptr ? 12 : std::stoull(seeds)); ++seed) {
+  std::set<std::uint64_t> all{18, 139, 163};
+  for (std::uint64_t seed = 1; seed <= (seeds == nullptr ? 12 : std::stoull(seeds)); ++seed)
+    all.insert(seed);
+  for (const std::uint64_t seed : all) {
     INFO("seed " << seed);
     PoolFixture world(seed);
     Random random(~seed);
@@ -59,6 +62,7 @@ TEST_CASE("after random faults no machine is leaked and steady demand causes no 
     const std::size_t changes = world.created + world.deleted;
     world.elect_leader();
     world.run(minutes(20));
+    INFO("later:\n" << world.report());
     CHECK(world.created + world.deleted == changes);
     CHECK(world.state().open_tasks() == wanted);
     CHECK(world.machines().size() == world.cloud.size());
