@@ -240,6 +240,7 @@ struct ServiceWorld {
                       .resources = state.find(ref.job)->spec.stages.front().resources,
                       .job = ref,
                       .launched_at = wall}});
+    if (state.find(TaskKey{jobs_framework(), task}) == nullptr) return;  // It was refused.
     const std::string command = state.find(ref.job)->spec.stages.front().command.shell;
     const Time later = now + std::chrono::seconds(1);
     running[task] = {.agent = agent,
