@@ -93,7 +93,7 @@ def sql(text: str) -> str:
 def measure(source: local_mesos.Operator, target: str, scale: int, rate: int) -> dict[str, object]:
     source.run("projects", "create", "bench")
     source.run("deploy", "--wait", "-", given=JOB)
-    local_mesos.until(lambda: sql("SELECT 1"), 120, "PostgreSQL runs")
+    local_mesos.until(lambda: sql("SELECT 1"), 60, "PostgreSQL runs")
     subprocess.run([f"{PROGRAMS}/pgbench", "-iq", "-s", str(scale), *ADDRESS], check=True)
     sql("CHECKPOINT")
     writer = Writer(scale * 100_000, rate)
@@ -113,7 +113,7 @@ def main() -> None:
     build = pathlib.Path(sys.argv[1]).resolve()
     megabytes, rate = map(int, sys.argv[2:] + ["1024", "200"][len(sys.argv) - 2:])
     machines.go_apart()
-    options = ("--masters", "1", "--agents", "1", "--resources", "cpus:2;mem:8192")
+    options = ("--masters", "1", "--agents", "1")
     with (contextlib.redirect_stdout(sys.stderr), local_mesos.Cluster(build, *options) as source,
           local_mesos.Cluster(build, *options) as target):
         result = measure(local_mesos.Operator(source), target.home, max(1, megabytes // MEGABYTES_PER_SCALE), rate)
