@@ -158,8 +158,9 @@ Json task_json(const ClusterName& cluster, const std::string& id,
                {"attachments", Json::array()},
                {"tags", Json::array()},
                {"overrides", {{"containerOverrides", Json::array()}}}};
-  json.update(pick(
-      fixed, "taskDefinitionArn launchType cpu memory group startedBy overrides createdAt tags"));
+  json.update(pick(fixed,
+                   "taskDefinitionArn launchType cpu memory group startedBy overrides createdAt "
+                   "tags desiredStatus"));
   if (!task.agent.empty())
     json["containerInstanceArn"] = cluster.arn("container-instance", task.agent);
   // A new leader knows only when the task was launched.

@@ -41,6 +41,16 @@ Result<FoundTask> find_standalone_task(const EcsCluster& cluster, const std::str
   return task;
 }
 
+// A deployment succeeds while the replaced tasks are still in their stop delay.
+Json task_of_service(const ServiceInfo& service, const ServiceVersion& version) {
+  Json fixed = task_of_version(version);
+  const auto& deployment = service.deployment;
+  const bool is_settled = deployment && (deployment->state == DeploymentState::succeeded ||
+                                         deployment->state == DeploymentState::rolled_back);
+  if (is_settled && version.number != service.version) fixed["desiredStatus"] = "STOPPED";
+  return fixed;
+}
+
 Result<FoundTask> find_service_task(const EcsCluster& cluster, const std::string& id) {
   if (split(id, ".").size() != 5) return unknown_task();
   const auto task = cluster.client.task(id).get();
@@ -50,7 +60,7 @@ Result<FoundTask> find_service_task(const EcsCluster& cluster, const std::string
   if (service) {
     const auto version = std::ranges::find(service->versions, task->info.job, &ServiceVersion::job);
     if (version != service->versions.end() && version->settings.notes.contains(ecs_note))
-      return FoundTask{*task, task_of_version(*version)};
+      return FoundTask{*task, task_of_service(*service, *version)};
   } else if (service.error().code != Errc::not_found) {
     return service.error();
   }
@@ -82,7 +92,8 @@ Result<std::map<std::string, Json>> tasks_by_job(const EcsCluster& cluster) {
   if (!services) return services.error();
   for (const ServiceInfo& service : *services) {
     for (const ServiceVersion& version : service.versions) {
-      if (version.settings.notes.contains(ecs_note)) jobs[version.job] = task_of_version(version);
+      if (version.settings.notes.contains(ecs_note))
+        jobs[version.job] = task_of_service(service, version);
     }
   }
   return jobs;
@@ -153,7 +164,7 @@ Result<Json> list_tasks(const Call& call) {
     const Json& fixed = jobs->at(task.job);
     const bool matches =
         (!task.agent.empty() || fixed.contains("id")) && (agent.empty() || agent == task.agent) &&
-        status == (is_stopping(task) ? "STOPPED" : "RUNNING") &&
+        status == (is_stopping(task) || fixed.contains("desiredStatus") ? "STOPPED" : "RUNNING") &&
         (family.empty() ||
          last_part(text_in(fixed, "taskDefinitionArn")).starts_with(family + ":")) &&
         std::ranges::all_of(wanted, [&](const auto& one) {
