@@ -79,7 +79,7 @@ const PLACES = [
   ["events", "Events"],
   ["logs", "Logs"],
   ["metrics", "Metrics"],
-  ["audit", "Audit trail"],
+  ["audit", "Audit log"],
   ["permissions", "Permissions"],
 ];
 
@@ -223,7 +223,7 @@ async function begin() {
   } catch (caught) {
     const error = caught instanceof ApiError ? caught : new ApiError(0, String(caught));
     render(byId("main"), [
-      heading({ title: "The cluster does not answer" }),
+      heading({ title: "The cluster does not respond" }),
       callout("bad", h("p", null, error.message), adviceFor(error)),
     ]);
     window.setTimeout(begin, 3000);

@@ -10,7 +10,7 @@ namespace cluster::app {
 
 void add_commands(CliCommand program) {
   program.footer(
-      "A first round:\n"
+      "Quick start:\n"
       "  cluster up                                 # three masters, three agents, on this "
       "machine\n"
       "  cluster status\n"

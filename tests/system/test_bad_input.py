@@ -49,7 +49,7 @@ class UsageTest(unittest.TestCase):
             subcommands = text.partition("\nSubcommands:\n")[2].partition("\n\n")[0]
             names = re.findall(r"^  (\S+)  ", subcommands, re.MULTILINE)
         else:  # Common commands have a line each, and a line lists the names of several others.
-            overview = text.partition("--version")[2].partition("\nA first round:")[0]
+            overview = text.partition("--version")[2].partition("\nQuick start:")[0]
             overview = re.sub(r",\n +", ", ", overview)
             names = re.findall(r"^  ([a-z-]+)  ", overview, re.MULTILINE)
             for line in re.findall(r"^[A-Z][a-z ]+: +(.+)$", overview, re.MULTILINE):

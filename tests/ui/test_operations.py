@@ -64,7 +64,7 @@ class Operations(unittest.TestCase):
         self.log_in("victor", "tasks")
         self.page.click_text("Waiting")
         self.page.click(f"//tr[contains(., '{job}')]/th/a")
-        self.page.see("Why it waits")
+        self.page.see("Why it is pending")
         self.page.see("the largest agent has")
 
     def test_routes_volumes_and_backups_are_shown_to_those_who_may_see_them(self) -> None:

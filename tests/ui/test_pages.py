@@ -244,7 +244,7 @@ class Pages(unittest.TestCase):
         self.open("permissions")
         self.page.click("//tr[contains(., 'ci')]//button[.='Remove']")
         self.page.click("dialog .danger")
-        self.page.see("ci has lost these rights.")
+        self.page.see("ci has lost these permissions.")
         self.page.see("4 grants")
         self.assertEqual(self.page.errors(), [])
 

@@ -70,10 +70,10 @@ async function request(where, { method = "GET", body, type, etag, signal } = {})
     return { data, etag: response.headers.get("ETag") ?? "", cost };
   } catch (error) {
     if (error instanceof ApiError) throw error;
-    if (signal?.aborted) throw new ApiError(0, "The request was given up.");
-    if (error instanceof SyntaxError) throw new ApiError(0, "The master's answer is no JSON.");
+    if (signal?.aborted) throw new ApiError(0, "The request was cancelled.");
+    if (error instanceof SyntaxError) throw new ApiError(0, "The master's response is not JSON.");
     masters.missed();
-    throw new ApiError(0, "The master does not answer.");
+    throw new ApiError(0, "The master does not respond.");
   } finally {
     clearTimeout(timer);
     signal?.removeEventListener("abort", stop);
@@ -101,7 +101,7 @@ function errorOf(status, text) {
     const { error, right } = JSON.parse(text);
     return new ApiError(status, String(error), right);
   } catch {
-    return new ApiError(status, text.trim().slice(0, 300) || `The master answered with ${status}.`);
+    return new ApiError(status, text.trim().slice(0, 300) || `The master responded with ${status}.`);
   }
 }
 
@@ -132,7 +132,7 @@ export async function post(where, body, type) {
  */
 export async function* stream(where, signal) {
   const lost = () => {
-    throw new ApiError(0, "The master does not answer.");
+    throw new ApiError(0, "The master does not respond.");
   };
   const response = await fetch(urlOf(where), { signal, redirect: "manual" }).catch(lost);
   if (response.type === "opaqueredirect") {

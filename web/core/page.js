@@ -104,7 +104,7 @@ export class Page {
         "p",
         null,
         `${late.error.message} This is the state of ${timeText(late.at)}. `,
-        "The page tries again by itself",
+        "The page retries automatically",
         late.error.status === 0 && masters.others.length > 0
           ? [
               ", also at the other masters: ",

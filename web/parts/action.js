@@ -32,7 +32,7 @@ export function actionButton(action, page) {
       type: "button",
       class: [action.isDangerous ? "danger" : "", action.isQuiet ? "quiet" : ""].join(" ").trim(),
       "aria-disabled": isAllowed ? null : "true",
-      title: isAllowed ? null : `You lack the right “${action.right}”.`,
+      title: isAllowed ? null : `You lack the permission “${action.right}”.`,
       onclick: () => (isAllowed ? begin(action, page) : refuse(action)),
     },
     action.label,
@@ -62,7 +62,7 @@ function begin(action, page) {
   if (!action.isHarmless) return openDialog(confirmation);
   // If it fails, the dialog says why, and offers to try again.
   run("").catch((error) =>
-    openDialog({ ...confirmation, title: "This did not work", text: error.message }),
+    openDialog({ ...confirmation, title: "The action failed", text: error.message }),
   );
 }
 
@@ -70,6 +70,6 @@ function begin(action, page) {
 function refuse(action) {
   openDialog({
     title: `You may not ${action.label.toLowerCase()} this`,
-    text: `You lack the right “${action.right}”. Somebody with the right “permissions” can grant it: cluster rights --help.`,
+    text: `You lack the permission “${action.right}”. An administrator can grant it: cluster rights --help.`,
   });
 }

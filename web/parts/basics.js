@@ -152,15 +152,15 @@ export function adviceFor(error) {
     return h(
       "p",
       null,
-      error.right ? `You lack the right “${error.right}”. ` : "",
-      "Somebody with the right “permissions” can grant it: cluster rights --help.",
+      error.right ? `You lack the permission “${error.right}”. ` : "",
+      "An administrator can grant it: cluster rights --help.",
     );
   }
   if (error.status === 0 || error.status === 503) {
     return h(
       "p",
       null,
-      "The page tries again by itself. If this lasts, run “cluster doctor” on a master's machine.",
+      "The page retries automatically. If this lasts, run “cluster doctor” on a master's machine.",
     );
   }
   return null;

@@ -29,7 +29,7 @@ export class Explanation {
     const answer = this.#answer;
     return callout(
       "wait",
-      h("strong", null, "Why it waits"),
+      h("strong", null, "Why it is pending"),
       answer
         ? [
             h("p", null, answer.summary),

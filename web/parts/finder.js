@@ -137,7 +137,7 @@ export function startFinder(box) {
         try {
           return /** @type {List<any>} */ (await get(path + query, signal)).rows.map(make);
         } catch {
-          return []; // The user may not see these, or the master does not answer.
+          return []; // The user may not see these, or the master does not respond.
         }
       }),
     );

@@ -29,7 +29,7 @@ export class LastLines {
       if (session.can("output")) void this.#read(task, name);
     }
     if (this.#text === "") return null;
-    return h("pre", { class: "last-lines", tabindex: "0", "aria-label": "Its last lines" }, this.#text);
+    return h("pre", { class: "last-lines", tabindex: "0", "aria-label": "Latest output" }, this.#text);
   }
 
   /** @param {{framework: string, id: string}} task @param {string} name */

@@ -180,7 +180,7 @@ export class RowList {
         h(
           "p",
           null,
-          `No ${noun} fits. `,
+          `No ${noun} matches. `,
           h("a", { href: withQuery(nothing) }, `Show all ${noun}s`),
         ),
       );

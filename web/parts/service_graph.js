@@ -39,7 +39,7 @@ function trafficOf(traffic) {
 
 /** @param {Traffic | null} traffic */
 function legendOf(traffic) {
-  const lines = "Lines lead from clients to services, as depends_on and allow_from name them.";
+  const lines = "Lines connect clients to services, as depends_on and allow_from name them.";
   if (!traffic) return lines;
   const { agents, answered } = traffic;
   const where = answered < agents ? ` on ${count(answered)} of ${count(agents)} agents` : "";

@@ -188,7 +188,7 @@ function actionsFor(agent, page) {
     action(
       "gone",
       "Declare gone",
-      `${name} is gone for good.`,
+      `${name} is permanently removed.`,
       "Its tasks count as lost, and this agent is rejected permanently. This cannot be undone. Only do this if the machine will not return.",
       true,
     ),

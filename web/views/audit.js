@@ -15,8 +15,8 @@ export function auditView(page) {
     order: { sort: "at", order: "desc" },
     empty: h("p", null, "Nobody has changed anything yet."),
     columns: [
-      { label: "What", cell: (row) => [row.what, h("small", { class: "narrow" }, row.who)] },
-      { label: "Who", sort: "who", isWide: true, cell: (row) => row.who },
+      { label: "Action", cell: (row) => [row.what, h("small", { class: "narrow" }, row.who)] },
+      { label: "Principal", sort: "who", isWide: true, cell: (row) => row.who },
       { label: "From", isWide: true, cell: (row) => row.from || "–" },
       {
         label: "Result",
@@ -31,10 +31,10 @@ export function auditView(page) {
     ],
   });
   return {
-    title: () => "Audit trail",
+    title: () => "Audit log",
     render: () => [
       heading({
-        title: "Audit trail",
+        title: "Audit log",
         actions: h(
           "a",
           { class: "button", download: "audit.json", href: urlOf("audit?limit=10000") },

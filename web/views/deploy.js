@@ -45,32 +45,32 @@ const FIELDS = [
   { name: "instances", label: "Instances", props: { type: "number", min: "0", required: true } },
   {
     name: "cpus",
-    label: "CPUs of each",
+    label: "CPUs per instance",
     props: { type: "number", min: "0", step: "any", required: true },
   },
   {
     name: "mem",
-    label: "Memory of each (MB)",
+    label: "Memory per instance (MB)",
     props: { type: "number", min: "1", required: true },
   },
   {
     name: "port",
-    label: "Port that it serves",
+    label: "Listening port",
     help: "Without an image, it must listen on $PORT_HTTP.",
     props: { type: "number", min: "1", max: "65535" },
   },
   {
     name: "health",
-    label: "Path that answers when it is ready",
+    label: "Health check path",
     props: { placeholder: "/health" },
   },
   {
     name: "kind",
     label: "A new version replaces the old one",
     choices: [
-      ["rolling", "step by step"],
-      ["canary", "with one instance first, then when I promote it"],
-      ["blue_green", "at once, when all its instances are ready"],
+      ["rolling", "step by step (rolling update)"],
+      ["canary", "with one instance first, then when I promote it (canary)"],
+      ["blue_green", "at once, when all its instances are ready (blue-green)"],
     ],
   },
 ];
@@ -336,7 +336,7 @@ export function deployView(page) {
         ? null
         : callout(
             "wait",
-            h("p", null, "You lack the right “run”, so the cluster will refuse the service."),
+            h("p", null, "You lack the permission “run”, so the cluster will reject the service."),
           ),
       planned ? summary(planned) : editor(),
     ],

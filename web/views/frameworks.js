@@ -81,7 +81,7 @@ export function frameworkView(page) {
               ["Role", framework.role],
               ["Reserved", resources(framework.resources) || "nothing"],
               ["Since", [dateText(framework.since), " (", since(framework.since), " ago)"]],
-              ["Waits for its return", framework.failover_timeout ?? null],
+              ["Failover timeout", framework.failover_timeout ?? null],
               ["Id", h("code", null, framework.id)],
             ]),
           ),

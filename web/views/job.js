@@ -95,7 +95,7 @@ export function jobView(page) {
         path: path`jobs/${id}/scale`,
         done: `${job.name || id} is being scaled.`,
         question: `Scale ${job.name || id}?`,
-        effect: "Instances are added or ended until there are this many.",
+        effect: "Instances are added or stopped until there are this many.",
         input: {
           name: "instances",
           label: "Instances",

@@ -59,7 +59,7 @@ export function loginView(page) {
           h(
             "p",
             { id: "login-help", class: "quiet" },
-            "Somebody with the right “permissions” makes tokens: cluster tokens --help.",
+            "An administrator creates tokens: cluster tokens --help.",
           ),
           h("button", { type: "submit", class: "primary" }, "Log in"),
         ),
@@ -74,7 +74,7 @@ export function loginView(page) {
                   class: "button",
                   href: urlOf(`login?next=${encodeURIComponent(nextOf(page.query))}`),
                 },
-                "Log in with your company's account",
+                "Log in with single sign-on",
               ),
             )
           : null,

@@ -15,7 +15,7 @@ const SHOWN = [
   ["cluster_jobs_placed_total", "Tasks that jobs placed", perSecond],
   ["cluster_master_offers_made_total", "Offers", perSecond],
   ["cluster_log_chosen_total", "Committed changes", perSecond],
-  ["cluster_log_sync_seconds", "Time to write to disk", duration],
+  ["cluster_log_sync_seconds", "Disk sync latency", duration],
   ["cluster_net_received_bytes_total", "Received from the network", bytesPerSecond],
   ["cluster_net_sent_bytes_total", "Sent to the network", bytesPerSecond],
 ];

@@ -24,10 +24,10 @@ const RIGHTS = [
   ["output", "read the output and files of tasks"],
   ["run", "submit, change and stop jobs and services"],
   ["run-as", "run tasks as a named user"],
-  ["kill", "end single tasks"],
+  ["kill", "kill single tasks"],
   ["exec", "run commands in tasks"],
   ["framework", "register frameworks"],
-  ["keys", "read and change users' keys"],
+  ["keys", "use the key-value store"],
   ["secrets", "store and use secrets"],
   ["agents", "drain agents, and set the weights and quotas of roles"],
   ["members", "change the masters"],
@@ -36,9 +36,9 @@ const RIGHTS = [
 
 /** @type {[string, string][]} */
 const PARTS = [
-  ["permissions", "Who may do what"],
+  ["permissions", "Grants"],
   ["permissions/tokens", "Tokens"],
-  ["permissions/check", "Check a right"],
+  ["permissions/check", "Check a permission"],
 ];
 
 /** @param {string} chosen @param {Content[]} content */
@@ -183,19 +183,19 @@ export function grantsView(page) {
     empty: h("p", null, "Nobody has been granted anything yet."),
     columns: [
       {
-        label: "Who",
+        label: "Principal",
         sort: "principal",
         cell: ({ principal }) => (principal === "*" ? "everybody" : principal),
       },
       {
-        label: "May",
+        label: "Permission",
         cell: ({ rights, users }) => [
           rights.replaceAll(",", ", "),
           users ? h("small", null, `as ${users.replaceAll(",", ", ")}`) : null,
         ],
       },
       {
-        label: "For",
+        label: "Scope",
         cell: ({ role, job }) =>
           [role ? `role ${role}` : "", job ? `job ${job}` : ""].filter(Boolean).join(", ") ||
           "the whole cluster",
@@ -221,9 +221,9 @@ export function grantsView(page) {
               label: "Remove",
               right: "permissions",
               path: path`grants/${grant.id}/remove`,
-              question: `Take these rights from ${grant.principal}?`,
+              question: `Revoke these permissions from ${grant.principal}?`,
               effect: `${grant.principal} loses: ${grant.rights.replaceAll(",", ", ")}. This applies immediately. Running tasks continue.`,
-              done: `${grant.principal} has lost these rights.`,
+              done: `${grant.principal} has lost these permissions.`,
               isDangerous: true,
               isQuiet: true,
             },
@@ -246,7 +246,7 @@ export function grantsView(page) {
           page.redraw();
         },
       },
-      "Grant rights",
+      "Grant permissions",
     );
   const known = [...SETS, ...RIGHTS];
   return {
@@ -262,13 +262,13 @@ export function grantsView(page) {
               "Grant",
               form.field(
                 "principal",
-                "Who",
+                "Principal",
                 { required: true },
                 "A name, “group:NAME”, or “*” for everybody.",
               ),
               form.field(
                 "rights",
-                "May",
+                "Permission",
                 { required: true, list: "rights" },
                 "One or more, such as “viewer” or “run, kill”. They replace what this name has for the same role and job.",
               ),
@@ -284,14 +284,14 @@ export function grantsView(page) {
                 { placeholder: "web-*" },
                 "Also a service or a framework. Empty: for all.",
               ),
-              form.field("users", "Only as these users", {}, "For the right “run-as”."),
+              form.field("users", "Only as these users", {}, "For the permission “run-as”."),
             )
           : null,
         grants.render(),
         h(
           "details",
           { class: "card" },
-          h("summary", null, "What the rights mean"),
+          h("summary", null, "What the permissions mean"),
           h(
             "dl",
             { class: "facts" },
@@ -347,14 +347,14 @@ export function tokensView(page) {
       },
       { label: "Groups", isWide: true, cell: ({ groups }) => groups.replaceAll(",", ", ") || "–" },
       {
-        label: "Ends",
+        label: "Expires",
         sort: "expires",
         cell: ({ expires }) =>
           new Date(expires).getTime() < Date.now()
             ? badge("failed", "", "expired")
             : dateText(expires),
       },
-      { label: "Made by", isWide: true, cell: (token) => token.made_by },
+      { label: "Created by", isWide: true, cell: (token) => token.made_by },
       {
         label: "Age",
         sort: "made",
@@ -371,7 +371,7 @@ export function tokensView(page) {
               right: "permissions",
               path: path`tokens/${token.id}/remove`,
               question: `Remove this token of ${token.principal}?`,
-              effect: "Programs that use it are refused at once, and logins with it end.",
+              effect: "Programs that use it are rejected at once, and logins with it end.",
               done: "The token is removed.",
               // Everybody may remove their own ones.
               object: token.principal === session.current.principal ? { rights: ["permissions"] } : null,
@@ -398,16 +398,16 @@ export function tokensView(page) {
           : null,
         session.can("permissions") && session.current.is_enforced
           ? form.render(
-              "Make a token",
+              "Create a token",
               form.field(
                 "principal",
-                "Who",
+                "Principal",
                 { required: true },
                 "The name that its user has in grants.",
               ),
               form.field("groups", "Groups", {}, "Their grants apply too."),
               form.choice("lifetime", "Valid for", LIFETIMES),
-              form.field("description", "What it is for", {}),
+              form.field("description", "Description", {}),
             )
           : null,
         tokens.render(),
@@ -427,16 +427,16 @@ export function checkView(page) {
     answer = await get(`access?${new URLSearchParams(values)}`);
   });
   return {
-    title: () => "Check a right",
+    title: () => "Check a permission",
     render: () =>
       withTabs(
         "permissions/check",
         form.render(
           "Check",
-          form.field("principal", "Who", { placeholder: "you" }, "A name, or “group:NAME”."),
+          form.field("principal", "Principal", { placeholder: "you" }, "A name, or “group:NAME”."),
           form.choice(
             "right",
-            "May",
+            "Permission",
             RIGHTS.map(([name, meaning]) => [name, `${name}: ${meaning}`]),
           ),
           form.field("role", "Role", {}),

@@ -147,12 +147,12 @@ export function rolesView(page) {
               quotaButton(
                 role,
                 "guarantee",
-                "It is kept for the role and those within it. Only tasks that can be evicted use it meanwhile.",
+                "It is kept for the role and its sub-roles. Only tasks that can be evicted use it meanwhile.",
               ),
               quotaButton(
                 role,
                 "limit",
-                "It is the most that the role and those within it may have together. Running tasks continue.",
+                "It is the most that the role and its sub-roles may have together. Running tasks continue.",
               ),
             ],
       ),

@@ -54,7 +54,7 @@ export function runView(page) {
         ? null
         : callout(
             "wait",
-            h("p", null, "You lack the right “run”, so the cluster will refuse the job."),
+            h("p", null, "You lack the permission “run”, so the cluster will reject the job."),
           ),
       h(
         "form",

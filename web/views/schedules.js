@@ -71,7 +71,7 @@ export function schedulesView(page) {
               label: "Resume",
               question: `Resume ${name}?`,
               effect:
-                "Runs begin again at their times. Those that were due meanwhile are left out.",
+                "Runs begin again at their times. Those that were due meanwhile are skipped.",
               done: `${name} continues.`,
             },
             page,
@@ -108,7 +108,7 @@ export function schedulesView(page) {
     filter: { field: "paused", choices: [["true", "Paused"]] },
     fields: ["name", "project"],
     empty: [
-      h("p", null, "There is no schedule yet. It runs a batch again and again."),
+      h("p", null, "There is no schedule yet. It runs a batch periodically."),
       h("p", null, "Add a line such as ", h("code", null, 'schedule = "0 2 * * *"'), " to a job."),
       h("p", null, h("a", { class: "button primary", href: to`run` }, "Run a job")),
     ],

@@ -61,7 +61,7 @@ function actionsOf(service, page) {
     label: "Scale",
     verb: "scale",
     done: `${name} is being scaled.`,
-    effect: "Instances are added or ended until there are this many.",
+    effect: "Instances are added or stopped until there are this many.",
     input: { name: "instances", label: "Instances", type: "number", value: String(instances) },
   });
   if (deployment) {
@@ -96,7 +96,7 @@ function actionsOf(service, page) {
             label: "Cancel",
             verb: "cancel",
             question: `Cancel the deployment of ${name}?`,
-            done: `${name} goes back to version ${deployment.from}.`,
+            done: `${name} rolls back to version ${deployment.from}.`,
             effect: `Version ${deployment.from} gets its instances back, and those of version ${deployment.to} end.`,
             preview: () => versionChanges(name, deployment.to, deployment.from),
             isDangerous: true,
@@ -143,7 +143,7 @@ function deploymentOf(service) {
       "strong",
       null,
       isBack
-        ? `The service goes back from version ${target} to version ${from}`
+        ? `The service rolls back from version ${target} to version ${from}`
         : from === 0
           ? `Version ${target} is being deployed`
           : `Version ${target} replaces version ${from}`,
@@ -203,10 +203,10 @@ function versionsOf(service, page) {
                 label: hasFailed(one) ? "Try again" : "Roll back",
                 right: "run",
                 path: path`services/${service.name}/rollback`,
-                question: `Go back to version ${one.version}?`,
+                question: `Roll back to version ${one.version}?`,
                 effect: `${warning(one)}It ${service.version ? `replaces version ${service.version}` : "is deployed"} in the same way as a new version.`,
                 isDangerous: hasFailed(one),
-                done: `${service.name} goes back to version ${one.version}.`,
+                done: `${service.name} rolls back to version ${one.version}.`,
                 isQuiet: true,
                 body: { version: one.version },
                 preview: () => versionChanges(service.name, service.version, one.version),
@@ -267,7 +267,7 @@ function detailsOf(service) {
           : `${scaling?.min ?? 1} to ${scaling?.max ?? 10}, by ${rules.map((rule) => rule.name || rule.metric || "cpu").join(", ")}`,
       ],
       [
-        "Needs first",
+        "Depends on",
         settings.depends_on?.map((name) => [h("a", { href: to`services/${name}` }, name), " "]) ??
           null,
       ],

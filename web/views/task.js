@@ -36,7 +36,7 @@ const ENDS = {
   failed: "The task failed",
   killed: "The task was killed",
   lost: "The task was lost with its agent",
-  error: "The task was refused",
+  error: "The task was rejected",
   dropped: "The task was never launched",
 };
 
@@ -86,7 +86,7 @@ function factsOf(task) {
         task.launched ? [dateText(task.launched), " (", since(task.launched), " ago)"] : null,
       ],
       [
-        "Waits since",
+        "Pending since",
         task.state === "waiting" && task.updated
           ? [dateText(task.updated), " (for ", since(task.updated), ")"]
           : null,

@@ -211,8 +211,8 @@ export function usagePart(page, task) {
       "div",
       { class: "charts" },
       processors.render({
-        title: "Processors",
-        help: "Used processors",
+        title: "CPU",
+        help: "CPU usage",
         begins,
         interval,
         values: samples.map((_, i) => cpusAt(i)),
@@ -220,7 +220,7 @@ export function usagePart(page, task) {
       }),
       memory.render({
         title: "Memory",
-        help: "Without files that the kernel can drop",
+        help: "Without reclaimable page cache",
         begins,
         interval,
         values: samples.map(({ usage }) => usage.memory_bytes),
@@ -254,10 +254,10 @@ export function usagePart(page, task) {
                   })
                 : null,
               facts([
-                ["Given processors", resourceAmount("cpus", usage.cpus)],
-                ["Processor time", duration(usage.cpu_seconds)],
+                ["Requested CPUs", resourceAmount("cpus", usage.cpus)],
+                ["CPU time", duration(usage.cpu_seconds)],
                 [
-                  "Held to its share",
+                  "CPU throttled",
                   usage.throttled_seconds ? `for ${duration(usage.throttled_seconds)}` : null,
                 ],
                 ["Processes", `${count(usage.processes)}, with ${count(usage.threads)} threads`],

@@ -89,7 +89,7 @@ void add_ca(CliCommand program) {
        {ca, add(ca, "show", "Show it (the default subcommand)", show_ca)}) {
     command.flag("--pem", options->pem, "Print the trusted CA certificates, for HTTPS clients");
   }
-  const CliCommand set = add(ca, "set", "Change how long certificates last", set_ca);
+  const CliCommand set = add(ca, "set", "Set the lifetime of certificates", set_ca);
   set.duration("--lifetime", options->settings.certificate_lifetime,
                "How long new certificates are valid", {.least = std::chrono::seconds(4)});
   set.duration("--grace", options->settings.renewal_grace,

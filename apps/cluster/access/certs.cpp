@@ -147,7 +147,7 @@ void add_certs(CliCommand program) {
       "a\n"
       "certificate from the CA may use the cluster. certs/ca.key signs new certificates: "
       "keep\n"
-      "it secret. Processes notice replaced files without a restart. These commands never "
+      "it secret. Processes reload replaced files without a restart. These commands never "
       "overwrite\n"
       "a file.");
   constexpr const char* about_hosts = "A host name or address where it listens; may be repeated";
@@ -156,7 +156,7 @@ void add_certs(CliCommand program) {
   const auto member = fresh();
   const CliCommand for_member = add_certs_action(certs, member, Action::member, "member",
                                                  "Create a certificate for a master");
-  for_member.number("--id", member->id, "The master's number among the members", 1).required();
+  for_member.number("--id", member->id, "The master's member id", 1).required();
   for_member.option("--host", member->hosts, about_hosts);
   const auto agent = fresh();
   const CliCommand for_agent =

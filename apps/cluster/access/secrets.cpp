@@ -129,9 +129,8 @@ void add_secrets(CliCommand program) {
   set.explain_extra_argument(
       "; the value comes from standard input or --file, so that it does not stay in the shell's "
       "history");
-  const CliCommand reseal =
-      secrets.add("reseal", "Encrypt all secrets again, after the masters got a new key",
-                  [options] { return cmd_reseal_secrets(*options); });
+  const CliCommand reseal = secrets.add("reseal", "Re-encrypt all secrets after a key rotation",
+                                        [options] { return cmd_reseal_secrets(*options); });
   const CliCommand again = secrets.add("list", "List secrets without values", list);
   for (const CliCommand& command : {secrets, set, remove, reseal, again}) {
     command.json(options->json);

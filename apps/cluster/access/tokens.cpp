@@ -95,7 +95,7 @@ void add_tokens(CliCommand program) {
       "  cluster tokens make ci --for 2000h --description 'builds of web'\n"
       "  CLUSTER_TOKEN=~/.cluster-token cluster status\n"
       "  cluster tokens remove 1f0c9a3b5d6e7f80\n\n"
-      "A token for somebody else needs the permission `permissions`.");
+      "A token for another user needs the permission `permissions`.");
 }
 
 }  // namespace cluster::app

@@ -148,7 +148,7 @@ void add_client(CliCommand command, ConnectOptions& options) {
               "projects")
       .under("Which cluster")
       .not_empty();
-  command.duration("--timeout", options.timeout, "How long to look for a leader that answers")
+  command.duration("--timeout", options.timeout, "How long to look for a leader")
       .under("Which cluster");
   command
       .option("--token", options.token,

@@ -87,7 +87,7 @@ void add_agent(CliCommand program) {
               "The directory for its identity, its tasks and their sandboxes")
       .required();
   command.option("--listen", options->listen,
-                 "HOST:PORT where it answers `cluster logs`; port 0: any free port; default: "
+                 "HOST:PORT for logs, exec and files; port 0: any free port; default: "
                  "0.0.0.0:0, but 127.0.0.1:0 with --insecure or masters on loopback");
   command.option("--advertise", options->advertise,
                  "HOST[:PORT] at which others reach it and its tasks; default: that of --listen, "

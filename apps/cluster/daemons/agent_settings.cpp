@@ -13,15 +13,15 @@ void add_agent_files(CliCommand command, AgentSettings& options) {
   command.option("--attribute", options.attributes,
                  "NAME=VALUE that describes this machine, as in rack=a7; may be repeated");
   command
-      .number("--output-files", options.output_files,
-              "How many files keep the output of --output-max", 1, 100)
+      .number("--output-files", options.output_files, "Number of rotated files within --output-max",
+              1, 100)
       .shows_default();
   command.flag("--offer-unused", options.offer_unused,
                "Oversubscription: offer unused resources as revocable_cpus and revocable_mem");
   constexpr const char* group = "Images, downloads and volumes of tasks";
   command
       .option("--registry", options.registry,
-              "The registry of images whose names have none: HOST, HOST:PORT or HOST/TEAM")
+              "The default image registry: HOST, HOST:PORT or HOST/TEAM")
       .shows_default()
       .under(group);
   command
@@ -61,7 +61,7 @@ void add_agent_network(CliCommand command, TaskNetworkOptions& options) {
   constexpr const char* group = "Networks of tasks";
   command
       .option("--network-range", options.range,
-              "The block from which the agent gets its subnet; none: map ports instead")
+              "The CIDR block from which the agent gets its subnet; none: map ports instead")
       .shows_default()
       .under(group);
   command
@@ -124,7 +124,7 @@ void add_agent_settings(CliCommand command, AgentSettings& options) {
   command.flag("--no-cpu-quota", options.no_cpu_quota,
                "Let tasks use more cpus than they asked for while others are idle");
   command.option("--service-addresses", options.service_addresses,
-                 "The block from which each service gets an address on this machine, as in "
+                 "The CIDR block from which each service gets an address on this machine, as in "
                  "10.64.0.0/16; default: a free one; none: services have no addresses here");
 }
 

@@ -74,7 +74,7 @@ Result<void> use_identity(const std::string& directory, Enrollment adoption,
 }
 
 void add_log_level(CliCommand command, std::string& level) {
-  command.option("--log-level", level, "Least severe level to log: debug, info, warning, error")
+  command.option("--log-level", level, "Minimum log level: debug, info, warning, error")
       .one_of({"debug", "info", "warning", "error"})
       .shows_default();
 }

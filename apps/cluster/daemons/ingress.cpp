@@ -143,7 +143,7 @@ void add_ingress(CliCommand program) {
       .option("--group", options->plain.groups, "Serve the routes of this group; may be repeated")
       .shows_default("default");
   command.option("--trusted-proxy", options->plain.trusted_proxies,
-                 "Address or network of a load balancer whose X-Forwarded headers are believed; "
+                 "Address or network of a load balancer whose X-Forwarded headers are trusted; "
                  "may be repeated");
   command.option("--access-log", options->plain.access_log,
                  "File that gets a line of JSON for each request");

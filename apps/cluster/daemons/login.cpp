@@ -13,8 +13,7 @@ void add_login(CliCommand command, LoginOptions& options) {
   const auto add = [&](const char* name, std::string& value, const char* help) {
     return command.option(name, value, help).needs(issuer);
   };
-  issuer.needs(command.option("--oidc-client", options.client,
-                              "The id under which the provider knows this cluster"));
+  issuer.needs(command.option("--oidc-client", options.client, "The OAuth client id"));
   add("--oidc-secret-file", options.secret_file, "A file with the client's secret");
   add("--oidc-scopes", options.scopes,
       "Default: those of \"openid email profile groups\" that the provider lists, or all if it has "
@@ -22,11 +21,11 @@ void add_login(CliCommand command, LoginOptions& options) {
   add("--oidc-name", options.name_claim, "The claim with the user's unique name; default: email");
   add("--oidc-groups", options.groups_claim, "The claim with the user's groups; default: groups");
   add("--oidc-callback", options.callback,
-      "Where the provider sends browsers back: https://HOST/cluster/v1/login/callback; default: "
+      "The redirect URL: https://HOST/cluster/v1/login/callback; default: "
       "the address that the browser used");
   add("--oidc-ca", options.authorities_file,
       "The provider's CA certificate (PEM); default: those that the system trusts");
-  command.duration("--oidc-session", options.session, "How long a login lasts",
+  command.duration("--oidc-session", options.session, "The session lifetime",
                    {.least = std::chrono::minutes(1)});
 }
 

@@ -277,7 +277,7 @@ void add_master(CliCommand program) {
       "--ping-interval", options->ping_interval,
       "Time between two pings of an agent; 0s: a fifth of the agent timeout, at most 1s");
   command.duration("--offer-timeout", options->offer_timeout,
-                   "How long a framework may keep an offer before it is rescinded; 0s: for ever");
+                   "How long a framework may keep an offer before it is rescinded; 0s: forever");
   command.number("--job-history", options->job_history,
                  "Keep this many ended jobs, and as many ended runs of schedules; 0: keep the "
                  "cluster's setting, which is 1000 at first",

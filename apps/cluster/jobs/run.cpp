@@ -192,7 +192,7 @@ void add_run(CliCommand program) {
                   [options] { return cmd_run(*options); });
   command.option("command", options->command,
                  "The program and its arguments, after --; default: that of the image");
-  command.amount("--cpus", options->cpus, "Cpus for each instance", {}).shows_default();
+  command.amount("--cpus", options->cpus, "CPUs for each instance", {}).shows_default();
   command.space("--mem", options->mem, "Memory for each instance, in MiB or as in 2GiB", {})
       .shows_default();
   command.option("--resources", options->resources,

@@ -35,11 +35,11 @@ constexpr SettingFlag setting_flags[] = {
     {"--network", "network.mode", false, "host, none, bridge or cluster; with --port: bridge"},
     {"--port", "network.ports", true, "[NAME=]PORT[/udp] of the task, to be reached from outside"},
     {"--check", "checks", true, "Health check: a shell command that succeeds"},
-    {"--check-http", "checks", true, "Health check: [PORT]/PATH answers"},
+    {"--check-http", "checks", true, "Health check: an HTTP GET of [PORT]/PATH"},
     {"--check-tcp", "checks", true, "Health check: a port accepts connections"},
     {"--restarts", "restart.restarts_max", false, "How often to restart the command in place"},
     {"--time-max", "time_max", false, "Kill the command after this time: 10m"},
-    {"--role", "role", false, "Account for it to this role, as in eng/search"},
+    {"--role", "role", false, "The role whose quota applies, as in eng/search"},
     {"--class", "class", false, "production, batch or best-effort: see docs/sharing.md"},
     {"--set", "", false, "KEY=VALUE: any setting of docs/jobfile.md, as in limits.nofile=4096"},
 };

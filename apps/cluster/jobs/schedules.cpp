@@ -201,9 +201,8 @@ void add_schedules(CliCommand program) {
         command.json(options->json);
         add_client(command, options->client);
       });
-  add_schedule_change(schedules, options, "pause", "Start no further runs", cmd_pause_schedule);
-  add_schedule_change(schedules, options, "resume",
-                      "Start runs again; those that were due meanwhile are left out",
+  add_schedule_change(schedules, options, "pause", "Pause a schedule", cmd_pause_schedule);
+  add_schedule_change(schedules, options, "resume", "Resume a schedule; missed runs are skipped",
                       cmd_resume_schedule);
   add_schedule_change(schedules, options, "run", "Start a run now", cmd_run_schedule)
       .wait(options->wait, "Print the run's id, and show progress until it ends");

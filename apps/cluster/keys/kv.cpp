@@ -271,7 +271,7 @@ void add_get(CliCommand kv) {
       "  cluster kv get config/limit\n"
       "  cluster kv get --raw image > image.png\n"
       "  cluster kv get --json config/limit      # with its revisions, version and lease\n\n"
-      "The value is at least as new as every change that was confirmed before. The exit code is 1 "
+      "The value is at least as new as every change that was committed before. The exit code is 1 "
       "if\n"
       "the key does not exist.");
 }

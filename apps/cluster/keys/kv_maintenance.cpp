@@ -145,11 +145,11 @@ void add_namespace(CliCommand kv) {
       .required();
   const CliOption remove =
       command.flag("--remove", options->remove, "Remove it; fails while it holds keys");
-  command.number("--keys", options->keys_max, "The most keys that it may hold; 0: no limit")
+  command.number("--keys", options->keys_max, "The maximum number of keys; 0: no limit")
       .excludes(remove);
   command
       .size("--bytes", options->bytes_max,
-            "The most bytes of keys and values (64MiB, 1GiB); 0: no limit")
+            "The maximum size of keys and values (64MiB, 1GiB); 0: no limit")
       .excludes(remove);
   command.json(options->keys.json);
   add_client(command, options->keys.client);

@@ -105,7 +105,7 @@ void add_down(CliCommand program) {
       "Examples:\n"
       "  cluster down\n"
       "  cluster down --dir /tmp/c --keep\n\n"
-      "Tasks are ended first (SIGTERM, their grace, SIGKILL), then agents, then masters.\n"
+      "Tasks stop first (SIGTERM, grace period, SIGKILL), then agents, then masters.\n"
       "Without --keep, here or at `up`, the directory is deleted with all volumes.");
 }
 

@@ -364,7 +364,7 @@ void add_up(CliCommand program) {
   command.flag("--insecure", options->insecure,
                "Plain text instead of TLS with certificates made for this cluster");
   command.amount("--agent-cpus", options->agent_cpus,
-                 "Cpus that each agent offers; default: an equal share of the "
+                 "CPUs that each agent offers; default: an equal share of the "
                  "machine, at least 1",
                  Scalar::thousandths(1));
   command.space("--agent-mem", options->agent_mem,
@@ -394,7 +394,7 @@ void add_up(CliCommand program) {
       "  cluster up --masters 1 --agents 2 --dir /tmp/c --keep\n\n"
       "With the directory of a kept cluster, `up` continues that cluster. If some processes of a\n"
       "running cluster have died, `up` restarts them. Their logs are in DIR/log, certificates in\n"
-      "DIR/certs. Commands find the cluster through --dir, or without it in the default "
+      "DIR/certs. Commands find the cluster through --dir, or else in the default "
       "directory;\n"
       "to connect with --master, add --certs DIR/certs/client-local.");
 }

@@ -60,7 +60,7 @@ void add_backup(CliCommand program) {
       "  cluster backup /backup/cluster-2026-01-31\n"
       "  cluster backup /backup/last --stopped /var/lib/cluster/master-2\n"
       "  cluster restore /backup/cluster-2026-01-31            # only checks the file\n\n"
-      "A backup of a running cluster is from one moment and has every change that was confirmed\n"
+      "A backup of a running cluster is consistent and has every change that was committed\n"
       "before the command began. The file gets its name once it is complete.");
 }
 

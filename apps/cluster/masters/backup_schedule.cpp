@@ -83,13 +83,13 @@ void add_backup_schedule(CliCommand program) {
     return command;
   };
   const CliCommand show =
-      add(program, "backup-schedule", "Show or change the regular backups of the masters",
+      add(program, "backup-schedule", "Show or change the scheduled backups of the masters",
           show_backup_schedule);
   show.footer(
       "Examples:\n  cluster backup-schedule\n  cluster backup-schedule set --wait /mnt/backups");
 
   const CliCommand set =
-      add(show, "set", "Back up the masters now and regularly", set_backup_schedule);
+      add(show, "set", "Back up the masters now and on a schedule", set_backup_schedule);
   set.option("place", options->place, "A directory on the masters, or s3://BUCKET/PATH/")
       .not_empty()
       .required();
@@ -113,7 +113,7 @@ void add_backup_schedule(CliCommand program) {
       "The leading master writes the files. S3 needs rclone on all masters.");
 
   const CliCommand remove =
-      add(show, "remove", "End the regular backups; their files stay", remove_backup_schedule);
+      add(show, "remove", "Remove the backup schedule; their files stay", remove_backup_schedule);
   add_change_options(remove, options->change, false);
   remove.footer("Example:\n  cluster backup-schedule remove");
 }

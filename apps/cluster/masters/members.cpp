@@ -209,7 +209,7 @@ CliCommand add_change(CliCommand members, const char* name, const char* help,
 void add_promote(CliCommand members) {
   const auto options = std::make_shared<ChangeMembersOptions>();
   const CliCommand command = add_change(members, "promote", "Turn learners into voters", options);
-  command.number("ids", options->promote, "The learners' numbers", 1).required();
+  command.number("ids", options->promote, "The learners' ids", 1).required();
   command.wait(options->wait, "How long to wait for learners that have not caught up");
   command.footer(
       "Examples:\n  cluster members promote --wait 60s 4\n\n"
@@ -221,10 +221,8 @@ void add_replace(CliCommand members) {
   const CliCommand command =
       add_change(members, "replace", "Replace a member by a learner, in one change", options);
   options->remove = options->promote = {0};
-  command.number("old", options->remove.front(), "The number of the member to remove", 1)
-      .required();
-  command
-      .number("new", options->promote.front(), "The number of the learner that takes its place", 1)
+  command.number("old", options->remove.front(), "The id of the member to remove", 1).required();
+  command.number("new", options->promote.front(), "The id of the learner that takes its place", 1)
       .required();
   command.wait(options->wait, "How long to wait while the learner has not caught up");
   command.footer(
@@ -236,16 +234,16 @@ void add_replace(CliCommand members) {
 void add_move(CliCommand members) {
   const auto options = std::make_shared<ChangeMembersOptions>();
   const CliCommand command = add_change(members, "move", "Change the address of a member", options);
-  command.number("id", options->move, "Its number", 1).required();
+  command.number("id", options->move, "Its id", 1).required();
   command.option("endpoint", options->endpoint, "Its new address, HOST:PORT").required();
   command.footer("Examples:\n  cluster members move 2 10.0.0.12:5050");
 }
 
 void add_transfer(CliCommand members) {
   const auto options = std::make_shared<TransferOptions>();
-  const CliCommand command = members.add("transfer", "Make another voter the leader",
+  const CliCommand command = members.add("transfer", "Transfer leadership to another voter",
                                          [options] { return cmd_transfer(*options); });
-  command.number("id", options->to, "Its number", 1).required();
+  command.number("id", options->to, "Its id", 1).required();
   command.json(options->json);
   add_client(command, options->client);
   command.footer(
@@ -259,10 +257,10 @@ void add_member_removal(CliCommand parent) {
   const auto options = std::make_shared<ChangeMembersOptions>();
   const CliCommand command =
       add_change(parent, "remove", "Remove members; the leader too", options);
-  command.number("ids", options->remove, "Their numbers", 1).required();
+  command.number("ids", options->remove, "Their ids", 1).required();
   command.footer(
       "Examples:\n  cluster members remove 2\n\n"
-      "Fails if the remaining members could not reach a majority. Numbers are never used again.");
+      "Fails if the remaining members could not reach a majority. Ids are never reused.");
 }
 
 void add_members(CliCommand program) {

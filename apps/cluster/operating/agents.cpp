@@ -264,7 +264,7 @@ void add_agents(CliCommand program) {
           "Examples:\n  cluster agents gone web-7\n\n"
           "Use it for a destroyed machine. Its tasks count as lost. If the agent comes back after "
           "all,\n"
-          "it is refused and ends its tasks; with a new directory the machine can join again.");
+          "it is rejected and kills its tasks; with a new directory the machine can join again.");
   add_change(agents, list, AgentAction::gone, "remove", "The same as `gone`")
       .footer("Examples:\n  cluster agents remove web-7");
   add_label_command(agents, list);

@@ -60,9 +60,8 @@ int cmd_doctor(const DoctorOptions& options) {
 
 void add_doctor(CliCommand program) {
   const auto options = std::make_shared<DoctorOptions>();
-  const CliCommand command =
-      program.add("doctor", "Find problems of a cluster and say how to fix them",
-                  [options] { return cmd_doctor(*options); });
+  const CliCommand command = program.add("doctor", "Diagnose a cluster and suggest fixes",
+                                         [options] { return cmd_doctor(*options); });
   command.option("directories", options->directories,
                  "Directories of nodes on this machine, running or not");
   command.json(options->json);
@@ -72,9 +71,8 @@ void add_doctor(CliCommand program) {
       "  cluster doctor                                   # the cluster that `up` started\n"
       "  cluster doctor --master 10.0.0.1:5050 --certs DIR\n"
       "  cluster doctor /var/lib/cluster/master-1 /var/lib/cluster/master-2\n\n"
-      "Asks all masters that answer and reads the directories. Changes nothing. The exit code is 0 "
-      "if\n"
-      "nothing needs to be done.");
+      "Queries all reachable masters and reads the directories. Changes nothing.\n"
+      "The exit code is 0 if nothing needs to be done.");
 }
 
 }  // namespace cluster::app

@@ -63,7 +63,7 @@ void add_frameworks(CliCommand program) {
       "Examples:\n  cluster frameworks\n  cluster frameworks --json\n"
       "  cluster frameworks remove framework-000007");
   const CliCommand remove =
-      command.add("remove", "End a framework's tasks, and reject its scheduler from now on",
+      command.add("remove", "Kill a framework's tasks, and reject its scheduler from now on",
                   [options] { return cmd_remove_framework(*options); });
   remove.option("framework", options->framework, "Its id").required();
   remove.wait(options->wait, "Wait until its tasks have ended");

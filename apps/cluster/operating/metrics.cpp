@@ -38,7 +38,7 @@ void add_metrics(CliCommand program) {
       "  cluster metrics > /var/lib/node_exporter/cluster.prom.new &&\n"
       "    mv /var/lib/node_exporter/cluster.prom.new /var/lib/node_exporter/cluster.prom\n\n"
       "The label `process` names the source of each value: process=\"master-1\". Standard error\n"
-      "lists processes that did not answer.");
+      "lists processes that did not respond.");
 }
 
 }  // namespace cluster::app

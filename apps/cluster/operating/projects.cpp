@@ -87,7 +87,7 @@ void add_projects(CliCommand program) {
     add_client(command, options->client);
   };
   const CliCommand projects = program.add_kind(
-      "projects", "List projects, which keep applications apart", run(cmd_projects), describe);
+      "projects", "List projects (namespaces for applications)", run(cmd_projects), describe);
   const CliCommand show = projects.add("show", "Show one project", run(cmd_show_project));
   const CliCommand create = projects.add("create", "Create a project, or bring back a removed one",
                                          run(cmd_create_project));

@@ -115,10 +115,10 @@ void add_quota(CliCommand program) {
   const auto show = [options] { return cmd_show_quota(*options); };
   const CliCommand quota =
       program.add("quota", "Show and set quotas: the guarantees and limits of roles", show);
-  const CliCommand one = quota.add("show", "Show the quotas, and what is used of them", show);
+  const CliCommand one = quota.add("show", "Show quotas and their usage", show);
   const CliCommand list = quota.add("list", "The same as `show`", show);
   for (const CliCommand& command : {one, list}) {
-    command.option("role", options->role, "Only this role and those within it").not_empty();
+    command.option("role", options->role, "Only this role and its sub-roles").not_empty();
   }
   for (const CliCommand& command : {quota, one, list}) {
     command.json(options->json);
@@ -137,10 +137,10 @@ void add_quota(CliCommand program) {
     add_client(command, options->client);
   }
   set.option("--guarantee", options->guarantee,
-             "Kept for the role and those within it: 'cpus:40;mem:64GiB', or none")
+             "Guaranteed to the role and its sub-roles: 'cpus:40;mem:64GiB', or none")
       .not_empty();
   set.option("--limit", options->limit,
-             "The most that they may have together: 'cpus:100;gpus:8', or none")
+             "The limit for all of them together: 'cpus:100;gpus:8', or none")
       .not_empty();
   set.option("--class-max", options->class_max,
              "The highest class of their jobs: best-effort, batch, production, or none")

@@ -138,8 +138,7 @@ void add_reservations(CliCommand program) {
   const CliCommand command = program.add_kind(
       "reservations", "List the machines that are reserved for roles, or free them", run,
       [options](CliCommand list) {
-        list.option("role", options->role, "Only those of this role and of those within it")
-            .not_empty();
+        list.option("role", options->role, "Only those of this role and its sub-roles").not_empty();
         list.json(options->json);
         add_client(list, options->client);
       });
@@ -151,7 +150,7 @@ void add_reservations(CliCommand program) {
   add_client(remove, options->client);
   command.footer(
       "Examples:\n  cluster reservations\n  cluster reservations remove training\n\n"
-      "`cluster reserve` makes them. One that has ended is shown for a day.");
+      "`cluster reserve` creates them. An expired one is shown for a day.");
 }
 
 }  // namespace cluster::app

@@ -109,9 +109,7 @@ void add_restore(CliCommand program) {
       "--dir", options->directory, "A new or empty directory for the new cluster's first master");
   const CliOption listen =
       command.option("--listen", options->listen, "HOST:PORT of the new cluster's first master");
-  command.number("--id", options->id, "Its number among the members", 1, 65'535)
-      .needs(directory)
-      .shows_default();
+  command.number("--id", options->id, "Its member id", 1, 65'535).needs(directory).shows_default();
   directory.needs(listen);
   listen.needs(directory);
   command.json(options->json);

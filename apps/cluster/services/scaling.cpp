@@ -140,7 +140,7 @@ void add_scaling(CliCommand program) {
 
   const auto test = std::make_shared<TestScalingOptions>();
   const CliCommand tester =
-      command.add("test", "Say what the rules of a job file would have done with recorded metrics",
+      command.add("test", "Replay recorded metrics against a job file's scaling rules",
                   [test] { return cmd_test_scaling(*test); });
   tester.option("file", test->file, "The job file of the service; -: standard input").required();
   add_parameters(tester, test->parameters);

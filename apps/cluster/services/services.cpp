@@ -172,8 +172,8 @@ constexpr ChangeCommand changes[] = {
      "Examples:\n  cluster promote --wait web"},
     {"cancel", "Cancel a deployment and roll it back", nullptr, false,
      "Examples:\n  cluster cancel --wait web"},
-    {"restart", "Replace all instances of a service by new ones of the same version", nullptr,
-     false, "Examples:\n  cluster restart --wait web"}};
+    {"restart", "Rolling restart: replace all instances of a service", nullptr, false,
+     "Examples:\n  cluster restart --wait web"}};
 
 void add_change(CliCommand program, const ChangeCommand& change) {
   const auto options = std::make_shared<ChangeServiceOptions>();

@@ -156,7 +156,7 @@ void add_leave(CliCommand program) {
   add_machine_directory(command, options->directory);
   command.flag("--yes", options->choices.deletes_data,
                "Also delete volumes, or the cluster's only master");
-  command.flag("--force", options->choices.is_forced, "Also if the masters cannot be told");
+  command.flag("--force", options->choices.is_forced, "Even if the masters are unreachable");
   command.json(options->json);
   command.footer(
       "Examples:\n  sudo cluster leave\n\nIts tasks are killed. To move them without an "

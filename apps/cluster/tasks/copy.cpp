@@ -63,9 +63,8 @@ void add_copy(CliCommand program) {
       "  cluster cp web-1f0c9a3b.main.0.1:stdout ./web.log\n"
       "  cluster cp ./site web-1f0c9a3b.main.0.1:/srv/\n\n"
       "A path in the task is relative to its working directory. Into an existing directory, the\n"
-      "copy gets the name of its source. Devices are left out, and so are links that lead out of\n"
-      "the copied directory when they come from a task. Of an ended task, only the sandbox is "
-      "left.");
+      "copy gets the name of its source. Devices are skipped, and so are a task's symlinks that\n"
+      "point out of the copied directory. Of an ended task, only the sandbox is left.");
 }
 
 }  // namespace cluster::app

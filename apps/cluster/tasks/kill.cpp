@@ -90,7 +90,7 @@ int cmd_kill(const KillOptions& options) {
 void add_task_removal(CliCommand tasks) {
   const auto options = std::make_shared<KillOptions>();
   options->only_tasks = true;
-  const CliCommand command = tasks.add("remove", "End tasks; a service starts others",
+  const CliCommand command = tasks.add("remove", "Kill tasks; a service replaces them",
                                        [options] { return cmd_kill(*options); });
   command.option("task", options->targets, "Their ids").not_empty().required();
   command.wait(options->wait, "Return once they have ended");
@@ -103,7 +103,7 @@ void add_task_removal(CliCommand tasks) {
 void add_kill(CliCommand program) {
   const auto options = std::make_shared<KillOptions>();
   const CliCommand command =
-      program.add("kill", "End a task, or stop a job or a service with all its tasks",
+      program.add("kill", "Kill a task, or stop a job or a service with all its tasks",
                   [options] { return cmd_kill(*options); });
   command.option("target", options->targets, "Ids of tasks or jobs, or names of jobs or services")
       .not_empty()

@@ -180,7 +180,7 @@ int cmd_logs(ReadLogsOptions options) {
 
 void add_logs(CliCommand program) {
   const auto options = std::make_shared<ReadLogsOptions>();
-  const CliCommand command = program.add("logs", "Print or search what tasks have written",
+  const CliCommand command = program.add("logs", "Print or search the logs of tasks",
                                          [options] { return cmd_logs(*options); });
   command
       .option("task", options->task,
@@ -236,7 +236,7 @@ void add_attach(CliCommand program) {
   options->both = true;
   options->lines = 0;
   options->needs_running = true;
-  const CliCommand command = program.add("attach", "Print what a task writes from now on",
+  const CliCommand command = program.add("attach", "Stream a task's output from now on",
                                          [options] { return cmd_logs(*options); });
   add_task_name(command, options->task, "");
   add_client(command, options->client);

@@ -135,7 +135,7 @@ int cmd_task(const TaskOptions& options) {
 void add_task(CliCommand program) {
   const auto options = std::make_shared<TaskOptions>();
   const CliCommand command =
-      program.add("task", "Show one task, why it waits, and where the time of its launch went",
+      program.add("task", "Show one task, why it is pending, and its launch latency",
                   [options] { return cmd_task(*options); });
   command.option("task", options->task, "Its id, or FRAMEWORK/ID if several have the same")
       .not_empty()

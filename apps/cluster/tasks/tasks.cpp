@@ -46,8 +46,8 @@ void add_tasks(CliCommand program) {
     add_client(command, options->client);
   };
   const CliCommand tasks = program.add_kind(
-      "tasks", "List tasks that run, wait (and why) or have ended",
-      [options] { return cmd_tasks(*options); }, describe);
+      "tasks", "List running, pending and ended tasks", [options] { return cmd_tasks(*options); },
+      describe);
   add_task_removal(tasks);
   tasks.footer("Examples:\n  cluster tasks --open\n  cluster tasks web --json");
 }

@@ -91,7 +91,7 @@ void add_top(CliCommand program) {
   const CliCommand command = program.add("top", "Show the resource usage of running tasks",
                                          [options] { return cmd_top(*options); });
   command.option("--job", options->job, "Only the tasks of this job or service");
-  command.option("--sort", options->order, "What comes first: cpu, memory, disk, network or name")
+  command.option("--sort", options->order, "Sort by cpu, memory, disk, network or name")
       .shows_default();
   command.duration("--interval", options->interval, "Time between two updates",
                    {.least = std::chrono::milliseconds(100)});
@@ -104,7 +104,7 @@ void add_top(CliCommand program) {
       "  cluster top --job web-1f0c9a3b --sort memory\n"
       "  cluster top --json | jq '.[] | select(.throttled > 0.5) | .task'\n\n"
       "CPUS and MEMORY: what a task uses, and what it was given. THROTTLED: how often it was held\n"
-      "to its processors. PRESSURE: how much of the time it waited for processors, memory or\n"
+      "to its CPU quota. PRESSURE: how much of the time it waited for CPU, memory or\n"
       "disks, known with cgroup v2. Tasks on the machine's network have no network values.");
 }
 

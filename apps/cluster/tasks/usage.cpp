@@ -71,7 +71,7 @@ int cmd_usage(const ShowUsageOptions& options) {
 
 void add_usage(CliCommand program) {
   const auto options = std::make_shared<ShowUsageOptions>();
-  const CliCommand command = program.add("usage", "Show what tasks have used over time",
+  const CliCommand command = program.add("usage", "Show the resource usage history of tasks",
                                          [options] { return cmd_usage(*options); });
   command.option("name", options->job, "A service, job or schedule; default: all tasks")
       .not_empty()

@@ -98,7 +98,7 @@ void add_volume_backups(CliCommand volumes, const std::shared_ptr<VolumeScope>& 
     command.option("command", options->command, program);
     command.option("--agent", scope->agent, "The agent that has it, if several have such a volume");
     force = command.flag("--force", options->force,
-                         "End the tasks that use it; those of services start again afterwards");
+                         "Kill the tasks that use it; those of services start again afterwards");
     command.json(scope->json);
     add_client(command, scope->client);
     return command;

@@ -97,7 +97,7 @@ void add_volume_copies(CliCommand volumes, const std::shared_ptr<VolumeScope>& s
       .not_empty()
       .completes({Names::agents});
   copy.flag("--force", options->force,
-            "Replace a volume with that name, and end the tasks that use it");
+            "Replace a volume with that name, and kill the tasks that use it");
   copy.footer(
       "Examples:\n"
       "  cluster volumes copy db.0.data test-data --to web-9\n\n"
@@ -105,8 +105,8 @@ void add_volume_copies(CliCommand volumes, const std::shared_ptr<VolumeScope>& s
       "replaces\n"
       "stays as a volume of its own, until `cluster volumes --remove` deletes it.");
 
-  const CliCommand grow = add("grow", "Give a volume of a service a larger size", cmd_grow,
-                              "Its name in `cluster volumes`");
+  const CliCommand grow =
+      add("grow", "Expand a volume of a service", cmd_grow, "Its name in `cluster volumes`");
   grow.size("size", options->size, "The new size, such as 20GiB").required();
   add_change_options(grow, scope->change);
   grow.wait(options->wait, "Wait until all instances run with it");
