@@ -37,44 +37,47 @@ nav:
       - Allocator: allocator.md
       - Membership: members.md
   - Guides:
-      - Client API: client.md
-      - Services: services.md
-      - Projects: projects.md
-      - Several clusters: migration.md
-      - Service discovery: discovery.md
-      - Task network: network.md
-      - Ingress: ingress.md
-      - Batch jobs: batch.md
-      - Stateful services: state.md
-      - Snapshots and backups: backups.md
-      - CSI volumes: storage.md
-      - Databases and data systems: systems.md
-      - Deploying applications: applications.md
-      - Importing files: import.md
-      - Operating a cluster: operating.md
-      - Troubleshooting: troubleshooting.md
-      - Events and diffs: events.md
-      - Partitions and cloned agents: partitions.md
-      - Running under systemd: systemd.md
-      - Ansible and cloud-init: provisioning.md
-      - Node pools: pools.md
-      - Firewalls and NAT: connectivity.md
-      - Security: security.md
-      - Gangs: gangs.md
-      - Files of jobs: files.md
-      - Mounts of applications: mounts.md
-      - Building images: builds.md
-      - Quotas and priorities: sharing.md
-      - Web UI: ui.md
-      - Simulation testing: testing.md
-      - Custom executors: executors.md
-      - Example programs: examples.md
+      - Applications:
+          - Deploying applications: applications.md
+          - Mounts of applications: mounts.md
+          - Building images: builds.md
+          - Importing files: import.md
+          - Projects: projects.md
+          - Services: services.md
+          - Service discovery: discovery.md
+          - Ingress: ingress.md
+          - Batch jobs: batch.md
+          - Uploads and outputs: files.md
+          - Gangs: gangs.md
+          - Stateful services: state.md
+          - Snapshots and backups: backups.md
+          - CSI volumes: storage.md
+          - Databases and data systems: systems.md
+          - Troubleshooting: troubleshooting.md
+          - Events and diffs: events.md
+          - Usage history and log search: usage-and-logs.md
+          - Web UI: ui.md
+      - Operations:
+          - Operating a cluster: operating.md
+          - Running under systemd: systemd.md
+          - Ansible and cloud-init: provisioning.md
+          - Security: security.md
+          - Quotas and priorities: sharing.md
+          - Task network: network.md
+          - Firewalls and NAT: connectivity.md
+          - Network partitions: partitions.md
+          - Node pools: pools.md
+          - Several clusters: migration.md
+      - Library:
+          - Client API: client.md
+          - Simulation testing: testing.md
+          - Custom executors: executors.md
+          - Example programs: examples.md
   - Reference:
       - Command line: cli.md
       - Job files: jobfile.md
       - HTTP API: http-api.md
       - HTTP reference: http-reference.md
-      - Usage history and log search: usage-and-logs.md
       - Metrics: metrics.md
       - Benchmarks: benchmarks.md
       - Mesos API: mesos.md
@@ -86,6 +89,6 @@ nav:
   - Internals:
       - Architecture: architecture.md
       - Extending the source: extending.md
-      - Consensus protocol: PROTOCOL.md
+      - Protocols and formats: PROTOCOL.md
       - Journal format: journal.md
       - Design decisions: adr/README.md
