@@ -98,6 +98,7 @@ class Docs(unittest.TestCase):
         for page, terms in {
             "agent": ["rootless", "sidecar", "oversubscription"],
             "batch": ["cron", "DAG", "webhook"],
+            "discovery": ["service discovery", "network policy"],
             "jobfile": ["anti-affinity"],
             "jobs": ["dry run", "backoff"],
             "registry": ["key-value", "leader election"],
@@ -108,6 +109,19 @@ class Docs(unittest.TestCase):
             openings = re.findall(r"^#.*\n\n(?s:.*?)(?:\.\s|\n\n)", prose(f"docs/{page}.md"), re.MULTILINE)
             text = " ".join(" ".join(openings).lower().split())
             self.assertEqual([], [term for term in terms if term.lower() not in text], page)
+
+    def test_every_job_file_key_has_a_type_a_default_and_an_example(self):
+        declarations = read("src/base/task/task_settings_fields.hpp") + read("include/cluster/service_settings.hpp")
+        declarations += "".join(re.findall(r"(?s)struct \w+Settings {.*?\n};", read("include/cluster/job_spec.hpp")))
+        declarations = re.sub(r'\w+ \| named\("(\w+)"\)', r"\1", declarations)
+        lists = re.findall(r"CLUSTER_FIELDS(?:\(|_OF\((?!Stage)\w+,)([^)]*)", declarations)
+        keys = set(re.findall(r"\w+", " ".join(lists)))
+        self.assertGreater(len(keys), 100)
+        manual = "".join(read(f"docs/{page}.md") for page in ("jobfile", "services", "ingress", "storage"))
+        rows = re.findall(r"^\| `(?:\w+\.)?(\w+)` \| [^|]+ \| [^|]+ \| `[^|]+ \| .+ \|$", manual, re.MULTILINE)
+        generated = {"digest", "files_from", "results_from", "more_routes"}
+        in_parent_row = {"soft", "hard", "from", "change"}
+        self.assertEqual(set(), keys - generated - in_parent_row - set(rows))
 
     def test_every_decision_is_in_the_list_of_decisions(self):
         listed = set(re.findall(r"\]\((\d{4}-[^)]+)\)", read("docs/adr/README.md")))
