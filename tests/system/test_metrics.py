@@ -26,7 +26,7 @@ def documented():
     types, sometimes, is_conditional = {}, set(), False
     for line in (ROOT / "docs/metrics.md").read_text(encoding="utf-8").splitlines():
         if line.startswith("## "):
-            is_conditional = line == "## Sometimes"
+            is_conditional = line == "## Conditional metrics"
         row = re.match(r"\| `(cluster_\w+)` \| (counter|gauge|histogram) \|", line)
         if row:
             types[row[1]] = row[2]
