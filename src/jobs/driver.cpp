@@ -18,6 +18,9 @@ constexpr Duration round_max = std::chrono::milliseconds(100);
 // A round that has placed so many tasks ends sooner, because proposing them takes time, too.
 constexpr std::size_t launches_of_full_round = 500;
 constexpr Duration full_round_max = std::chrono::milliseconds(15);
+// Without a pause, the round's timer would spin and take the thread from the messages that it
+// awaits.
+constexpr Duration backlog_poll = std::chrono::milliseconds(5);
 
 SchedulerOptions job_client_options(const std::string& token) {
   return SchedulerOptions{.masters = {{"this process", 1}},
@@ -239,7 +242,7 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
   }
   // No replacement is placed for a task that is about to continue. A round follows the result.
   if (core.is_resuming_tasks()) return;
-  if (core_.waits_for_master(at.now, master_.backlog())) return core.postpone_round();
+  if (core_.waits_for_master(at.now, master_.backlog())) return core.postpone_round(backlog_poll);
   is_round_requested_ = false;
   const Time begun = host_.now();
   const auto facts_of = [&core](const AgentId& id) {

@@ -97,7 +97,7 @@ class Core {
   // its tasks need at the beginning of each round of offers, and `claim_first` is called for that.
   void set_first(std::function<void(Timestamp, Effects&)> claim_first);
   void request_round(Timestamp, Effects&);
-  void postpone_round();
+  void postpone_round(Duration wait = {});
   void delay_next_round(Duration);
   Allocator& allocator() { return parts_.allocator; }
   // Takes back what frameworks were offered of the agent.

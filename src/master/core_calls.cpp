@@ -67,7 +67,7 @@ const OfferBook& Core::outstanding_offers() const { return parts_.offers.outstan
 void Core::set_first(Offers::ClaimFirst claim_first) {
   parts_.offers.set_first(std::move(claim_first));
 }
-void Core::postpone_round() { parts_.offers.postpone(); }
+void Core::postpone_round(Duration wait) { parts_.offers.postpone(wait); }
 void Core::delay_next_round(Duration time) { parts_.offers.delay_next(time); }
 void Core::withdraw_offers(Timestamp at, const AgentId& agent, Effects& effects) {
   parts_.offers.rescind_of(at, agent, effects);

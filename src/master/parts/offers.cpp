@@ -78,8 +78,8 @@ void Offers::make(Timestamp at, Effects& effects) {
   last_ = at.now;
   next_ = time_never;
   if (claim_first_) claim_first_(at, effects);
-  if (std::exchange(is_postponed_, false)) {
-    next_ = at.now;
+  if (const auto wait = std::exchange(postponed_by_, std::nullopt)) {
+    next_ = at.now + *wait;
     return;
   }
   std::map<FrameworkId, wire::Offers> batches;

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,9 +31,9 @@ class Offers {
   // Called at the beginning of each round.
   using ClaimFirst = std::function<void(Timestamp, Effects&)>;
   void set_first(ClaimFirst claim_first) { claim_first_ = std::move(claim_first); }
-  // These are for `ClaimFirst`. The first one begins the round again after the present input,
-  // instead of going on. The second one makes the next round wait so much longer.
-  void postpone() { is_postponed_ = true; }
+  // These are for `ClaimFirst`. The first one begins the round again after the present input
+  // and `wait`, instead of going on. The second one makes the next round wait so much longer.
+  void postpone(Duration wait) { postponed_by_ = wait; }
   void delay_next(Duration time) { last_ += time; }
   // Launches a task whose resources its framework has claimed, or returns them.
   void launch_claimed(Timestamp, const FrameworkId&, const AgentId&, const TaskSpec&,
@@ -92,7 +93,7 @@ class Offers {
   std::map<std::uint64_t, Accepted> settling_;
   std::uint64_t last_accept_ = 0;
   ClaimFirst claim_first_;
-  bool is_postponed_ = false;
+  std::optional<Duration> postponed_by_;
   Time next_ = time_never;  // When the next round is due; `time_never` if nothing has changed.
   Time last_ = Time::min();
 };

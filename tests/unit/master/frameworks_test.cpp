@@ -474,6 +474,24 @@ TEST_CASE("the job scheduler can put off the present round, and the next one", "
   CHECK(rounds == 3);
 }
 
+TEST_CASE("a round that waits for the backlog does not spin", "[master][offers]") {
+  World world;
+  const SessionId framework = world.framework();
+  world.advance(1s);
+  int rounds = 0;
+  world.core->set_first([&](Timestamp, Effects&) {
+    if (++rounds == 1) world.core->postpone_round(50ms);
+  });
+  world.agent("a");
+  world.agent("b");
+  world.advance(49ms);
+  CHECK(rounds == 1);
+  CHECK(world.heard<wire::Offers>(framework).empty());
+  world.advance(1ms);
+  CHECK(rounds == 2);
+  CHECK(world.heard<wire::Offers>(framework).size() == 1);
+}
+
 TEST_CASE("the job scheduler claims places, and frameworks are offered the rest",
           "[master][offers]") {
   World world;
