@@ -199,16 +199,17 @@ void Tasks::reconcile(Timestamp at, const AgentId& agent, std::vector<wire::Agen
     const auto i = static_cast<std::size_t>(std::ranges::lower_bound(keys, key) - keys.begin());
     const TaskRecord* record = i < keys.size() && keys[i] == key ? records[i] : nullptr;
     if (record) is_reported[i] = true;
-    if (!record || is_terminal(record->status.state) || is_terminal(status.state) ||
-        tasks_.contains(record->key)) {
+    const bool is_open = record && !is_terminal(record->status.state) && !is_terminal(status.state);
+    LivingTask* task =
+        is_open ? tasks_.try_insert({.key = record->key, .agent = record->agent, .committed = true})
+                : nullptr;
+    if (!task) {
       on_update(at, agent, framework, status, effects);
       continue;
     }
     // This needs no acknowledgement: once it is registered, an agent repeats each update that no
     // leader has acknowledged.
-    LivingTask& task =
-        tasks_.insert({.key = record->key, .agent = record->agent, .committed = true});
-    on_progress(at, task, normalized(task, std::move(status)), effects);
+    on_progress(at, *task, normalized(*task, std::move(status)), effects);
   }
   const bool has_secrets = !parts_.state.secrets().empty();
   for (std::size_t i = 0; i < keys.size(); ++i) {

@@ -36,6 +36,7 @@ class InstanceTable {
 
   // Lists again what was marked. The first call lists everything.
   void refresh(const InstanceSources&);
+  bool is_listed() const { return is_listed_; }             // Until then, marks have no effect.
   bool is_complete() const { return incomplete_.empty(); }  // See `InstanceList`.
   const std::string& cursor() const { return cursor_; }
   // True if a client with this cursor has the present list, whichever master has sent it.

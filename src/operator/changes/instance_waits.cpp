@@ -68,7 +68,7 @@ void InstanceWaits::on(const std::vector<ClusterEvent>& events) {
 }
 
 void InstanceWaits::on_report(const TaskKey& key) {
-  if (key.framework != jobs_framework()) return;
+  if (key.framework != jobs_framework() || (waits_.empty() && !table_.is_listed())) return;
   const TaskRecord* task = state_.find(key);
   if (task == nullptr || !task->job) return;
   table_.mark(task->job->job);
@@ -76,6 +76,7 @@ void InstanceWaits::on_report(const TaskKey& key) {
 }
 
 void InstanceWaits::mark(const JobId& id) {
+  if (waits_.empty()) return;
   const JobRecord* job = state_.find(id);
   if (job == nullptr || table_.is_client(*job)) return mark_all();
   if (!is_discoverable(job->spec)) return;

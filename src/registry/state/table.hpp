@@ -22,6 +22,8 @@
 #include <utility>
 #include <vector>
 
+#include "registry/state/key_prefix.hpp"
+
 namespace cluster {
 
 // `KeyOf{}(row)` returns a reference to the row's key, which must not change.
@@ -49,6 +51,11 @@ class Table {
     std::string marks;
   };
   using Chunks = std::vector<std::shared_ptr<Chunk>>;
+  struct FirstKey {
+    explicit FirstKey(const Key& first) : key(first), prefix(first) {}
+    Key key;
+    [[no_unique_address]] KeyPrefix<Key> prefix;
+  };
 
  public:
   class Iterator {
@@ -187,11 +194,17 @@ class Table {
   }
   // Inserts a row; its key must not exist yet.
   Row& insert(Row row) {
+    Row* made = try_insert(std::move(row));
+    if (made == nullptr) std::abort();
+    return *made;
+  }
+  // Returns null and changes nothing if the key exists.
+  Row* try_insert(Row&& row) {
     Place place = place_of(KeyOf{}(row));
-    if (place.is_there) std::abort();
+    if (place.is_there) return nullptr;
     if (chunks_.empty()) {
       chunks_.push_back(std::make_shared<Chunk>(Chunk{now_, {}, {}}));
-      first_keys_.push_back(KeyOf{}(row));
+      first_keys_.emplace_back(KeyOf{}(row));
     }
     if (own(place.chunk).cells.size() == chunk_max) place = split(place);
     Chunk& chunk = *chunks_[place.chunk];
@@ -200,9 +213,9 @@ class Table {
     chunk.marks.insert(place.index, 1, mark_of(KeyOf{}(made)));
     chunk.cells.insert(chunk.cells.begin() + static_cast<std::ptrdiff_t>(place.index),
                        std::move(cell));
-    if (place.index == 0) first_keys_[place.chunk] = KeyOf{}(made);
+    if (place.index == 0) first_keys_[place.chunk] = FirstKey(KeyOf{}(made));
     ++size_;
-    return made;
+    return &made;
   }
   // Removes and returns the row, or returns nothing if there is none.
   std::optional<Row> erase(const Key& key) {
@@ -249,8 +262,8 @@ class Table {
   const Row& row_at(const Place& place) const {
     return chunks_[place.chunk]->cells[place.index]->row;
   }
-  const Key& first_key_of(std::size_t chunk) const {
-    return KeyOf{}(chunks_[chunk]->cells.front()->row);
+  FirstKey first_key_of(std::size_t chunk) const {
+    return FirstKey(KeyOf{}(chunks_[chunk]->cells.front()->row));
   }
 
   static char mark_of(const Key& key) {
@@ -260,7 +273,11 @@ class Table {
 
   // Returns the last chunk that does not begin after `key`, or none if all do.
   std::optional<std::size_t> chunk_for(const Key& key) const {
-    const auto after = std::upper_bound(first_keys_.begin(), first_keys_.end(), key);
+    const KeyPrefix<Key> prefix(key);
+    const auto after =
+        std::partition_point(first_keys_.begin(), first_keys_.end(), [&](const FirstKey& first) {
+          return !KeyPrefix<Key>::is_less(key, prefix, first.key, first.prefix);
+        });
     if (after == first_keys_.begin()) return std::nullopt;
     return static_cast<std::size_t>(after - first_keys_.begin()) - 1;
   }
@@ -317,7 +334,7 @@ class Table {
     chunks_.insert(chunks_.begin() + static_cast<std::ptrdiff_t>(next), std::move(right));
     // If the new chunk is empty, its first row follows at once.
     first_keys_.insert(first_keys_.begin() + static_cast<std::ptrdiff_t>(next),
-                       is_at_end ? Key() : first_key_of(next));
+                       is_at_end ? FirstKey(Key()) : first_key_of(next));
     if (place.index < left || (place.index == left && !is_at_end)) return place;
     return {place.chunk + 1, place.index - left, false};
   }
@@ -343,7 +360,7 @@ class Table {
   Chunks chunks_;
   // The first key of each chunk. A search reads these instead of a row in each chunk, which would
   // rarely be in the processor's cache.
-  std::vector<Key> first_keys_;
+  std::vector<FirstKey> first_keys_;
 };
 
 }  // namespace cluster

@@ -1,6 +1,8 @@
 #include "registry/state/table.hpp"
 
+#include <functional>
 #include <map>
+#include <set>
 #include <string>
 
 #include "base/random.hpp"
@@ -77,6 +79,26 @@ TEST_CASE("a table is an ordered map, whatever is done to it, and its views stay
       }
     }
   }
+}
+
+TEST_CASE("tasks are ordered by their whole keys, whatever their prefixes", "[registry][table]") {
+  const std::string letters("\0a\x7f\x80\xff", 5);
+  Random random(1);
+  Table<TaskKey, std::identity> table;
+  std::set<TaskKey> model;
+  for (int step = 0; step < 20'000; ++step) {
+    std::string id(random.below(4) * 15, 'a');
+    for (auto left = random.below(6); left > 0; --left) id += letters[random.below(letters.size())];
+    const TaskKey key{FrameworkId(std::to_string(random.below(3))), TaskId(id)};
+    if (random.chance(1, 4)) {
+      REQUIRE(table.erase(key).has_value() == (model.erase(key) == 1));
+    } else {
+      REQUIRE((table.try_insert(TaskKey(key)) != nullptr) == model.insert(key).second);
+    }
+  }
+  REQUIRE(table.size() == model.size());
+  auto expected = model.begin();
+  for (const auto& [key, row] : table) REQUIRE((key == *expected++));
 }
 
 TEST_CASE("copies of a table share nothing", "[registry][table]") {
