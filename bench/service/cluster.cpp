@@ -52,7 +52,6 @@ ServedCluster::ServedCluster(const std::string& directory, std::size_t masters,
   if (!prepare_master(directory_of(0), endpoints_[0], tasks)) give_up("cannot prepare a directory");
   masters_[0] = std::make_unique<Process>(master_words(directory_of(0), endpoints_[0]));
   client_ = std::make_unique<admin::Client>(runtime_.host(), endpoints_);
-  leader();  // A request that waits for the start may be sent twice.
   for (std::size_t i = 1; i < masters; ++i) join(i);
   agents_ = std::make_unique<SimulatedAgents>(runtime_, endpoints_);
   const Resources machine = *Resources::parse("cpus:64;mem:262144");
@@ -70,11 +69,15 @@ std::string ServedCluster::directory_of(std::size_t master) const {
 }
 
 void ServedCluster::join(std::size_t master) {
-  const auto added =
-      ask<wire::JoinTokenAnswer>(wire::AddMemberRequest{{.endpoint = endpoints_[master]}});
+  // `ask` repeats a request if the leader is slow, which would add the member twice.
+  const wire::AddMemberRequest request{{.endpoint = endpoints_[master]}};
+  const auto added = admin::expect<wire::JoinTokenAnswer>(
+      client_->ask_at(endpoints_[leader()], request, timeout).get());
+  if (!added) give_up(added.error().message());
   masters_[master] = std::make_unique<Process>(
-      master_words(directory_of(master), endpoints_[master], to_string(added.token)));
-  const wire::AdminBody promote = wire::ChangeMembersRequest{{SetMemberRole{.id = added.token.id}}};
+      master_words(directory_of(master), endpoints_[master], to_string(added->token)));
+  const wire::AdminBody promote =
+      wire::ChangeMembersRequest{{SetMemberRole{.id = added->token.id}}};
   wait_until("a new master may vote", [&] {
     auto answer = client_->ask(promote, timeout).get();
     return answer && answer->is<wire::MembersAnswer>();

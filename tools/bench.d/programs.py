@@ -1,5 +1,6 @@
 """Builds the programs to measure, and fetches their peers without installing them on the system."""
 import os
+import shutil
 import subprocess
 import tempfile
 from collections.abc import Callable
@@ -44,6 +45,8 @@ def build_baseline(targets: list[str]) -> Path:
     # The files get the time of the commit, so unpacking them again rebuilds nothing.
     archive = subprocess.check_output(["git", "archive", BASELINE], cwd=ROOT)
     subprocess.run(["tar", "-x"], input=archive, cwd=source, check=True)
+    # Both versions get the same simulated agents.
+    shutil.copytree(ROOT / "bench/service", source / "bench/service", dirs_exist_ok=True)
     return build_tree(targets, source)
 
 
