@@ -66,6 +66,15 @@ def instances() -> dict[str, str]:
             for one in ec2("DescribeInstances").iterfind(".//{*}instancesSet/{*}item")}
 
 
+def foreign_tags() -> dict[str, str]:
+    """Returns the tags of another cluster's machine, whose pool has the same name."""
+    parameters = {"TagSpecification.1.ResourceType": "instance"}
+    for i, (key, value) in enumerate({"cluster": "other", "pool": "cloud", "machine": "cloud-0123456789"}.items(), 1):
+        tag = f"TagSpecification.1.Tag.{i}"
+        parameters |= {f"{tag}.Key": f"libcluster:{key}", f"{tag}.Value": value}
+    return parameters
+
+
 def expect(actual: object, expected: object, what: str) -> None:
     if actual != expected:
         raise Failure(f"{what}: {actual} instead of {expected}")
@@ -150,7 +159,7 @@ class Story:
         for instance in set(instances()) - {bystander}:
             self.boot(instance)
         until(lambda: len(self.rows("instances", "web")) == 4, PATIENCE, "all instances run")
-        until(lambda: bool(bool(self.rows("pools")[0]["is_settled"])), PATIENCE, "both machines have joined")
+        until(lambda: bool(self.rows("pools")[0]["is_settled"]), PATIENCE, "both machines have joined")
         print(self.cluster("pools"), flush=True)
         expect({one["provider_id"] for one in self.rows("pools")[0]["machines"]}, set(instances()) - {bystander},
                "the new leader knows the machines whose creation it has not seen")
@@ -168,19 +177,20 @@ class Story:
         self.cluster("scale", "web", "0")
         until(lambda: not self.rows("pools")[0]["machines"], PATIENCE, "the pool is empty")
         states = instances()
-        expect(states.pop(bystander), "running", "an instance without tags is left alone")
+        expect(states.pop(bystander), "running", "another cluster's instance is left alone")
         expect(list(states.values()), ["terminated"] * 2, "no machine was doubled or leaked")
 
 
 def main() -> None:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("ended by a signal"))
     machines.prepare_namespaces()
+    subprocess.run([sys.executable, pathlib.Path(__file__).with_name("ec2_faults.py"), sys.argv[2]], check=True)
     with tempfile.TemporaryDirectory(prefix="cluster-acceptance-", ignore_cleanup_errors=True) as home:
         story = Story(pathlib.Path(home), sys.argv[1], sys.argv[2])
         try:
             story.form_cluster()
             until(lambda: not instances(), PATIENCE, "moto serves")
-            ec2("RunInstances", ImageId="ami-12c6146b", MinCount="1", MaxCount="1")
+            ec2("RunInstances", ImageId="ami-12c6146b", MinCount="1", MaxCount="1", **foreign_tags())
             (bystander,) = instances()
             story.grow(bystander)
             story.shrink(bystander)
