@@ -11,8 +11,10 @@
 #include <cmath>
 #include <cstdio>
 #include <cstdlib>
+#include <ctime>
 #include <fstream>
 #include <map>
+#include <memory>
 #include <numeric>
 #include <sstream>
 #include <string>
@@ -49,6 +51,29 @@ PoolRecord pool_of(const std::vector<Size>& types) {
   return pool;
 }
 
+// Lets all requested machines join at once.
+void join_machines(sim::PoolWorld& world, pools::PoolCore& core, const std::vector<Size>& types) {
+  ProviderOutput list;
+  for (const PoolMachineInfo& machine : world.machines()) {
+    const AgentId id(machine.id);
+    const Resources total = Resources::parse(text_of(types[std::stoul(machine.type)])).value();
+    world.simulation().add_agent({.id = id,
+                                  .hostname = machine.id,
+                                  .total = total,
+                                  .attributes = {{pool_machine_attribute, machine.id}}},
+                                 {});
+    world.live.agents.push_back(id);
+    world.live.volumes[id] = std::make_shared<const VolumeReport>();
+    list.machines.push_back({machine.id, machine.id});
+  }
+  world.simulation().run_for({}, false);
+  core.on_result({.request = {.pool = "p"}, .began = world.now()}, list, world.now());
+  for (int step = 0; step < 2; ++step) {
+    for (const ClusterCommand& command : core.step(world.state(), world.live, world.now()).commands)
+      world.simulation().apply(command);
+  }
+}
+
 void time_decision(std::uint32_t jobs) {
   std::vector<Size> types;
   for (const double cpus : {4, 8, 16, 32, 64}) {
@@ -69,15 +94,23 @@ void time_decision(std::uint32_t jobs) {
     world.submit(sim::plain_job("j" + std::to_string(i), JobKind::batch, tasks, text_of(size)));
     demand += tasks * price_of(size);
   }
-  const ClusterView view = ClusterState(world.state()).view();
-  const auto began = std::chrono::steady_clock::now();
-  const auto effects = core.step(registry::copy_of(view), world.live, world.now());
-  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
-  for (const ClusterCommand& command : effects.commands) world.simulation().apply(command);
-  double cost = 0;
-  for (const PoolMachineInfo& machine : world.machines()) cost += machine.price;
-  std::printf("{\"jobs\": %u, \"seconds\": %.3f, \"machines\": %zu, \"cost_ratio\": %.3f}\n", jobs,
-              took.count(), world.machines().size(), cost / demand);
+  const auto decide = [&](const char* phase) {
+    const ClusterView view = ClusterState(world.state()).view();
+    const std::clock_t began = std::clock();
+    const auto effects = core.step(registry::copy_of(view), world.live, world.now());
+    const double took = static_cast<double>(std::clock() - began) / CLOCKS_PER_SEC;
+    for (const ClusterCommand& command : effects.commands) world.simulation().apply(command);
+    double cost = 0;
+    for (const PoolMachineInfo& machine : world.machines()) cost += machine.price;
+    std::printf(
+        "{\"jobs\": %u, \"phase\": \"%s\", \"seconds\": %.3f, \"machines\": %zu, \"cost_ratio\": "
+        "%.3f}\n",
+        jobs, phase, took, world.machines().size(), cost / demand);
+  };
+  decide("from zero");
+  decide("requested");
+  join_machines(world, core, types);
+  decide("running");
 }
 
 std::vector<std::vector<std::string>> rows_of(const std::string& file) {

@@ -2,10 +2,8 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <ranges>
 #include <string>
 #include <vector>
@@ -50,17 +48,18 @@ class InstanceList {
   void resize(std::size_t size) {
     size_ = size;
     chunks_.resize((size + chunk_size - 1) / chunk_size);
+    if (!chunks_.empty() && !chunks_.front().empty()) allocate(chunks_.front());
   }
 
   const Instance& operator[](std::size_t index) const {
     static const Instance idle{};
     const auto& chunk = chunks_[index / chunk_size];
-    return chunk ? (*chunk)[index % chunk_size] : idle;
+    return index % chunk_size < chunk.size() ? chunk[index % chunk_size] : idle;
   }
   Instance& at(std::size_t index) {
     auto& chunk = chunks_[index / chunk_size];
-    if (!chunk) chunk = std::make_unique<Chunk>();
-    return (*chunk)[index % chunk_size];
+    if (chunk.empty()) allocate(chunk);
+    return chunk[index % chunk_size];
   }
 
   // Calls `use(index)` for each instance that somebody has asked for, and perhaps for others.
@@ -68,7 +67,7 @@ class InstanceList {
   void for_each_used(Use use) const {
     for (std::size_t i = 0; i < chunks_.size(); ++i) {
       for (std::size_t at = i * chunk_size;
-           chunks_[i] && at < std::min(size_, (i + 1) * chunk_size); ++at) {
+           !chunks_[i].empty() && at < std::min(size_, (i + 1) * chunk_size); ++at) {
         use(static_cast<std::uint32_t>(at));
       }
     }
@@ -77,18 +76,22 @@ class InstanceList {
   // Forgets this instance and its neighbours if all of them have succeeded.
   void forget_succeeded(std::size_t index) {
     auto& chunk = chunks_[index / chunk_size];
-    const bool is_over = chunk && std::ranges::all_of(*chunk, [](const Instance& one) {
-                           return one.state == Instance::State::succeeded;
-                         });
-    if (is_over) chunk.reset();
+    const bool is_over =
+        chunk.size() == chunk_size && std::ranges::all_of(chunk, [](const Instance& one) {
+          return one.state == Instance::State::succeeded;
+        });
+    if (is_over) chunk = Chunk();
   }
 
  private:
   static constexpr std::size_t chunk_size = 64;
-  using Chunk = std::array<Instance, chunk_size>;
+  using Chunk = std::vector<Instance>;  // Empty: nobody has asked for one of them.
+
+  // Most stages have only a few instances.
+  void allocate(Chunk& chunk) const { chunk.resize(std::clamp(size_, chunk.size(), chunk_size)); }
 
   std::size_t size_ = 0;
-  std::vector<std::unique_ptr<Chunk>> chunks_;
+  std::vector<Chunk> chunks_;
 };
 
 }  // namespace cluster::jobs

@@ -4,10 +4,25 @@
 #include <utility>
 
 namespace cluster::jobs {
+namespace {
+
+// True if one of the rooms `fits`. `misses` remembers the smallest needs for which none did.
+bool search_rooms(std::vector<Resources>& misses, const Resources& need, const auto& rooms,
+                  const auto& fits) {
+  const auto is_part = [&](const Resources& one) { return need.contains(one); };
+  if (rooms.empty() || std::ranges::any_of(misses, is_part)) return false;
+  if (std::ranges::any_of(rooms, fits)) return true;
+  std::erase_if(misses, [&](const Resources& one) { return one.contains(need); });
+  misses.push_back(need);
+  return false;
+}
+
+}  // namespace
 
 void Rooms::begin(Time now, const Market& market) {
   std::erase_if(trials_, [&](const auto& trial) { return trial.second <= now; });
   changed_ = std::exchange(closed_, {});
+  not_new_.clear();
   for (Allocator::Room& room : market.allocator.take_changed_rooms()) {
     AgentFacts facts = market.facts_of(room.agent);
     features_[room.agent] = std::move(facts.features);
@@ -18,9 +33,9 @@ void Rooms::begin(Time now, const Market& market) {
       rooms_[room.agent] = {.free = std::move(room.free), .has_problem = facts.has_problem};
     }
   }
+  std::erase_if(changed_, [this](const AgentId& agent) { return !rooms_.contains(agent); });
   for (const AgentId& agent : changed_) {
     AgentRoom* room = find(agent);
-    if (room == nullptr) continue;
     room->is_closed = room->has_problem && trials_.contains(agent);
     if (room->is_closed) {
       closed_.insert(agent);
@@ -31,19 +46,15 @@ void Rooms::begin(Time now, const Market& market) {
 }
 
 void Rooms::on_grown(const AgentRoom& room) {
-  std::erase_if(too_much_, [&](const Resources& need) { return room.free.contains(need); });
+  const auto fits = [&](const Resources& need) { return room.free.contains(need); };
+  std::erase_if(too_much_, fits);
+  std::erase_if(not_new_, fits);
 }
 
 bool Rooms::is_full_for(const Resources& need) {
-  const auto is_part = [&](const Resources& one) { return need.contains(one); };
-  if (std::ranges::any_of(too_much_, is_part)) return true;
-  const bool has_room = std::ranges::any_of(rooms_, [&](const auto& item) {
+  return !search_rooms(too_much_, need, rooms_, [&](const auto& item) {
     return !item.second.is_closed && item.second.free.contains(need);
   });
-  if (has_room) return false;
-  std::erase_if(too_much_, [&](const Resources& one) { return one.contains(need); });
-  too_much_.push_back(need);
-  return true;
 }
 
 AgentRoom* Rooms::find(const AgentId& agent) {
@@ -56,8 +67,10 @@ const AgentRoom* Rooms::find(const AgentId& agent) const {
   return room == rooms_.end() ? nullptr : &room->second;
 }
 
-bool Rooms::has_new(const Resources& need) const {
-  return std::ranges::any_of(changed_, [&](const AgentId& agent) {
+bool Rooms::has_new(const Resources& need) {
+  if (changed_.size() >= rooms_.size() && is_full_for(need))
+    return false;  // This search is faster.
+  return search_rooms(not_new_, need, changed_, [&](const AgentId& agent) {
     const auto room = rooms_.find(agent);
     return room != rooms_.end() && !room->second.is_closed && room->second.free.contains(need);
   });
@@ -89,6 +102,11 @@ void Rooms::refresh(const AgentId& agent, const Market& market) {
 void Rooms::close(const AgentId& agent) {
   rooms_.at(agent).is_closed = true;
   closed_.insert(agent);
+}
+
+void Rooms::reopen(AgentRoom& room) {
+  room.is_closed = false;
+  on_grown(room);
 }
 
 Time Rooms::next_trial() const {

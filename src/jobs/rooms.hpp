@@ -44,7 +44,7 @@ class Rooms {
   const AgentRoom* find(const AgentId&) const;
   std::map<AgentId, AgentRoom>& all() { return rooms_; }
   // True if this much is free on an agent where less may have been free in the last round.
-  bool has_new(const Resources& need) const;
+  bool has_new(const Resources& need);
   // True if no agent has this much free.
   bool is_full_for(const Resources& need);
 
@@ -53,6 +53,7 @@ class Rooms {
   // Takes over what is free on the agent after a reservation was released or restored.
   void refresh(const AgentId&, const Market&);
   void close(const AgentId&);  // The agent gets no further task in this round.
+  void reopen(AgentRoom&);     // The caller had closed it for one choice.
   // Returns when an agent with a problem may get its next task.
   Time next_trial() const;
 
@@ -70,6 +71,7 @@ class Rooms {
   std::set<AgentId> closed_;         // In this round.
   std::map<AgentId, Time> trials_;   // When agents with a problem may get their next task.
   std::vector<Resources> too_much_;  // No agent has one of these free. None contains another one.
+  std::vector<Resources> not_new_;   // The same for the agents in `changed_`.
 };
 
 }  // namespace cluster::jobs
