@@ -535,4 +535,7 @@ type TaskSettings struct {
 	Builtin BuiltinCommand `json:"builtin"`
 	// For batches: a task that was lost, drained or preempted has failed, and does not run again.
 	AtMostOnce bool `json:"at_most_once"`
+	// The resources of the whole `colocate` group, including members that are deployed within the next
+	// 15 minutes: "cpus:6;mem:8GiB". Changing only this restarts no deployed service.
+	ColocateResources string `json:"colocate_resources"`
 }

@@ -419,6 +419,9 @@ struct TaskSettings {
   BuiltinCommand builtin = BuiltinCommand::none;
   // For batches: a task that was lost, drained or preempted has failed, and does not run again.
   bool at_most_once = false;
+  // The resources of the whole `colocate` group, including members that are deployed within the
+  // next 15 minutes: "cpus:6;mem:8GiB". Changing only this restarts no deployed service.
+  std::string colocate_resources{};
 
   friend bool operator==(const TaskSettings&, const TaskSettings&) = default;
 };

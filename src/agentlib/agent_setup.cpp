@@ -49,9 +49,10 @@ bool is_for_masters(std::string_view need) {
 // such tasks.
 bool is_of_scheduler(std::string_view need) {
   constexpr std::string_view all[] = {
-      "placement",   "stop_delay",      "ordered",        "when",       "run_if",
-      "array",       "inputs",          "running_max",    "keep_going", "retry_on",
-      "retry_delay", "retry_delay_max", "stage_time_max", "colocate",   "at_most_once"};
+      "placement",      "stop_delay", "ordered",      "when",
+      "run_if",         "array",      "inputs",       "running_max",
+      "keep_going",     "retry_on",   "retry_delay",  "retry_delay_max",
+      "stage_time_max", "colocate",   "at_most_once", "colocate_resources"};
   return std::ranges::find(all, need) != std::end(all);
 }
 

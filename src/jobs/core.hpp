@@ -16,6 +16,7 @@
 #include "cluster/allocator.hpp"
 #include "cluster/logger.hpp"
 #include "cluster/metrics.hpp"
+#include "jobs/group_demand.hpp"
 #include "jobs/holds.hpp"
 #include "jobs/homes.hpp"
 #include "jobs/instances.hpp"
@@ -116,6 +117,8 @@ class JobCore {
                            const std::set<std::string>& named = {}) const;
 
   Metrics metrics() const;
+  const JobInstances& instances() const { return instances_; }
+  const GroupSizer& groups() const { return groups_; }
 
  private:
   struct Round;
@@ -147,6 +150,9 @@ class JobCore {
   void give_back(const Place&, Round&);
   const AgentRecord* choose(Time now, const StageKey&, Round&, bool may_wait = true);
   const AgentRecord* choose_apart_from(const AgentId& avoided, Time now, const StageKey&, Round&);
+  const AgentRecord* choose_anywhere(Time now, const StageKey&, const JobRecord&,
+                                     std::uint32_t index, const std::vector<AgentRoom*>& excluded,
+                                     Round&);
   const AgentRecord* choose_home(const StageKey&, const AgentId& home);
   void make_room(Time now, Round&);
 
@@ -199,6 +205,7 @@ class JobCore {
   Rooms rooms_;
   RoomMaker room_maker_;
   const Homes homes_;
+  const GroupSizer groups_{registry_, instances_, homes_};
   PinnedImages images_;
   TaskAddresses addresses_;
   VolumeReservations reservations_{registry_, homes_};

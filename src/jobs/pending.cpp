@@ -232,6 +232,7 @@ std::string JobCore::why_not_home(const StageKey& key, std::uint32_t index, cons
                                   const FeaturesOfAgents& features) const {
   const JobSpec& job = instances_.record(key.first).spec;
   const StageSpec& spec = job.stages[key.second];
+  if (std::string why = homes_.why_evacuated(job, index, key.second); !why.empty()) return why;
   if (home.empty()) {
     if (const auto group = find_group_home(registry_, spec.settings); group && group->agent.empty())
       return group->problem;
@@ -249,7 +250,8 @@ std::string JobCore::why_not_home(const StageKey& key, std::uint32_t index, cons
   if (auto missing = registry::missing_secret(registry_, spec.settings); !missing.empty()) {
     return missing;
   }
-  const std::vector<std::string> own = volumes_of(job, index);
+  std::vector<std::string> own = volumes_of(job, index);
+  if (own.empty() && spec.settings.colocate.empty()) own = ties_of(job, key.second, index).volumes;
   const std::string waits =
       "waits for agent " + home.value() + ", which has its " +
       (own.empty() ? "co-location group " + spec.settings.colocate : "volume " + own.front());
@@ -379,6 +381,8 @@ std::string JobCore::why_ready(const JobQueueKey& order, std::size_t stage,
   if (auto missing = registry::missing_secret(registry_, spec.settings); !missing.empty()) {
     return missing;
   }
+  if (!spec.settings.colocate.empty() && refused_.contains({order, stage}))
+    return refused_.at({order, stage});
   const std::size_t agents = registry_.agents().size();
   constexpr std::size_t stages_in_step = 16;  // `needs_of_stage` looks at each stage.
   if (!listing.spend(1 + job.stages.size() / stages_in_step +

@@ -10,6 +10,7 @@
 #include "jobs/compared_agents.hpp"
 #include "jobs/core.hpp"
 #include "jobs/gangs.hpp"
+#include "jobs/group_rooms.hpp"
 #include "jobs/streak.hpp"
 #include "jobs/task.hpp"
 #include "registry/state/task_secrets.hpp"
@@ -21,7 +22,7 @@ namespace {
 Resources all_published_ports(const ClusterState& state) {
   Ranges ranges;
   for (const auto& [id, job] : state.jobs()) {
-    if (job.state != JobState::active || job.spec.kind != JobKind::service) continue;
+    if (job.state != JobState::active || !is_discoverable(job.spec)) continue;
     for (const PublishedPort& port :
          published_ports_of(job.spec.service, job.spec.stages.front().settings.network)) {
       ranges.push_back({port.port, port.port + 1u});
@@ -40,6 +41,8 @@ struct JobCore::Round {
   JobEffects& effects;
   // A stage stays starved only if this round checks it, because no later round sees these changes.
   std::set<StageKey> were_starved;
+  GroupRooms group_rooms;
+  bool may_preempt = false;  // False: no waiting job has a class, a priority or a role.
   // The stages of which more may be placed. The first one comes last. Launches only make them
   // fewer.
   std::map<JobQueueKey, std::vector<std::size_t>> open{};
@@ -130,10 +133,14 @@ void JobCore::place(Time now, const Market& market, JobEffects& effects) {
   if (!instances_.has_demand()) return;
   rooms_.begin(now, market);
   addresses_.review();
-  Round round{.market = market, .effects = effects, .were_starved = std::exchange(starved_, {})};
+  Round round{.market = market,
+              .effects = effects,
+              .were_starved = std::exchange(starved_, {}),
+              .group_rooms = GroupRooms(registry_, rooms_, room_maker_, market.allocator,
+                                        groups_.incomplete_groups(wall_))};
   for (auto& [importance, jobs] : jobs_in_turn()) serve(now, jobs, round);
   if (!is_limited_) {
-    make_room(now, round);
+    if (round.may_preempt) make_room(now, round);
     round.next = std::min(round.next, hold_room(now, market));
     std::ranges::copy(holds_.limit_offers(market.allocator), std::back_inserter(effects.withdrawn));
   }
@@ -172,7 +179,10 @@ JobCore::JobsByImportance JobCore::jobs_in_turn() const {
 void JobCore::serve(Time now, const std::vector<JobQueueKey>& jobs, Round& round) {
   std::vector<RoleQueue> queues;
   for (const JobQueueKey& order : jobs) {
-    const std::string& role = role_of(instances_.record(order).spec.stages.front());
+    const std::vector<StageSpec>& stages = instances_.record(order).spec.stages;
+    for (const StageSpec& stage : stages)
+      round.may_preempt |= may_evict(stage) || !stage.settings.role.empty();
+    const std::string& role = role_of(stages.front());
     auto queue = std::ranges::find(queues, role, &RoleQueue::role);
     if (queue == queues.end()) queue = queues.insert(queue, {.role = role, .jobs = {}});
     queue->jobs.push_back(order);
@@ -344,17 +354,10 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     return std::nullopt;
   }
   const std::optional<AgentId> home = homes_.home_of(record.spec, index, stage.second);
-  const StageProgress& progress = instances_.jobs().at(stage.first).stages[stage.second];
   std::vector<AgentRoom*> without_address;
   const auto next_agent = [&] {
-    if (home) return choose_home(stage, *home);
-    std::vector<AgentRoom*> kept = rooms_of_absent(record, progress, index, homes_, rooms_);
-    kept.insert(kept.end(), without_address.begin(), without_address.end());
-    for (AgentRoom* room : kept) room->is_closed = true;
-    const AgentRecord* best =
-        choose_apart_from(progress.instances[index].avoided, now, stage, round);
-    for (AgentRoom* room : kept) open_again(*room, stage, round);
-    return best;
+    return home ? choose_home(stage, *home)
+                : choose_anywhere(now, stage, record, index, without_address, round);
   };
   while (const AgentRecord* agent = next_agent()) {
     std::optional<SubnetAddress> address;
@@ -370,7 +373,8 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     }
     if (auto groups = record_group_home(registry_, spec.settings, agent->id)) {
       // The commit begins another round. The timer covers a refusal.
-      round.groups.emplace(spec.settings.project, *std::move(groups));
+      if (round.groups.emplace(spec.settings.project, *std::move(groups)).second)
+        round.group_rooms.on_chosen(spec, agent->id);
       round.next = std::min(round.next, now + std::chrono::seconds(1));
       return std::nullopt;
     }
@@ -453,6 +457,7 @@ void JobCore::launch(Time now, Place&& place, Round& round) {
   ++round.placed;
   stalled_.erase(place.stage);
   const JobSpec& job = instances_.record(place.stage.first).spec;
+  round.group_rooms.on_launched(job.stages[place.stage.second], agent);
   std::vector<VolumeHome> homes = homes_.missing_on(agent, job, place.instance.index);
   if (homes.empty()) return round.effects.launches.push_back(std::move(place.launch));
   Round::Newcomers& newcomers = round.newcomers[job.service];
@@ -531,9 +536,38 @@ const AgentRecord* JobCore::choose_apart_from(const AgentId& avoided, Time now,
   return other == nullptr ? best : other;
 }
 
+// Returns the agent for an instance that has no home, or null if there is none yet.
+const AgentRecord* JobCore::choose_anywhere(Time now, const StageKey& stage, const JobRecord& job,
+                                            std::uint32_t index,
+                                            const std::vector<AgentRoom*>& excluded, Round& round) {
+  const StageSpec& spec = job.spec.stages[stage.second];
+  const StageProgress& progress = instances_.jobs().at(stage.first).stages[stage.second];
+  const auto choose_without = [&](std::vector<AgentRoom*> kept) {
+    std::ranges::copy(rooms_of_absent(job, progress, index, homes_, rooms_),
+                      std::back_inserter(kept));
+    kept.insert(kept.end(), excluded.begin(), excluded.end());
+    for (AgentRoom* room : kept) room->is_closed = true;
+    const AgentRecord* best =
+        choose_apart_from(progress.instances[index].avoided, now, stage, round);
+    for (AgentRoom* room : kept) open_again(*room, stage, round);
+    return best;
+  };
+  if (std::string why = round.group_rooms.why_waiting(spec); !why.empty()) {
+    refused_[stage] = std::move(why);
+  } else {
+    const std::vector<AgentRoom*> for_groups = round.group_rooms.excluded_for(spec);
+    const AgentRecord* best = choose_without(for_groups);
+    if (best != nullptr || for_groups.empty()) return best;
+    if (!round.group_rooms.is_binding(spec)) return choose_without({});
+  }
+  // No event tells that a group has become smaller, or that the last pool was removed.
+  round.next = std::min(round.next, now + std::chrono::seconds(5));
+  return nullptr;
+}
+
 // Opens a room that was closed for one choice, and forgets what was computed without it.
 void JobCore::open_again(AgentRoom& room, const StageKey& stage, Round& round) {
-  room.is_closed = false;
+  rooms_.reopen(room);
   round.agents.forget(stage);
   starved_.erase(stage);
   forbidden_.erase(stage);
@@ -582,8 +616,14 @@ void JobCore::make_room(Time now, Round& round) {
         }
         if (!registry::missing_secret(registry_, spec.settings).empty()) continue;
         std::set<AgentId> homes;
+        if (!spec.settings.colocate.empty() && !homes_.home_of(job, 0, i)) {
+          if (!round.group_rooms.why_waiting(spec).empty()) continue;
+          homes = round.group_rooms.agents_for(spec);
+        }
         if (const auto group = find_group_home(registry_, spec.settings))
           homes.insert(group->agent);
+        if (const auto home = homes_.home_of(job, 0, i); home && volumes_of(job, 0).empty())
+          homes = {*home};
         std::map<std::pair<std::uint32_t, AgentId>, Resources> released;
         for (const std::uint32_t index : book.stages[i].ready) {
           if (volumes_of(job, index).empty()) break;

@@ -275,6 +275,7 @@ TaskSettings without_job_settings(const TaskSettings& all) {
   TaskSettings settings = SettingsWithoutInputs(all);
   settings.placement.clear();
   settings.colocate.clear();
+  settings.colocate_resources.clear();
   settings.stop_delay = {};
   settings.role.clear();
   settings.task_class = {};

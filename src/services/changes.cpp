@@ -121,8 +121,10 @@ std::string problem_of_majority(const ClusterState& state, const ServiceRecord& 
 }
 
 // True if the tasks of both jobs are equal, except for their number.
-bool has_same_tasks(const JobSpec& a, const JobSpec& b) {
+bool has_same_tasks(const JobSpec& a, const JobSpec& b, bool has_served) {
   StageSpec one = a.stages.front();
+  // Other members change the size of the group, which only matters before it has an agent.
+  if (has_served) one.settings.colocate_resources = b.stages.front().settings.colocate_resources;
   one.instances = b.stages.front().instances;
   return one == b.stages.front();
 }
@@ -418,7 +420,8 @@ Result<ChangedService> deploy(const ClusterState& state, const ServiceRecord* kn
   const std::uint32_t target = target_of(service);
   const JobRecord* running = active_job(state, service, target);
   const ServiceVersion* version = find_version(service, target);
-  const bool is_unchanged = running != nullptr && has_same_tasks(running->spec, job);
+  const bool is_unchanged =
+      running != nullptr && has_same_tasks(running->spec, job, service.current != 0);
   auto images = images_to_deploy(state, request, version, is_unchanged);
   if (!images) return std::move(images).error();
   if (!is_unchanged || images->pins != version->images) {

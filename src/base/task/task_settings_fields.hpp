@@ -41,7 +41,7 @@ CLUSTER_FIELDS_OF(TaskSettings, image, image_entrypoint, user, directory, hostna
                   priority, gang, ordered, outputs, files_from, when, run_if, array, inputs,
                   running_max, keep_going, retry_on, retry_delay, retry_delay_max, stage_time_max,
                   standard_input, allow_from, uploads, results_from, project, cpu_burst, colocate,
-                  builtin, at_most_once);
+                  builtin, at_most_once, colocate_resources);
 
 template <>
 struct Words<LinuxNamespace> {

@@ -12,6 +12,7 @@
 #include "base/task/task_settings_json.hpp"
 #include "base/text/signal_name.hpp"
 #include "cluster/project_names.hpp"
+#include "cluster/resources.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster {
@@ -19,6 +20,14 @@ namespace cluster {
 using namespace rules;
 
 namespace {
+
+std::string problem_of_group_size(const TaskSettings& settings) {
+  if (settings.colocate_resources.empty()) return {};
+  if (settings.colocate.empty()) return "colocate_resources needs the name of a group in colocate";
+  const auto resources = Resources::parse(settings.colocate_resources);
+  if (!resources) return "colocate_resources: " + resources.error().context;
+  return problem_of_resources("colocate_resources", *resources);
+}
 
 constexpr Duration setting_time_max = std::chrono::hours(24 * 365);
 
@@ -337,6 +346,7 @@ std::string problem_of(const TaskSettings& settings) {
              "volumes; leave out one of the two";
     return rules::problem_of_id("colocate", settings.colocate);
   });
+  check([&] { return problem_of_group_size(settings); });
   check([&] { return problem_of_external_volumes(settings); });
   check([&] { return problem_of_items("downloads", settings.downloads, problem_of_download); });
   check([&] { return problem_of_items("checks", settings.checks, problem_of_check); });

@@ -14,6 +14,7 @@
 #include "client/services/deployment_progress.hpp"
 #include "cluster/text.hpp"
 #include "jobfile/job_id.hpp"
+#include "model/group_size.hpp"
 #include "transfers/uploads.hpp"
 #include "wire/service_messages.hpp"
 
@@ -105,7 +106,8 @@ class ApplicationRollout {
     const JobSpec spec = stamped(job);
     if (!spec.schedule.times.empty()) return start_schedule(spec);
     if (spec.kind == JobKind::batch) return start_batch(spec);
-    const auto deployment = client_.deploy(spec, {.force = run_.options.force}).get();
+    const auto deployment =
+        client_.deploy(with_group_sizes(spec), {.force = run_.options.force}).get();
     if (!deployment) return deployment.error();
     progress.deployment = *deployment;
     progress.job = fmt::format("{}.{}", deployment->service, deployment->version);
@@ -129,6 +131,25 @@ class ApplicationRollout {
       }
       if (!inputs.empty())
         stage.command.environment["CLUSTER_INPUTS_DIGEST"] = sha256_hex(inputs).substr(0, 16);
+    }
+    return spec;
+  }
+
+  // The first member of a co-location group chooses the agent before the masters know the others.
+  JobSpec with_group_sizes(JobSpec spec) const {
+    for (StageSpec& stage : spec.stages) {
+      TaskSettings& settings = stage.settings;
+      if (settings.colocate.empty() || !settings.colocate_resources.empty()) continue;
+      GroupSize size;
+      bool has_others = false;
+      for (const ApplicationJob& other : run_.spec.jobs) {
+        for (std::size_t i = 0; i < other.spec.stages.size(); ++i) {
+          if (other.spec.stages[i].settings.colocate != settings.colocate) continue;
+          size.add(other.spec, i, other.spec.stages[i].instances);
+          has_others |= other.spec.name != spec.name;
+        }
+      }
+      if (has_others) settings.colocate_resources = size.total().to_string();
     }
     return spec;
   }
@@ -177,7 +198,7 @@ class ApplicationRollout {
     }
     if (spec.id.empty()) spec.id = jobfile::new_job_id(spec.name);
     if (auto noted = run_.set_notes({{key, prefix + spec.id.value()}}); !noted) return noted;
-    const auto job = client_.submit(spec).get();
+    const auto job = client_.submit(with_group_sizes(spec)).get();
     if (!job) return job.error();
     progress_[spec.name].job = job->id;
     phases_[spec.name] = JobPhase::launching;

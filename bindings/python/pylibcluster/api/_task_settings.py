@@ -529,3 +529,6 @@ class TaskSettings:
     builtin: BuiltinCommand = BuiltinCommand.NONE
     #: For batches: a task that was lost, drained or preempted has failed, and does not run again.
     at_most_once: bool = False
+    #: The resources of the whole `colocate` group, including members that are deployed within the
+    #: next 15 minutes: "cpus:6;mem:8GiB". Changing only this restarts no deployed service.
+    colocate_resources: str = ""

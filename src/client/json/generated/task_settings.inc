@@ -461,4 +461,8 @@ static void describe(Type& type, const TaskSettings& plain) {
   add(type, plain.at_most_once, "at_most_once",
       "For batches: a task that was lost, drained or preempted has failed, and does not run "
       "again.");
+  add(type, plain.colocate_resources, "colocate_resources",
+      "The resources of the whole `colocate` group, including members that are deployed "
+      "within the next 15 minutes: \"cpus:6;mem:8GiB\". Changing only this restarts no deployed"
+      " service.");
 }
