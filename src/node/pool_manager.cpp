@@ -232,9 +232,10 @@ void PoolManager::lead(bool is_leading) {
 
 void PoolManager::on_applied(const std::vector<ClusterEvent>& events) {
   for (const ClusterEvent& event : events) {
-    if (term_ && event.kind == ClusterEvent::Kind::document_changed &&
-        pools::is_pool_document(event.document))
-      term_->wake();
+    const bool is_news = event.kind == ClusterEvent::Kind::agent_registered ||
+                         (event.kind == ClusterEvent::Kind::document_changed &&
+                          pools::is_pool_document(event.document));
+    if (term_ && is_news) term_->wake();
   }
 }
 

@@ -67,9 +67,13 @@ void store(const Step& step, const Edited<Record>& edited, const std::string& na
 
 bool is_over(const Pool& pool) {
   if (pool.settings.revision == 0) return true;
-  const auto is_deleted = [](const auto& one) {
-    return one.second.stored.info.state == PoolMachineState::deleted &&
-           one.second.listed == nullptr;
+  const auto is_deleted = [&](const auto& one) {
+    const Machine& machine = one.second;
+    // `delete` also succeeds for a machine that is too new for the provider to find.
+    const bool may_appear = machine.stored.info.agent.empty() && pool.list_problem.empty() &&
+                            pool.listed_at < machine.entered_at + call_timeout;
+    return machine.stored.info.state == PoolMachineState::deleted && machine.listed == nullptr &&
+           !may_appear;
   };
   return pool.settings.record.state == PoolState::removing && !pool.is_paused() &&
          (pool.listed_at || !pool.list_problem.empty()) &&
@@ -277,7 +281,9 @@ void PoolCore::on_result(const ProviderCall& call, Result<ProviderOutput> result
   const bool is_throttled = !result && result.error().code == Errc::overloaded;
   if (is_throttled && now >= pool.throttled_until)
     pool.throttled_until = now + std::chrono::seconds(1 << std::min(pool.throttles++, 6u));
-  if (result && call.verb != Verb::list) pool.throttles = 0;
+  // A provider may throttle only changes, so one successful list proves little.
+  if (result && (call.verb != Verb::list || now >= pool.throttled_until + call_timeout))
+    pool.throttles = 0;
   if (call.verb == Verb::list) {
     pool.is_listing = false;
     if (call.began < pool.changed_at) return;  // It has used outdated settings.

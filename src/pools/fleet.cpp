@@ -53,7 +53,10 @@ std::size_t Pool::serving() const {
 
 std::size_t Pool::slots() const {
   std::size_t left = spec().machines_max;
+  std::size_t unknown = 0;
   for (const auto& [id, machine] : machines) {
+    // A copy of the cluster may have as many machines. More suggest a provider that loses tags.
+    if (machine.state() == PoolMachineState::unknown && ++unknown <= spec().machines_max) continue;
     // The instances of a machine that must leave wait for its replacement, also in a full pool.
     const bool is_replaced =
         machine.state() == PoolMachineState::draining && !why_leaving(machine).empty();

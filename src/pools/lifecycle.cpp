@@ -34,8 +34,11 @@ void match_listed(Pool& pool) {
     bool is_odd = !id.starts_with(prefix) || id.size() != prefix.size() + machine_id_digits ||
                   !rules::is_id(id);
     if (known != pool.machines.end()) {
+      const ProvidedMachine* before = known->second.listed;
+      // The pages of a list may overlap.
+      if (before != nullptr && before->provider_id == listed.provider_id) continue;
       const std::string& own = known->second.info().provider_id;
-      is_odd = known->second.listed != nullptr || (!own.empty() && own != listed.provider_id);
+      is_odd = before != nullptr || (!own.empty() && own != listed.provider_id);
     }
     // Somebody may have cloned a machine with its tags.
     if (is_odd) id = prefix + sha256_hex(id + listed.provider_id).substr(0, machine_id_digits);
@@ -101,7 +104,18 @@ class Lifecycle {
     machine_.record.must_leave.clear();
     machine_.record.is_forced = false;
     if (machine_.is_connected && machine_.listed != nullptr) return adopt();
+    if (info_.state == State::unknown && machine_.listed != nullptr &&
+        pool_.settings.record.state == PoolState::removing) {
+      pool_.status.record.problem =
+          "machine " + info_.id +
+          " may belong to a copy of this cluster; "
+          "`remove-machine --force` deletes it, and `remove --force` leaves it running";
+    }
     if (info_.state == State::unknown || machine_.is_connected) return;
+    // Without the state, its agent would look as if an operator had deactivated it.
+    if (info_.state == State::cordoned && machine_.agent != nullptr &&
+        machine_.agent->service == Service::deactivated)
+      step_.reopen(machine_);
     enter(State::unknown, "it has not joined this cluster, and may belong to a copy of it");
     step_.tell(machine_, "pool_machine_unknown", "has the pool's tags, but has not joined");
   }

@@ -180,6 +180,8 @@ Result<ProviderOutput> PoolWorld::perform(const pools::ProviderCall& call) {
   if (call.verb == pools::ProviderCall::Verb::remove) {
     if (!tags_.contains(request.machine))
       violations.push_back(request.machine + " was deleted, but not created");
+    const auto found = cloud.find(request.provider_id);
+    if (found != cloud.end() && found->second.listed_at > now_) return output;
     deleted += cloud.erase(request.provider_id);
     disconnect(request.provider_id);
     return output;
@@ -199,9 +201,10 @@ Result<ProviderOutput> PoolWorld::create(const MachineRequest& request) {
     violations.push_back(request.machine + " was created twice");
   const std::string id = "i-" + std::to_string(++created);
   const bool joins = !never_joining.contains(request.type) && !has_fault();
-  cloud[id] = {.request = request,
-               .listed_at = now_ + std::chrono::seconds(has_fault() ? random_.below(300) : 0),
-               .joins_at = joins ? now_ + boot_time : time_never};
+  cloud[id] = {
+      .request = request,
+      .listed_at = now_ + list_lag + std::chrono::seconds(has_fault() ? random_.below(300) : 0),
+      .joins_at = joins ? now_ + boot_time : time_never};
   return ProviderOutput{.provider_id = id};
 }
 

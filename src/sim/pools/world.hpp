@@ -34,6 +34,7 @@ class PoolWorld {
   // These may change at any time.
   Duration tick = std::chrono::seconds(10);
   Duration boot_time = std::chrono::seconds(30);
+  Duration list_lag{};              // For so long, `list` and `delete` do not find a new machine.
   std::uint64_t fault_percent = 0;  // The chance of each random fault.
   // Each of these has names of types.
   std::set<std::string> sold_out, never_joining, hanging;

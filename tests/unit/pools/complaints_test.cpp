@@ -167,4 +167,28 @@ TEST_CASE_METHOD(PoolFixture, "complaint: a lost link deletes workloads", "[pool
   CHECK(tasks_of("db").at(0).agent == AgentId("i-1"));
 }
 
+TEST_CASE_METHOD(PoolFixture, "complaint: shared settings land in the wrong region", "[pools]") {
+  // One name begins with the other, and the types have the same names.
+  for (const std::string name : {"eu", "eu-north"}) {
+    pool.spec.name = name;
+    pool.spec.settings = pool.spec.attributes = {{"region", name}};
+    set_pool(pool);
+    JobSpec job = batch(name, 1, "cpus:1");
+    job.stages[0].settings.placement = {
+        {.attribute = "region", .rule = PlacementOperator::is, .value = name}};
+    submit(job);
+  }
+  run(minutes(1));
+  for (const std::string name : {"eu", "eu-north"})
+    CHECK(cloud.at(tasks_of(name).at(0).agent.value()).request.settings.at("region") == name);
+
+  pool.state = PoolState::removing;
+  set_pool(pool);
+  run(minutes(3));
+
+  CHECK(cloud.size() == 1);
+  CHECK(tasks_of("eu").size() == 1);
+  CHECK(tasks_of("eu-north").empty());
+}
+
 }  // namespace cluster::pools

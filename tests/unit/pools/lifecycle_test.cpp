@@ -128,7 +128,8 @@ TEST_CASE_METHOD(PoolFixture, "a volume that only its agent knows keeps the mach
   pool.state = PoolState::removing;
   set_pool(pool);
   run(minutes(5));
-  CHECK_THAT(report(), Contains("being removed, but it has the only copy of volume results"));
+  CHECK_THAT(report(),
+             Contains("draining for 1 task of work: it has the only copy of volume results"));
 
   disconnect("i-1");
   simulation().apply(DeclareGone{AgentId("i-1"), "it was silent for long", simulation().now()});
@@ -236,6 +237,67 @@ TEST_CASE_METHOD(PoolFixture, "a paused pool changes nothing and a removed one l
 
   CHECK(cloud.empty());
   CHECK(!has_pool_documents(state()));
+}
+
+TEST_CASE_METHOD(PoolFixture, "a removed pool deletes a machine that is listed late", "[pools]") {
+  list_lag = seconds(50);
+  never_joining = {"small"};
+  submit(batch("work", 1, "cpus:1"));
+  run(2 * tick);
+  REQUIRE(created == 1);
+
+  pool.state = PoolState::removing;
+  set_pool(pool);
+  run(minutes(4));
+
+  CHECK(cloud.empty());
+  CHECK(!has_pool_documents(state()));
+}
+
+TEST_CASE_METHOD(PoolFixture, "occasional throttling does not add up in an idle pool", "[pools]") {
+  tick = seconds(1);
+  after_tick = [this] { REQUIRE(status().problem == ""); };
+  for (int i = 0; i < 6; ++i) {
+    failure = Errc::overloaded;
+    for (const std::size_t before = calls; calls == before;) run(tick);
+    failure.reset();
+    run(minutes(2));
+  }
+}
+
+TEST_CASE_METHOD(PoolFixture, "a machine that a backup has as cordoned is still removed",
+                 "[pools]") {
+  submit(batch("work", 1, "cpus:1"));
+  run(minutes(1));
+  add_agent("own", "cpus:1;mem:100");
+  run(minutes(2));
+  REQUIRE_THAT(report(), Contains("cordoned"));
+
+  disconnect("i-1");
+  elect_leader(2);
+  run(tick);
+  reconnect("i-1");
+  finish("work");
+  run(minutes(4));
+
+  CHECK(report() == "");
+  CHECK(cloud.empty());
+}
+
+TEST_CASE_METHOD(PoolFixture, "the machines of a copy do not use up the maximum", "[pools]") {
+  pool.spec.machines_max = 1;
+  set_pool(pool);
+  cloud["copy"] = {.request = {.pool = "p", .machine = "p-0123456789"}};
+  submit(batch("work", 1, "cpus:1"));
+  run(minutes(2));
+  CHECK(tasks_of("work").size() == 1);
+
+  pool.state = PoolState::removing;
+  set_pool(pool);
+  run(minutes(2));
+
+  CHECK(cloud.size() == 1);
+  CHECK_THAT(status().problem, Contains("p-0123456789 may belong to a copy"));
 }
 
 TEST_CASE("a provider's output is checked", "[pools]") {
