@@ -56,6 +56,7 @@ class Simulation {
   // `why` is for people.
   void end(const TaskKey&, TaskState, std::string reason = {}, std::string why = {});
   const Allocator& allocator() const { return allocator_; }
+  const jobs::JobCore& scheduler() const { return *jobs_; }
 
   std::vector<Happening> take_happenings() { return std::exchange(happenings_, {}); }
 

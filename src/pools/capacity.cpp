@@ -22,6 +22,7 @@ class Growth {
   explicit Growth(const Step& step) : step_(step), market_(step), forecast_(step.workload) {}
 
   void plan() {
+    keep_homes_of_groups();
     vacate_leaving();
     add_coming();
     for (auto& [name, pool] : step_.pools) pool.status.record.is_full = false;
@@ -31,12 +32,49 @@ class Growth {
     for (auto& [name, pool] : step_.pools) keep_minimum(pool);
     for (Machine* machine : cordoned_) drain_if_replaced(*machine);
     give_up_spare_machines(step_, market_, forecast_);
+    report_outgrown();
   }
 
  private:
   using State = PoolMachineState;
 
   Pool& pool_of(const Machine& machine) const { return step_.pools.at(machine.record.pool); }
+
+  // Calls `use(machine, name, group)` for each co-location group that waits for a machine.
+  void for_each_waiting_group(const auto& use) const {
+    for (const auto& [key, group] : forecast_.incomplete_groups()) {
+      if (!group.has_waiting || !group.home) continue;
+      for (auto& [name, pool] : step_.pools) {
+        for (auto& [id, machine] : pool.machines) {
+          if (machine.is_connected && machine.agent->id == *group.home)
+            use(machine, key.second, group);
+        }
+      }
+    }
+  }
+
+  // If an idle machine is too small for its group, its removal lets the group begin elsewhere.
+  void keep_homes_of_groups() const {
+    for_each_waiting_group(
+        [](Machine& machine, const std::string& name, const jobs::GroupDemand& group) {
+          if (jobs::has_room_for(group.task(), machine.agent->total))
+            machine.load.pinned = "co-location group " + name + " waits for it";
+        });
+  }
+
+  // A move stops the whole group, so an operator decides when.
+  void report_outgrown() const {
+    for_each_waiting_group(
+        [this](Machine& machine, const std::string& name, const jobs::GroupDemand& group) {
+          if (machine.state() != State::joined || pool_of(machine).is_paused() ||
+              (forecast_.free_on(machine.agent->id).contains(group.missing) &&
+               jobs::has_room_for(group.task(), machine.agent->total)))
+            return;
+          machine.info().status = "co-location group " + name +
+                                  " lacks room here; `cluster pools remove-machine " +
+                                  machine.record.pool + " " + machine.info().id + "` moves it";
+        });
+  }
 
   void vacate_leaving() {
     std::set<AgentId> leaving;
@@ -140,7 +178,7 @@ class Growth {
     for (const Need& need : needs) {
       const TaskSettings& settings = need.job->stages[need.stage].settings;
       if (!settings.gang || !settings.placement.empty()) continue;
-      Packer alone(forecast_.state(), {need}, market_.offers());
+      Packer alone(step_.workload, forecast_.state(), {need}, market_.offers());
       fill_cordoned(alone);
       if (alone.buy(market_.slots()).left > 0) hopeless_.insert(need.job->id);
     }
@@ -152,7 +190,7 @@ class Growth {
     std::vector<Need> needs = forecast_.needs();
     std::erase_if(needs, [this](const Need& need) { return hopeless_.contains(need.job->id); });
     if (needs.empty()) return false;
-    Packer packer(forecast_.state(), needs, market_.offers());
+    Packer packer(step_.workload, forecast_.state(), needs, market_.offers());
     const std::vector<Machine*> reopened = fill_cordoned(packer);
     const Purchase purchase = packer.buy(market_.slots());
     for (const std::string& pool : purchase.full) step_.pools.at(pool).status.record.is_full = true;

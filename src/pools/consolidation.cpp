@@ -34,6 +34,11 @@ class Consolidation {
           step_.workload.blocking_problem(id).empty())
         rooms_[id] = {&agent, forecast_.free_on(id)};
     }
+    for (const auto& [key, group] : forecast_.incomplete_groups()) {
+      const auto home = rooms_.find(group.home.value_or(AgentId()));
+      if (home != rooms_.end() && home->second.free.compatible(group.missing))
+        home->second = {home->second.agent, home->second.free - group.missing};
+    }
     Machines movable;
     for (Machine* machine : candidates()) {
       if (!try_to_spare({machine}) && is_replaceable(*machine)) movable.push_back(machine);
@@ -52,6 +57,9 @@ class Consolidation {
   struct Room {
     const AgentRecord* agent = nullptr;
     Resources free{};
+    // Each machine is compared with all rooms, and these two rule out most of them quickly.
+    Scalar cpus = free.cpus();
+    Scalar mem = free.mem();
   };
 
   const PoolSpec& spec_of(const Machine& one) const {
@@ -152,9 +160,17 @@ class Consolidation {
     if (needs.empty()) return {};
     std::set<AgentId> leaving;
     for (const Machine* machine : machines) leaving.insert(machine->agent->id);
-    Packer packer(step_.workload.state(), needs, market_.offers(), leaving);
+    Packer packer(step_.workload, step_.workload.state(), needs, market_.offers(), leaving);
+    std::vector<std::pair<Scalar, Scalar>> sizes;
+    for (const Need& need : needs) {
+      const Resources& resources = need.job->stages[need.stage].resources;
+      sizes.emplace_back(resources.cpus(), resources.mem());
+    }
     for (const auto& [id, room] : rooms_) {
-      if (leaving.contains(id)) continue;
+      const auto may_fit = [&its = room](const auto& size) {
+        return size.first <= its.cpus && size.second <= its.mem;
+      };
+      if (std::ranges::none_of(sizes, may_fit) || leaving.contains(id)) continue;
       if (auto left = packer.fill(*room.agent, step_.workload.features_of(id), room.free))
         changed[id] = *std::move(left);
     }
@@ -191,7 +207,7 @@ class Consolidation {
     serving_ = std::move(serving);
     for (const Offer* offer : purchase.machines) --slots_[offer->pool];
     for (auto& [id, free] : changed) {
-      rooms_.at(id).free = std::move(free);
+      rooms_.at(id) = {rooms_.at(id).agent, std::move(free)};
       targets_.insert(id);
     }
     if (mark_spare(machines)) give_up(machines, purchase);

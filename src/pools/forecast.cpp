@@ -21,6 +21,9 @@ constexpr Duration restart_pause = std::chrono::seconds(12);
 constexpr Duration spread_pause = std::chrono::milliseconds(1100);
 constexpr std::size_t single_steps_max = 12;
 constexpr std::size_t jobs_for_each_machine = 40;
+// Many jobs fill the gaps of a larger group of machines as well.
+constexpr std::size_t many_jobs = 1'000;
+constexpr std::size_t parts_for_many_jobs = 3;
 
 // True if another machine may let a task start on one where it could not before.
 bool depends_on_other_agents(const StageSpec& stage) {
@@ -35,6 +38,12 @@ std::uint32_t count_wanted(const JobTasks& tasks, bool only_waiting) {
     if (is_wanted(task) && (!only_waiting || task.state == JobTask::State::waiting)) sum += count;
   });
   return static_cast<std::uint32_t>(sum);
+}
+
+bool has_waiting_task(const JobRecord& job) {
+  return job.state == JobState::active && std::ranges::any_of(job.tasks, [](const JobTasks& tasks) {
+           return count_wanted(tasks, true) > 0;
+         });
 }
 
 // Counts the tasks of a stage that may start on any agent.
@@ -55,14 +64,30 @@ std::uint32_t count_homeless(const JobRecord& job, std::size_t stage,
 }  // namespace
 
 Forecast::Forecast(const Workload& workload)
-    : workload_(workload), simulation_(workload.state(), workload.live(), workload.live().at) {}
+    : workload_(workload), simulation_(workload.state(), workload.live(), workload.live().at) {
+  for (const auto& [id, set] : workload.moving_sets()) submit(set);
+}
+
+// The job lacks the settings of the set's tasks, so a label keeps it from agents that cannot run
+// them.
+void Forecast::submit(const jobs::SetDemand& set) {
+  JobSpec job = set.job;
+  const std::string label = "unfit-" + std::to_string(state().jobs().size());
+  job.stages.front().settings.placement.push_back(
+      {.attribute = label, .rule = PlacementOperator::unlike, .value = "true"});
+  for (const AgentId& agent : workload_.live().agents) {
+    if (!unmet_need(set.needs, workload_.features_of(agent)).empty())
+      simulation_.apply(LabelAgent{agent, {.labels = {{label, "true"}}}});
+  }
+  simulation_.apply(SubmitJob{std::move(job), simulation_.now()});
+}
 
 void Forecast::run(Duration time) {
   simulation_.run_for(time, false);
   for (const planner::Happening& one : simulation_.take_happenings()) {
     if (one.kind != planner::Happening::Kind::start || !one.job) continue;
-    const JobRecord* job = workload_.state().find(one.job->job);
-    if (job == nullptr || workload_.runs_everywhere(job->spec)) continue;
+    const JobSpec* job = workload_.find_job(one.job->job);
+    if (job == nullptr || workload_.runs_everywhere(*job)) continue;
     ++started_[one.agent][one.job->job];
     if (added_.contains(one.agent)) on_added_.insert(one.job->job);
   }
@@ -95,7 +120,8 @@ void Forecast::release_homes(const std::set<AgentId>& agents) {
   for (ServiceVolumes volumes : workload_.volumes()) {
     const auto leaves = [&](const VolumeHome& home) {
       if (!agents.contains(AgentId(home.agent)) || !workload_.can_move(volumes.service, home) ||
-          move_under_way(volumes, home.instance) != nullptr)
+          move_under_way(volumes, home.instance) != nullptr ||
+          workload_.evacuations().keeps(AgentId(home.agent), home.volume))
         return false;
       const ServiceRecord& service = *workload_.find_service(volumes.service);
       const ServiceVersion* version = find_version(service, intended_version(service));
@@ -126,7 +152,7 @@ std::vector<AgentId> Forecast::add(const std::vector<const Offer*>& machines) {
   Duration pause{};
   bool is_independent = true;
   for (const auto& [id, job] : state().jobs()) {
-    if (!has_waiting(id)) continue;
+    if (!has_waiting_task(job)) continue;
     ++waiting;
     if (job.spec.kind == JobKind::service) pause = spread_pause;
     is_independent &= std::ranges::none_of(job.spec.stages, depends_on_other_agents);
@@ -135,12 +161,12 @@ std::vector<AgentId> Forecast::add(const std::vector<const Offer*>& machines) {
   // Full agents are therefore hidden, and a large purchase joins in groups.
   const bool hides = is_independent && machines.size() > single_steps_max;
   const std::size_t group_max = hides ? 1 + waiting / jobs_for_each_machine : machines.size();
+  const std::size_t parts = waiting > many_jobs ? parts_for_many_jobs : single_steps_max;
   for (const auto& [id, agent] : state().agents()) simulation_.set_hidden(id, hides);
   std::vector<AgentId> agents;
   while (agents.size() < machines.size()) {
     const std::size_t first = agents.size();
-    const std::size_t end =
-        first + std::min(group_max, 1 + (machines.size() - first) / single_steps_max);
+    const std::size_t end = first + std::min(group_max, 1 + (machines.size() - first) / parts);
     for (std::size_t i = first; i < end; ++i) {
       AgentRecord agent = machines[i]->agent;
       agent.hostname = "~new-" + std::to_string(added_.size());
@@ -165,26 +191,40 @@ void Forecast::close(const AgentId& agent) {
   simulation_.apply(SetService{agent, AgentRecord::Service::deactivated, simulation_.now()});
 }
 
-std::vector<Need> Forecast::needs() const {
-  const Time now(std::chrono::hours(1));
-  jobs::JobInstances instances(state(), now, simulation_.now());
-  instances.wake(now + restart_pause);
+jobs::GroupDemands Forecast::incomplete_groups() const {
+  return simulation_.scheduler().groups().incomplete_groups(simulation_.now());
+}
+
+std::vector<Need> Forecast::needs() {
+  const jobs::JobInstances& instances = simulation_.scheduler().instances();
   const jobs::Homes homes(state());
+  groups_ = incomplete_groups();
+  std::set<jobs::GroupKey> counted;
   std::map<std::string, Resources> used;
   for (const RoleUse& use : simulation_.allocator().role_uses()) used[use.role] = use.used;
   std::vector<Need> all;
   for (const auto& [order, progress] : instances.jobs()) {
-    const JobRecord* real = workload_.state().find(order.job);
-    if (real == nullptr || workload_.runs_everywhere(real->spec)) continue;
     for (std::size_t i = 0; i < progress.stages.size(); ++i) {
-      const StageSpec& stage = real->spec.stages[i];
-      if (jobs::JobInstances::launchable(progress, progress.stages[i]) == 0 ||
-          !stage.settings.executor.empty() ||
+      if (jobs::JobInstances::launchable(progress, progress.stages[i]) == 0) continue;
+      const JobSpec* job = workload_.find_job(order.job);
+      if (job == nullptr || workload_.runs_everywhere(*job)) continue;
+      const StageSpec& stage = job->stages[i];
+      if (!stage.settings.executor.empty() ||
           !registry::missing_secret(state(), stage.settings).empty())
         continue;
       std::uint32_t count = count_homeless(instances.record(order), i, progress.stages[i], homes);
-      count = within_quota(stage, count, used);
-      if (count > 0) all.push_back({&real->spec, i, missing_for_gang(stage, count)});
+      if (count == 0) continue;
+      const auto group = groups_.find({stage.settings.project, stage.settings.colocate});
+      const auto set = workload_.moving_sets().find(order.job);
+      if (set != workload_.moving_sets().end()) {
+        all.push_back({job, i, count, set->second.needs});
+      } else if (group == groups_.end()) {
+        count = within_quota(stage, count, used);
+        if (count > 0) all.push_back({job, i, missing_for_gang(stage, count)});
+      } else if (counted.insert(group->first).second &&
+                 within_quota(group->second.task(), 1, used) > 0) {
+        all.push_back({&group->second.whole, 0, 1, group->second.needs});
+      }
     }
   }
   return all;
@@ -229,9 +269,7 @@ std::uint32_t Forecast::missing_for_gang(const StageSpec& stage, std::uint32_t m
 
 bool Forecast::has_waiting(const JobId& id) const {
   const JobRecord* job = state().find(id);
-  return job != nullptr && job->state == JobState::active &&
-         std::ranges::any_of(job->tasks,
-                             [](const JobTasks& tasks) { return count_wanted(tasks, true) > 0; });
+  return job != nullptr && has_waiting_task(*job);
 }
 
 bool Forecast::has_started(const AgentId& agent, const JobId& job) const {
@@ -244,7 +282,7 @@ std::string Forecast::started_on(const AgentId& agent) const {
   if (found == started_.end()) return {};
   std::size_t tasks = 0;
   for (const auto& [job, count] : found->second) tasks += count;
-  const JobSpec& first = workload_.state().find(found->second.begin()->first)->spec;
+  const JobSpec& first = *workload_.find_job(found->second.begin()->first);
   const std::size_t others = found->second.size() - 1;
   return count_of(tasks, "task") + " of " +
          (first.service.empty() ? first.id.value() : first.service) +

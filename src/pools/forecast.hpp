@@ -30,8 +30,10 @@ class Forecast {
   void open(const AgentId&);
   void close(const AgentId&);
 
-  // Returns the tasks that still wait, and that another machine could help.
-  std::vector<Need> needs() const;
+  // Returns the tasks that still wait, and that another machine could help. A co-location group
+  // counts as one task. They are valid until the next call.
+  std::vector<Need> needs();
+  jobs::GroupDemands incomplete_groups() const;
   bool has_waiting(const JobId&) const;
   // True if the job has got a place on an added machine.
   bool awaits_machine(const JobId& job) const { return on_added_.contains(job); }
@@ -41,6 +43,7 @@ class Forecast {
 
  private:
   void run(Duration);
+  void submit(const jobs::SetDemand&);
   void release_homes(const std::set<AgentId>&);
   void retire_if_replaced(const JobRef&, const ServiceRecord&);
   std::uint32_t within_quota(const StageSpec&, std::uint32_t tasks,
@@ -49,6 +52,7 @@ class Forecast {
 
   const Workload& workload_;
   planner::Simulation simulation_;
+  jobs::GroupDemands groups_;  // The latest `needs` refer to them.
   std::set<AgentId> added_;
   std::set<JobId> on_added_;
   std::map<AgentId, std::map<JobId, std::size_t>> started_;

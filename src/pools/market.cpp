@@ -5,6 +5,7 @@
 
 #include "base/check.hpp"
 #include "base/text/hex.hpp"
+#include "jobs/group_rooms.hpp"
 
 namespace cluster::pools {
 namespace {
@@ -13,13 +14,10 @@ namespace {
 Offer expected_offer(const Workload& workload, const PoolSpec& pool, const PoolMachineType& type,
                      const PoolTypeStatus& learned) {
   const bool is_learned = !learned.resources.empty();
-  const auto resources = Resources::parse(is_learned ? learned.resources : type.resources);
+  const auto resources = Resources::parse(learned.resources);
   Offer offer{.pool = pool.name, .type = type.name, .price = type.price};
   Resources& total = offer.agent.total;
-  if (resources) total = *resources;
-  if (!is_learned && !total.values().contains("disk")) total.set("disk", Scalar::whole(1 << 20));
-  if (!is_learned && !total.values().contains("ports"))
-    total.set("ports", Ranges{{31'000, 32'001}});
+  total = is_learned && resources ? *resources : jobs::assumed_resources(type);
   offer.agent.attributes = type_attributes(pool, type);
   if (workload.uses_task_network()) {
     offer.agent.network = {

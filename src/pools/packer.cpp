@@ -32,19 +32,6 @@ bool counts_tasks(const PlacementRule& rule) {
          rule.rule != PlacementOperator::like && rule.rule != PlacementOperator::unlike;
 }
 
-std::vector<const JobSpec*> jobs_that_keep_apart(const ClusterState& state) {
-  const auto keeps_apart = [](const StageSpec& stage) {
-    return std::ranges::count(stage.settings.placement, PlacementOperator::apart,
-                              &PlacementRule::rule) > 0;
-  };
-  std::vector<const JobSpec*> found;
-  for (const auto& [id, job] : state.jobs()) {
-    if (!is_terminal(job.state) && std::ranges::any_of(job.spec.stages, keeps_apart))
-      found.push_back(&job.spec);
-  }
-  return found;
-}
-
 // Returns the agent of each launched task.
 std::vector<const AgentRecord*> agents_of_tasks(const ClusterState& state, const JobTasks& tasks,
                                                 const std::set<AgentId>& leaving) {
@@ -69,7 +56,7 @@ double dominant_share(const std::vector<std::int64_t>& part, const std::vector<s
 
 }  // namespace
 
-Packer::Packer(const ClusterState& state, const std::vector<Need>& needs,
+Packer::Packer(const Workload& workload, const ClusterState& state, const std::vector<Need>& needs,
                const std::vector<Offer>& offers, const std::set<AgentId>& leaving)
     : offers_(offers), candidates_(offers.size()) {
   for (const Need& need : needs) {
@@ -84,13 +71,13 @@ Packer::Packer(const ClusterState& state, const std::vector<Need>& needs,
   }
   for (const Offer& offer : offers)
     totals_.push_back(amounts_of(offer.agent.total, count_ports(offer.agent.total)));
-  const std::vector<const JobSpec*> apart = jobs_that_keep_apart(state);
   groups_.reserve(needs.size());
   for (const Need& need : needs) {
     const StageSpec& stage = stage_of(need);
     Group group{.need = need,
                 .features = jobs::needs_of_stage(*need.job, need.stage),
                 .amounts = amounts_of(stage.resources, stage.settings.network.ports.size())};
+    group.features.insert(group.features.end(), need.features.begin(), need.features.end());
     for (std::size_t i = 0; i < offers.size(); ++i) {
       const Offer& offer = offers[i];
       const std::uint32_t most = capacity_on(group, offer.agent, offer.features, offer.agent.total);
@@ -100,7 +87,7 @@ Packer::Packer(const ClusterState& state, const std::vector<Need>& needs,
           std::max(offer.price, price_min) * dominant_share(group.amounts, totals_[i]);
       group.value = group.value == 0 ? value : std::min(group.value, value);
     }
-    add_rules(group, state, apart, leaving);
+    add_rules(group, state, workload.jobs_that_keep_apart(), leaving);
     if (group.rules && !group.rules->names().empty()) observers_.push_back(groups_.size());
     order_.push_back(groups_.size());
     groups_.push_back(std::move(group));

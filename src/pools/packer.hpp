@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "jobs/placement_rules.hpp"
+#include "pools/workload.hpp"
 #include "registry/state/cluster_state.hpp"
 
 namespace cluster::pools {
@@ -25,6 +26,7 @@ struct Need {
   const JobSpec* job = nullptr;
   std::size_t stage = 0;
   std::uint32_t count = 0;
+  std::vector<std::string> features{};  // They need these beside those of their settings.
 };
 
 // A machine type of a pool, with the agent that is expected of it.
@@ -50,8 +52,8 @@ class Packer {
  public:
   // Placement rules count the tasks in `state`, except those on the agents that are `leaving`. The
   // offers and the needs' jobs must outlive this object.
-  Packer(const ClusterState& state, const std::vector<Need>&, const std::vector<Offer>&,
-         const std::set<AgentId>& leaving = {});
+  Packer(const Workload&, const ClusterState& state, const std::vector<Need>&,
+         const std::vector<Offer>&, const std::set<AgentId>& leaving = {});
 
   // Places tasks on an agent that exists. Returns what remains free; none if no task fits.
   std::optional<Resources> fill(const AgentRecord&, const std::vector<AgentFeature>&,

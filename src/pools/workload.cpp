@@ -33,6 +33,11 @@ bool is_replaced(const master::LiveView& live, const std::string& name, const Vo
   });
 }
 
+bool keeps_apart(const StageSpec& stage) {
+  return std::ranges::count(stage.settings.placement, PlacementOperator::apart,
+                            &PlacementRule::rule) > 0;
+}
+
 WallTime end_of_job(const JobRecord& job) {
   return is_terminal(job.state) ? job.ended_at : WallTime::max();
 }
@@ -43,14 +48,14 @@ Workload::Workload(const ClusterState& state, const master::LiveView& live)
     : state_(state), live_(live) {
   for (const auto& [name, document] : state.documents()) read_document(document);
   for (const auto& [id, job] : state.jobs()) read_job(job);
+  read_evacuations();
   uses_built_images_ |= needs_.contains(need_of_built_images);
   for (const ServiceVolumes& volumes : volumes_) {
     for (const VolumeHome& home : volumes.homes) {
-      const bool moves = can_move(volumes.service, home);
-      if (!moves && !home.csi.driver.empty()) continue;
-      homes_[AgentId(home.agent)][home.volume] = moves;
+      if (!can_move(volumes.service, home) && !home.csi.driver.empty()) continue;
+      homes_[AgentId(home.agent)].insert(home.volume);
       if (const VolumeMove* move = move_under_way(volumes, home.instance))
-        homes_[AgentId(move->to)][home.volume] = moves;
+        homes_[AgentId(move->to)].insert(home.volume);
     }
   }
   for (const auto& [key, task] : live.tasks) {
@@ -83,11 +88,33 @@ void Workload::read_document(const DocumentRecord& document) {
   }
 }
 
+void Workload::read_evacuations() {
+  for (const auto& [agent, record] : evacuations_.all()) {
+    for (const VolumeSet& set : record.sets) {
+      homes_[agent].insert(set.volumes.begin(), set.volumes.end());
+      if (set.to.empty()) continue;
+      set_targets_.emplace(set.to);
+      if (set.is_committed())
+        homes_[AgentId(set.to)].insert(set.volumes.begin(), set.volumes.end());
+    }
+  }
+  for (const jobs::SetDemand& set : jobs::demand_of_sets(state_)) {
+    needs_.insert(set.needs.begin(), set.needs.end());
+    moving_sets_.emplace(set.job.id, set);
+  }
+}
+
 void Workload::read_job(const JobRecord& job) {
+  if (!is_terminal(job.state) && std::ranges::any_of(job.spec.stages, keeps_apart))
+    apart_.push_back(&job.spec);
   for (std::size_t i = 0; i < job.tasks.size(); ++i) {
     const TaskSettings& settings = job.spec.stages[i].settings;
     if (job.state == JobState::active) {
       for (std::string& need : jobs::needs_of_stage(job.spec, i)) needs_.insert(std::move(need));
+      for (const VolumeMount& mount : settings.volumes) {
+        if (mount.kind == VolumeKind::persistent)
+          stays_.try_emplace(mount.source, true).first->second &= runs_everywhere(job.spec);
+      }
       uses_task_network_ |= settings.network.mode == NetworkMode::cluster;
     }
     if (settings.outputs.empty()) continue;
@@ -129,6 +156,7 @@ AgentLoad Workload::load_of(const AgentRecord& agent, Duration keep_outputs) con
   if (booked_.contains(agent.id) || std::ranges::any_of(agent.reservations, is_dynamic))
     load.pinned = "it is reserved for a role";
   if (receiving_.contains(agent.id)) load.pinned = "it receives a volume of a migration";
+  if (set_targets_.contains(agent.id)) load.pinned = "volumes or a group are moving to it";
   if (launching_.contains(agent.id)) load.finishing = "it is starting a task";
   if (const TasksOfAgent* its = state_.tasks_of(agent.id)) {
     for (const TaskKey& key : its->keys) add_task(*state_.find(key), load);
@@ -138,19 +166,20 @@ AgentLoad Workload::load_of(const AgentRecord& agent, Duration keep_outputs) con
 
 void Workload::add_volumes(const AgentRecord& agent, AgentLoad& load) const {
   const auto homes = homes_.find(agent.id);
-  auto volumes = homes == homes_.end() ? std::map<std::string, bool>() : homes->second;
-  for (const Volume& volume : agent.volumes) volumes.emplace(volume.id.value(), false);
+  auto volumes = homes == homes_.end() ? std::set<std::string>() : homes->second;
   if (const auto report = live_.volumes.find(agent.id); report != live_.volumes.end()) {
     for (const auto& [name, copy] : report->second->copies) {
-      if (copy.csi.driver.empty() && !is_replaced(live_, name, copy)) volumes.emplace(name, false);
+      if (copy.csi.driver.empty() && !is_replaced(live_, name, copy)) volumes.insert(name);
     }
   } else if (is_connected(&agent)) {
     load.data = "its agent has not reported its volumes";
   }
-  for (const auto& [name, moves] : volumes) {
+  for (const std::string& name : volumes) {
     load.data = "it has the only copy of volume " + name;
-    if (!moves) load.immovable = load.data;
+    if (stays_.contains(name) && stays_.at(name)) load.immovable = load.data;
   }
+  for (const Volume& volume : agent.volumes)
+    load.immovable = load.data = "it has the only copy of volume " + volume.id.value();
 }
 
 void Workload::add_task(const TaskRecord& task, AgentLoad& load) const {
@@ -182,6 +211,12 @@ void Workload::add_task(const TaskRecord& task, AgentLoad& load) const {
 const ServiceRecord* Workload::find_service(const std::string& name) const {
   const auto found = services_.find(name);
   return found == services_.end() ? nullptr : &found->second;
+}
+
+const JobSpec* Workload::find_job(const JobId& id) const {
+  if (const JobRecord* job = state_.find(id)) return &job->spec;
+  const auto set = moving_sets_.find(id);
+  return set == moving_sets_.end() ? nullptr : &set->second.job;
 }
 
 bool Workload::can_move(const std::string& name, const VolumeHome& home) const {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "jobs/evacuations.hpp"
 #include "master/live_view.hpp"
 #include "model/service.hpp"
 #include "model/service_volumes.hpp"
@@ -41,6 +42,11 @@ class Workload {
   const std::vector<ServiceVolumes>& volumes() const { return volumes_; }
   // True if the volume is that of a wanted instance of an ordered service.
   bool can_move(const std::string& service, const VolumeHome&) const;
+  const jobs::Evacuations& evacuations() const { return evacuations_; }
+  // Each of these jobs stands in for volumes and tasks that wait to move to one agent together.
+  const std::map<JobId, jobs::SetDemand>& moving_sets() const { return moving_sets_; }
+  const JobSpec* find_job(const JobId&) const;  // It also finds those of `moving_sets`.
+  const std::vector<const JobSpec*>& jobs_that_keep_apart() const { return apart_; }
   bool runs_everywhere(const JobSpec&) const;
   // Returns what services with `every_agent` would use of this agent.
   Resources overhead_on(const AgentRecord&) const;
@@ -52,6 +58,7 @@ class Workload {
  private:
   void read_document(const DocumentRecord&);
   void read_job(const JobRecord&);
+  void read_evacuations();
   void add_volumes(const AgentRecord&, AgentLoad&) const;
   void add_task(const TaskRecord&, AgentLoad&) const;
 
@@ -59,8 +66,13 @@ class Workload {
   const master::LiveView& live_;
   std::map<std::string, ServiceRecord> services_;
   std::vector<ServiceVolumes> volumes_;
-  std::map<AgentId, std::map<std::string, bool>> homes_;  // Says whether each volume can move.
-  std::map<AgentId, const JobRecord*> outputs_;           // The job that needs them the longest.
+  const jobs::Evacuations evacuations_{state_};
+  std::map<JobId, jobs::SetDemand> moving_sets_;
+  std::set<AgentId> set_targets_;
+  std::vector<const JobSpec*> apart_;
+  std::map<AgentId, std::set<std::string>> homes_;
+  std::map<std::string, bool> stays_;  // True: only services with `every_agent` mount the volume.
+  std::map<AgentId, const JobRecord*> outputs_;  // The job that needs them the longest.
   std::set<AgentId> launching_;
   std::set<AgentId> receiving_;
   std::set<AgentId> booked_;

@@ -19,7 +19,7 @@ esac
 
 DATABASE = """name = "{}"
 kind = "service"
-ordered = {}
+{}
 shell = "echo start >>data/starts; exec sleep 600"
 deployment = {{ healthy_for = "100ms" }}
 volumes = [{{ kind = "persistent", source = "data", target = "data" }}]
@@ -76,7 +76,7 @@ class Pools(unittest.TestCase):
     def test_a_drained_site_moves_with_its_volumes(self):
         self.set("a")
         self.set("b", price=2)
-        self.cluster("deploy", "--wait", "-", input=DATABASE.format("db", "true"), check=True)
+        self.cluster("deploy", "--wait", "-", input=DATABASE.format("db", "ordered = true"), check=True)
         until(lambda: "only copy of volume db.0.data" in self.machines("a")[0]["status"], 30, "the volume keeps it")
 
         self.cluster("agents", "drain", "--wait", "cloud=a", check=True)
@@ -84,8 +84,6 @@ class Pools(unittest.TestCase):
         until(lambda: not self.machines("a"), 30, "the first site has no machines")
         until(lambda: self.cluster("exec", "db", "--", "cat", "data/starts").stdout == "start\n" * 2, 30,
               "the instance has its data")
-        self.cluster("deploy", "--wait", "-", input=DATABASE.format("wiki", "false"), check=True)
-        self.assertIn("wiki is not ordered", self.cluster("agents", "drain", "cloud=b").stderr)
         self.cluster("agents", "reactivate", "cloud=a", check=True)
         self.assertEqual(self.cluster.json("pools", "show", "a")["drained"], [])
 
@@ -97,6 +95,32 @@ class Pools(unittest.TestCase):
                          [machine["agent"]])
         self.cluster("pools", "remove-machine", "--force", "b", machine["id"], check=True)
         until(lambda: machine["provider_id"] not in self.cluster.daemons(), 30, "the machine is deleted")
+
+    @unittest.skipUnless(shutil.which("rsync") and os.environ.get("CLUSTER_HAS_ADAPTERS") == "1", "needs rsync and adapters")
+    def test_an_application_gets_one_machine_for_its_group(self):
+        types = ", ".join(f'{{ name = "c{n}", resources = "cpus:{n};mem:1GiB", price = {n} }}' for n in (1, 2, 4))
+        self.cluster("pools", "set", "--wait", "-", input=f'name = "a"\nprovider = "local"\ntypes = [{types}]', check=True)
+        folder = self.providers / "shop"
+        folder.mkdir()
+        member = 'colocate = "g"\ncpus = 1\n'
+        (folder / "db.toml").write_text(DATABASE.format("db", member))
+        web = 'name = "web"\nkind = "service"\nshell = "exec sleep 600"\ndeployment.healthy_for = "100ms"\ndepends_on = ["db"]\n'
+        (folder / "web.toml").write_text(web + member)
+
+        self.cluster("deploy", str(folder), check=True)
+
+        (machine,) = self.machines("a")
+        self.assertEqual(machine["type"], "c2")
+        self.cluster("scale", "shop~web", "3", check=True)
+        until(lambda: "group g lacks room" in self.machines("a")[0]["status"], 30, "the group has outgrown its machine")
+        self.cluster("pools", "remove-machine", "--wait", "a", machine["id"], check=True)
+        self.assertEqual([one["type"] for one in self.machines("a")], ["c4"])
+        # The new size of the group does not restart the database.
+        (folder / "web.toml").write_text(web + member + "instances = 3")
+        self.cluster("deploy", str(folder), check=True)
+        self.assertEqual(self.cluster("exec", "shop~db", "--", "cat", "data/starts").stdout, "start\n" * 2)
+        wrong = self.cluster("deploy", "-", input=web + member + 'colocate_resources = "large"')
+        self.assertIn("colocate_resources: ", wrong.stderr)
 
 
 if __name__ == "__main__":
