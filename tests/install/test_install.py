@@ -15,6 +15,7 @@ import unittest
 from deploy_story import check_deploy_example
 from hidden import GO, hide, run, run_hidden, scratch
 from namespaces import why_not
+from providers import check_providers
 from tutorial_pages import follow
 
 BUILD, SOURCE, CXX = sys.argv[1:4]
@@ -133,6 +134,7 @@ class Installed(unittest.TestCase):
         try:
             self.assertIn("hello from inside", run(program, "run", "--dir", directory, "--",
                                                    "echo", "hello from inside"))
+            check_providers(self, lambda line: run("sh", "-c", line), program, directory)
         finally:
             run(program, "down", "--dir", directory)
 

@@ -13,6 +13,7 @@ import sys
 import unittest
 
 from hidden import GO, NO_MOUNT, run, run_hidden, scratch
+from providers import check_providers
 
 BUILD, SOURCE = (os.path.realpath(path) for path in sys.argv[1:3])
 OURS = ("libcluster1", "libcluster-dev", "libcluster-tools", "python3-pylibcluster", "golang-libcluster-dev")
@@ -123,6 +124,7 @@ class Packages(unittest.TestCase):
         self.inside("libcluster up --dir state --masters 1 --agents 1")
         try:
             self.assertIn("hello", self.inside("libcluster run --dir state -- echo hello"))
+            check_providers(self, self.inside, "libcluster", "state")
         finally:
             self.inside("libcluster down --dir state")
         self.compile_in_go()

@@ -9,6 +9,7 @@ import sys
 import unittest
 
 from hidden import hide, run, run_hidden, scratch
+from providers import check_providers
 
 BUILD, SOURCE = sys.argv[1:3]
 
@@ -29,6 +30,7 @@ class Tarball(unittest.TestCase):
         run(program, "up", "--dir", scratch("state"))
         self.addCleanup(run, program, "down", "--dir", scratch("state"))
         self.assertEqual("hello\n", run(program, "run", "--dir", scratch("state"), "--", "echo", "hello"))
+        check_providers(self, lambda line: run("sh", "-c", line), program, scratch("state"))
 
 
 if __name__ == "__main__":
