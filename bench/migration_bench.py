@@ -16,6 +16,7 @@ import subprocess
 import sys
 import threading
 import time
+from collections.abc import Callable
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tools/acceptance.d"))
 
@@ -75,14 +76,26 @@ class Writer(threading.Thread):
                 self.write_until_closed()
             time.sleep(0.005)
 
-    def pause_of(self, operator: local_mesos.Operator, *command: str) -> float:
-        time.sleep(WRITING_SECONDS)
+    def pause_of(self, action: Callable[[], object], after_seconds: float = WRITING_SECONDS) -> tuple[float, float]:
+        """Returns when the longest pause has begun and ended."""
+        time.sleep(after_seconds)
         first = len(self.times) - 1
-        print(operator.run(*command), end="", file=sys.stderr)
+        action()
         count = len(self.times)
         local_mesos.until(lambda: len(self.times) > count, 120, "writes continue")
         times = self.times[first:]
-        return round(max(later - earlier for earlier, later in zip(times, times[1:])), 3)
+        return max(zip(times, times[1:]), key=lambda pause: pause[1] - pause[0])
+
+
+def migrate(source: local_mesos.Servers, target: str, steps: dict[str, float]) -> None:
+    """Notes in `steps` when each one has begun."""
+    with subprocess.Popen([source.program, "migrate", "bench", "--to", target], env=source.environment,
+                          stdout=subprocess.PIPE, text=True) as process:
+        for line in process.stdout or ():
+            steps.setdefault(line.partition(":")[0], time.monotonic())
+            print(line, end="")
+    if process.returncode != 0:
+        raise local_mesos.Failure("the migration has failed")
 
 
 def sql(text: str) -> str:
@@ -98,13 +111,26 @@ def measure(source: local_mesos.Operator, target: str, scale: int, rate: int) ->
     sql("CHECKPOINT")
     writer = Writer(scale * 100_000, rate)
     writer.start()
-    restarts = [writer.pause_of(source, "restart", "--wait", "bench~db") for _ in range(3)]
-    migration = writer.pause_of(source, "migrate", "bench", "--to", target)
+
+    def restart(after_seconds: float, *options: str) -> float:
+        began, ended = writer.pause_of(lambda: source.run("restart", "--wait", *options, "bench~db"), after_seconds)
+        return round(ended - began, 3)
+
+    restarts = [restart(WRITING_SECONDS) for _ in range(3)]
+    steps: dict[str, float] = {}
+    began, ended = writer.pause_of(lambda: migrate(source.cluster, target, steps))
+    marks = [began, *(steps[step] for step in ("sync", "release", "start", "finish")), ended]
+    parts = zip(("stop", "sync", "release", "start", "launch"), marks, marks[1:])
+    # A shutdown writes all pages that have changed since the start, and the copy has left more time to change them.
+    later_restart = restart(WRITING_SECONDS + began - steps["plan"], "--dir", target)
     acknowledged = len(writer.times)
     if int(sql("SELECT sum(abalance) FROM pgbench_accounts")) < acknowledged:
         raise local_mesos.Failure("acknowledged writes are lost")
     return {"megabytes": int(sql("SELECT pg_database_size('postgres')")) >> 20, "restart_pauses_s": restarts,
-            "migration_pause_s": migration, "ratio": round(migration / statistics.median(restarts), 2)}
+            "migration_pause_s": round(ended - began, 3),
+            "ratio": round((ended - began) / statistics.median(restarts), 2),
+            "steps_s": {step: round(end - start, 3) for step, start, end in parts},
+            "restart_after_as_many_writes_s": later_restart}
 
 
 def main() -> None:

@@ -41,7 +41,8 @@ std::vector<std::string> fuzz_corpus() {
     corpus.emplace_back(message.view());
     return Result<void>();
   });
-  static_cast<void>(list.add({.number = sync_block_size_min, .data = "0123456789abcdef"}));
+  static_cast<void>(
+      list.add({.number = sync_block_size_min, .data = "0123456789abcdef0123456789abcdef"}));
   static_cast<void>(list.add({.kind = SyncKind::file, .path = "/a"}));
   static_cast<void>(list.finish());
   return corpus;

@@ -110,6 +110,18 @@ TEST_CASE("a pass sends only changed blocks, also after a rename or an interrupt
   CHECK(folders.pass(true) == sync_block_size_min);
 }
 
+TEST_CASE("the last pass finds the changes in every part of a large file", "[migration][sync]") {
+  const std::uint64_t chunks = GENERATE(64u, 70u);
+  SyncedFolders folders;
+  for (std::uint64_t i = 0; i < chunks; ++i) folders.write("table", i * sync_chunk_size, "old");
+  folders.pass(false);
+  for (std::uint64_t i = 0; i < chunks; ++i) folders.write("table", i * sync_chunk_size, "new");
+
+  CHECK(folders.pass(true) == (chunks - 1) * sync_block_size_min + 3);
+
+  CHECK(folders.tree("/from") == folders.tree("/to"));
+}
+
 TEST_CASE("a receiver refuses paths that leave its directory", "[migration][sync]") {
   SyncedFolders folders;
   const auto takes = [&](const SyncRecord& record) {

@@ -18,7 +18,7 @@ SyncReceiver::SyncReceiver(std::string copy, std::uint64_t volume_size, MayWrite
   constexpr std::uint64_t blocks_max = 4u << 20;
   while (block_size_ < sync_chunk_size && volume_size / block_size_ > blocks_max) block_size_ *= 2;
   ByteWriter key;
-  while (key.size() < net::block_hash_size) key.fixed(system_random());
+  while (key.size() < net::block_hash_key_size) key.fixed(system_random());
   key_ = key.take();
 }
 
@@ -76,15 +76,23 @@ Result<void> SyncReceiver::list_file(const std::string& path, off_t size, SyncWr
 
 Result<void> SyncReceiver::apply(ByteView message) {
   if (auto allowed = may_write_(0); !allowed) return allowed;
-  return read_sync_message(message,
-                           [this](const SyncRecord& record) { return apply_record(record); });
+  auto done = read_sync_message(message, decompressor_,
+                                [this](const SyncRecord& record) { return apply_record(record); });
+  // The disk begins to write, so that the sync after the pass has little left to wait for.
+  if (file_) ::sync_file_range(file_.get(), 0, 0, SYNC_FILE_RANGE_WRITE);
+  return done;
 }
 
 Result<void> SyncReceiver::apply_record(const SyncRecord& record) {
   if (record.kind == SyncKind::data) {
     if (::lseek(file_.get(), static_cast<off_t>(record.number), SEEK_SET) < 0)
       return outcome(false, "");
-    return write_whole(file_.get(), record.data);
+    // Larger writes create larger units in the page cache, in which small changes are slow.
+    constexpr std::size_t piece = 64u << 10;
+    Result<void> done;
+    for (std::size_t at = 0; done && at < record.data.size(); at += piece)
+      done = write_whole(file_.get(), record.data.substr(at, piece));
+    return done;
   }
   const std::string path(record.path);
   const std::string full = copy_ + path;

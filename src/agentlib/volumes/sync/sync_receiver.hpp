@@ -39,6 +39,7 @@ class SyncReceiver {
   std::set<std::string> directories_;  // No link is on the way to these.
   std::set<ino_t> listed_links_;
   OwnedFile file_;
+  Decompressor decompressor_;
 };
 
 }  // namespace cluster::agentlib

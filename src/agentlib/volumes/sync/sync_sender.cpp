@@ -33,9 +33,10 @@ SyncSender::SyncSender(std::string source, SyncWriter& out, std::function<Result
       buffers_(std::clamp(std::thread::hardware_concurrency(), 1u, sync_threads_max)) {}
 
 Result<void> SyncSender::learn(ByteView message) {
-  return read_sync_message(message, [this](const SyncRecord& record) -> Result<void> {
+  Decompressor decompressor;
+  return read_sync_message(message, decompressor, [this](const SyncRecord& record) -> Result<void> {
     if (record.kind == SyncKind::key) {
-      if (record.data.size() != net::block_hash_size || record.number < sync_block_size_min ||
+      if (record.data.size() != net::block_hash_key_size || record.number < sync_block_size_min ||
           sync_chunk_size % record.number != 0)
         return damaged_sync_stream();
       key_ = record.data;
@@ -177,6 +178,7 @@ Result<void> SyncSender::send_blocks(int file, off_t size, Entry& entry) {
   constexpr auto step = static_cast<off_t>(sync_chunk_size);
   entry.hashes.erase(entry.hashes.lower_bound(size), entry.hashes.end());
   std::vector<Chunk> batch;
+  std::vector<Chunk> compared;
   for (off_t offset = 0; offset < size; offset += step) {
     // A hole is skipped as far as the receiver has no data there either.
     const auto known = entry.hashes.lower_bound(offset);
@@ -188,14 +190,16 @@ Result<void> SyncSender::send_blocks(int file, off_t size, Entry& entry) {
                      .size = static_cast<std::size_t>(std::min(step, size - offset)),
                      .hashes = &entry.hashes[offset]});
     if (batch.size() < sync_batch_chunks) continue;
-    if (auto sent = send_chunks(file, batch); !sent) return sent;
-    batch.clear();
+    if (auto sent = compare_and_send(file, batch, compared); !sent) return sent;
+    compared = std::exchange(batch, {});
   }
-  return send_chunks(file, batch);
+  const Result<void> sent = compare_and_send(file, batch, compared);
+  return sent ? send_chunks(batch) : sent;
 }
 
 // Only the last pass uses several threads, because the others compete with running tasks.
-Result<void> SyncSender::send_chunks(int file, std::span<Chunk> chunks) {
+Result<void> SyncSender::compare_and_send(int file, std::span<Chunk> chunks,
+                                          std::span<const Chunk> earlier) {
   std::atomic<std::size_t> next{0};
   const auto work = [&](std::size_t thread) {
     for (std::size_t i = next++; i < chunks.size(); i = next++)
@@ -204,8 +208,12 @@ Result<void> SyncSender::send_chunks(int file, std::span<Chunk> chunks) {
   std::vector<std::jthread> workers;
   for (std::size_t i = 1; is_last_ && i < std::min(buffers_.size(), chunks.size()); ++i)
     workers.push_back(start_worker([&work, i] { work(i); }));
-  work(0);
-  workers.clear();
+  Result<void> sent = send_chunks(earlier);
+  if (sent) work(0);
+  return sent;
+}
+
+Result<void> SyncSender::send_chunks(std::span<const Chunk> chunks) {
   for (const Chunk& chunk : chunks) {
     if (!chunk.result) return chunk.result;
     read_bytes_ += chunk.size;

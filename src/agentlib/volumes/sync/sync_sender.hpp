@@ -54,7 +54,9 @@ class SyncSender {
   Result<void> send_file(int file, const struct stat& info, const std::string& path);
   Result<void> follow_rename(const Inode&, const std::string& path);
   Result<void> send_blocks(int file, off_t size, Entry&);
-  Result<void> send_chunks(int file, std::span<Chunk>);
+  // Compares `chunks` while it sends the changes of `earlier` ones.
+  Result<void> compare_and_send(int file, std::span<Chunk> chunks, std::span<const Chunk> earlier);
+  Result<void> send_chunks(std::span<const Chunk>);
   Result<void> compare(int file, Chunk&, std::string& buffer) const;
   Result<void> remove(const std::string& path);
   // A file that has just been removed or replaced is left to the next pass.

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "base/bytes/compression.hpp"
-
 namespace cluster::agentlib {
 
 SyncWriter::SyncWriter(Send send) : send_(std::move(send)) {}
@@ -24,7 +22,7 @@ Result<void> SyncWriter::finish() {
 // No kind of record is the first byte of compressed data.
 Result<void> SyncWriter::flush() {
   if (records_.size() == 0) return {};
-  Bytes message = compress(records_.view());
+  Bytes message(compressor_.compress(records_.view()));
   if (message.empty()) message = Bytes(records_.view());
   records_.clear();
   return send_(std::move(message));
@@ -34,13 +32,12 @@ Error damaged_sync_stream() {
   return {Errc::protocol, "the stream of the volume's changes is damaged"};
 }
 
-Result<void> read_sync_message(ByteView message,
+Result<void> read_sync_message(ByteView message, Decompressor& decompressor,
                                const std::function<Result<void>(const SyncRecord&)>& take) {
-  Result<Bytes> plain = Bytes();
   if (is_compressed(message)) {
-    plain = decompress(message, 8 * sync_chunk_size);
+    const auto plain = decompressor.decompress(message, 8 * sync_chunk_size);
     if (!plain) return damaged_sync_stream();
-    message = plain->view();
+    message = *plain;
   }
   for (ByteReader reader(message); !reader.at_end();) {
     const SyncRecord record{static_cast<SyncKind>(reader.byte()), reader.text(), reader.number(),

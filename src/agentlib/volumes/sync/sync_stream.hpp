@@ -14,6 +14,7 @@
 
 #include "agentlib/volumes/operations/tree_files.hpp"
 #include "base/bytes/byte_codec.hpp"
+#include "base/bytes/compression.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 
@@ -60,10 +61,11 @@ class SyncWriter {
 
   Send send_;
   ByteWriter records_;
+  Compressor compressor_;
 };
 
 // Passes the records of one message to `take`, which must not keep their views.
-Result<void> read_sync_message(ByteView,
+Result<void> read_sync_message(ByteView, Decompressor&,
                                const std::function<Result<void>(const SyncRecord&)>& take);
 Error damaged_sync_stream();
 
