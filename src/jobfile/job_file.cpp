@@ -103,6 +103,7 @@ class JobReader : public TomlReader {
     const std::string known_kind = lower_case(without_spaces(kind));
     if (known_kind == "service") {
       job.kind = JobKind::service;
+      may_scale_to_zero_ = use_ == JobUse::deploy;
     } else if (known_kind != "batch") {
       refuse(*root.get("kind"), "kind is '" + kind + "'; write \"batch\" or \"service\"");
     }
@@ -147,6 +148,7 @@ class JobReader : public TomlReader {
     if (!problem.empty()) {
       return error_at(value_at(root, problem).source().begin, problem);
     }
+    if (is_scaled_to_zero_) job.stages.front().instances = 0;
     // Each run has a deadline of its own.
     if (!file.schedule.times.empty()) job.settings.deadline = file.deadline;
     return file;
@@ -343,7 +345,11 @@ class JobReader : public TomlReader {
       }
       return std::max(*inputs, 1u);
     }
-    return number(table, "instances", rules::instances_max);
+    // A service without instances is validated as if it had one.
+    is_scaled_to_zero_ =
+        may_scale_to_zero_ &&
+        (table["instances"].value_exact<std::int64_t>() == 0 || table["instances"] == "0");
+    return is_scaled_to_zero_ ? 1 : number(table, "instances", rules::instances_max);
   }
 
   void warn_of_shell_code(const toml::node& node, const JobParameters& parameters, bool is_shell) {
@@ -543,6 +549,8 @@ class JobReader : public TomlReader {
   }
 
   const JobUse use_;
+  bool may_scale_to_zero_ = false;
+  bool is_scaled_to_zero_ = false;
   bool is_in_project_ = false;
   const toml::table* root_ = nullptr;             // Set if the job has [[stage]].
   std::map<std::string, std::string> variables_;  // Every task gets them: one for each parameter.
