@@ -7,6 +7,7 @@
 #include "model/api_setting.hpp"
 #include "model/caller.hpp"
 #include "operator/changes/instance_waits.hpp"
+#include "operator/migration/permissions.hpp"
 #include "operator/project_admission.hpp"
 #include "operator/queries/queries.hpp"
 #include "operator/requests/request_kinds.hpp"
@@ -34,6 +35,7 @@ std::string namespace_of(const wire::WatchKeys& watch) {
 // The requests that have no `RequestKind`: plain queries, and those that other parts answer.
 struct Table {
   const Request& request;
+  const ClusterState& state;
 
   // Everybody may find the leader, and see what they may do.
   RequestNeeds operator()(const In<TypeList<wire::GetStatus, wire::GetAccess>> auto&) const {
@@ -68,10 +70,14 @@ struct Table {
   }
 
   RequestNeeds operator()(const In<TypeList<wire::AskKeys, wire::WatchKeys>> auto& use) const {
+    if (!namespace_of(use).starts_with(api_namespace_prefix)) return needs("use keys", Right::keys);
+    if (const auto* ask = request.body.get_if<wire::AskKeys>()) {
+      RequestNeeds copy{.what = "copy the records of an API",
+                        .needs = permissions_to_copy_records(*ask, state)};
+      if (!copy.needs.empty()) return copy;
+    }
     // The APIs act on these records with the permissions of other callers.
-    if (namespace_of(use).starts_with(api_namespace_prefix))
-      return needs("use the records of an API", Right::permissions);
-    return needs("use keys", Right::keys);
+    return needs("use the records of an API", Right::permissions);
   }
 
   RequestNeeds operator()(const wire::ChangeMembersRequest&) const {
@@ -102,7 +108,7 @@ struct Table {
 RequestNeeds needs_of(const Request& request, const ClusterState& state) {
   const RequestKind* kind = find_request_kind(request.body);
   RequestNeeds all =
-      kind != nullptr ? kind->needs({request, state}) : request.body.visit(Table{request});
+      kind != nullptr ? kind->needs({request, state}) : request.body.visit(Table{request, state});
   add_project_needs(all, state);
   return all;
 }

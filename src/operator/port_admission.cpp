@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/task/task_ports.hpp"
+#include "operator/migration/workloads.hpp"
 #include "registry/state/access_control.hpp"
 #include "services/capacity_check.hpp"
 #include "services/changes.hpp"
@@ -30,6 +31,14 @@ std::vector<PublishedPort> ports_to_publish(const Request& request, const Cluste
     add(submit->job.name, submit->job);
   if (const auto* plan = body.get_if<wire::PlanRequest>(); plan != nullptr && plan->deploy)
     add(plan->deploy->job.name, plan->deploy->job);
+  const auto add_project = [&](const auto* migration) {
+    if (migration == nullptr) return;
+    const auto workloads = decode_workloads(migration->project, migration->contents);
+    if (!workloads) return;
+    for (const Workload& one : workloads->all) add(one.job.name, one.job);
+  };
+  add_project(body.get_if<wire::PlanMigration>());
+  add_project(body.get_if<wire::ChangeMigration>());
   const auto* change = body.get_if<wire::ChangeServiceRequest>();
   if (change == nullptr || change->action != wire::ServiceAction::rollback) return ports;
   const auto service = services::find_service(state, change->name);

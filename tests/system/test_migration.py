@@ -3,11 +3,13 @@ import concurrent.futures
 import json
 import os
 import pathlib
+import re
 import signal
 import unittest
 
 from harness import HAS_ADAPTERS, Cluster, program, until
 from namespaces import command, run_in_namespaces
+from optional_apis import enable_api
 
 SMALL = 'cpus = 0.01\nmem = 16\nnetwork.mode = "host"\n'
 SERVICE = SMALL + 'kind = "service"\ndeployment.healthy_for = "50ms"\n'
@@ -33,7 +35,7 @@ def rows(context, *arguments):
     return json.loads(ok(context, *arguments, "--json"))
 
 
-class MigrationTest(unittest.TestCase):
+class TwoClusters(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         command("ip", "link", "set", "lo", "up")
@@ -65,6 +67,8 @@ class MigrationTest(unittest.TestCase):
         read = ("exec", "--context", context, f"{project}~db", "--", "cat", "data/starts")
         until(lambda: program(*read).stdout == "sesame hello!\n" * count, 20, f"{count} starts in {context}")
 
+
+class MigrationTest(TwoClusters):
     def test_two_operators_move_a_project_and_it_returns(self):
         self.create("shop", DB, SHARED, REPORT, ARCHIVE)
         ok("eu", "exec", "shop~web", "--", "sh", "-c", "echo eu > f/note")
@@ -75,6 +79,9 @@ class MigrationTest(unittest.TestCase):
         self.expect_starts("us", "shop", 2)
         self.assertEqual(len(rows("us", "schedules", "--project", "shop")), 2)
         self.assertEqual(rows("eu", "projects", "show", "shop")["state"], "migrated")
+        self.assertIn("has migrated", ok("eu", "services", "--project", "shop"))
+        self.assertIn("has migrated", ok("eu", "why", "shop~db"))
+        self.assertNotIn("shop~", program("doctor", "--context", "eu").stdout)
         for change in (["scale", "db", "1"], ["schedules", "run", "report"], ["deploy", "-"]):
             self.refused("has migrated", "eu", *change, "--project", "shop", input=WEB)
         self.refused("migrate it back", "eu", "migrate", "shop", "--to", "us", "--abort")
@@ -154,9 +161,85 @@ class MigrationTest(unittest.TestCase):
         self.refused("big~web would not start", "eu", "migrate", "big", "--to", "us")
         self.assertEqual(rows("eu", "migrations", "--project", "big"), [])
 
+    def test_a_volume_that_a_drain_has_moved_keeps_its_tasks_and_can_return(self):
+        self.create("attic", SHARED.replace('colocate = "files"', ""))
+        ok("eu", "exec", "attic~web", "--", "sh", "-c", "echo eu > f/note")
+        first = rows("eu", "instances", "attic~web")[0]["agent"]
+        second, = {agent["id"] for agent in rows("eu", "agents")} - {first}
+        ok("eu", "agents", "label", first, "site=old")
+        ok("eu", "agents", "drain", "--wait", "50s", "site=old")
+        ok("eu", "agents", "reactivate", "site=old")
+        ok("eu", "migrate", "attic", "--to", "us")
+        ok("us", "exec", "attic~web", "--", "sh", "-c", "echo us >> f/note")
+        ok("eu", "agents", "deactivate", second)  # So it returns to the agent with the stale copy.
+        self.addCleanup(ok, "eu", "agents", "reactivate", second)
+        ok("us", "migrate", "attic", "--to", "eu")
+        self.assertEqual(ok("eu", "exec", "attic~web", "--", "cat", "f/note"), "eu\nus\n")
+
+    def test_the_plan_names_what_stays_behind(self):
+        self.create("news", WEB)
+        self.create("reader", WEB + 'depends_on = ["news~web"]')
+        job = ok("eu", "submit", "--project", "news", "-", input=SMALL + 'shell = "exec sleep 600"').strip()
+        plan = ok("eu", "migrate", "news", "--to", "us", "--plan")
+        self.assertIn(f"{job} does not move", plan)
+        self.assertIn("another project of the source depends on news~web", plan)
+
+    def test_the_plan_refuses_a_port_of_the_targets_master(self):
+        port = self.clusters["us"].daemons()["master-1"]["endpoint"].split(":")[1]
+        self.create("door", WEB.replace('network.mode = "host"', f'instances = 0\nnetwork.publish = ["{port}:80"]'))
+        self.refused("reserved for a master", "eu", "migrate", "door", "--to", "us", "--plan")
+
+    @unittest.skipUnless(HAS_ADAPTERS, "it needs the adapters")
+    def test_swarm_and_ecs_services_move_with_their_records(self):
+        apis = {(site, api): enable_api(self.clusters[site], api) for site in ("eu", "us") for api in ("docker", "ecs")}
+
+        def call(site, api, *request, **options):
+            status, answer = apis[site, api].request(*request, **options)
+            self.assertLess(status, 300, answer)
+            return answer
+
+        def docker(site, method, path, body=None):
+            return call(site, "docker", method, "/projects/stack" + path, body)
+
+        def ecs(site, operation, **request):
+            return call(site, "ecs", "POST", "/", json.dumps(request), headers={
+                "content-type": "application/x-amz-json-1.1",
+                "x-amz-target": "AmazonEC2ContainerServiceV20141113." + operation})
+
+        ecs("eu", "CreateCluster", clusterName="stack")
+        ecs("eu", "RegisterTaskDefinition", family="app", networkMode="host",
+            containerDefinitions=[{"name": "app", "image": "oci:/missing:1", "memory": 32}])
+        arn = ecs("eu", "CreateService", cluster="stack", serviceName="app", taskDefinition="app",
+                  desiredCount=0)["service"]["serviceArn"]
+        tags = [{"key": "team", "value": "blue"}]
+        ecs("eu", "TagResource", resourceArn=arn, tags=tags)
+        docker("eu", "POST", "/volumes/create", {"Name": "spare"})
+        docker("eu", "POST", "/networks/create", {"Name": "back", "Driver": "overlay"})
+        secret = docker("eu", "POST", "/secrets/create", {"Name": "key", "Data": "eA=="})["ID"]
+        container = {"Image": "oci:/missing:1",
+                     "Secrets": [{"SecretID": secret, "SecretName": "key", "File": {"Name": "key", "Mode": 256}}]}
+        docker("eu", "POST", "/services/create", {
+            "Name": "web", "Mode": {"Replicated": {"Replicas": 0}},
+            "TaskTemplate": {"ContainerSpec": container, "Networks": [{"Target": "back"}]}})
+        until(lambda: ok("eu", "services", "--project", "stack").count("succeeded") == 2, 20, "both are deployed")
+
+        self.assertIn('task-definition/app:1" is outside the project', ok("eu", "migrate", "stack", "--to", "us"))
+        self.assertEqual(ecs("us", "ListTagsForResource", resourceArn=arn)["tags"], tags)
+        web = docker("us", "GET", "/services/web")
+        docker("us", "POST", f"/services/web/update?version={web['Version']['Index']}", web["Spec"])
+        late = apis["eu", "docker"].request("POST", "/projects/stack/volumes/create", {"Name": "late"})
+        self.assertEqual(late[0], 403)
+        self.assertIn("has migrated", late[1]["message"])
+
+        docker("us", "DELETE", "/volumes/spare")
+        docker("us", "POST", "/volumes/create", {"Name": "newer"})
+        ok("us", "migrate", "stack", "--to", "eu")
+        self.assertEqual([one["Name"] for one in docker("eu", "GET", "/volumes")["Volumes"]], ["newer"])
+
     @unittest.skipUnless(HAS_ADAPTERS, "this build deploys no folders")
     def test_exported_files_deploy_to_the_same_result(self):
-        self.create("docs", DB, WEB, REPORT, ARCHIVE)
+        self.create("docs", DB, WEB, WEB.replace('"web"', '"idle"'), REPORT, ARCHIVE)
+        ok("eu", "scale", "docs~idle", "0")
         ok("eu", "scale", "docs~web", "2")
         before = rows("eu", "export", "docs", str(self.folder / "first"))
         self.assertNotIn("sesame", json.dumps(before))
@@ -167,7 +250,56 @@ class MigrationTest(unittest.TestCase):
         self.expect_starts("us", "docs", 1)
         after = rows("us", "export", "docs", str(self.folder / "second"))
         self.assertIn("instances = 2", after["files"]["web.toml"])
+        self.assertIn("instances = 0", after["files"]["idle.toml"])
         self.assertEqual(before["files"], after["files"])
+
+
+class PermissionsTest(TwoClusters):
+    def test_a_team_needs_its_project_and_the_permission_agents(self):
+        ok("eu", "projects", "create", "--role", "team", "shop")
+        ok("eu", "projects", "create", "other")
+        ok("eu", "secrets", "set", "shop~pw", input="sesame")
+        ok("eu", "deploy", "--project", "shop", "--wait", "-", input=DB, cwd=self.folder)
+        scope = ("--project", "shop", "--role", "team")
+        for site in ("eu", "us"):
+            ok(site, "rights", "grant", "local", "admin")
+            ok(site, "rights", "grant", "bob", "developer" if site == "eu" else "viewer", *scope)
+            certs = self.clusters[site].directory + "/certs"
+            program("certs", "client", certs, "--name", "bob", check=True)
+            program("context", "add", f"bob-{site}", "--master", self.clusters[site].daemons()["master-1"]["endpoint"],
+                    "--certs", certs + "/client-bob", check=True)
+        if HAS_ADAPTERS:
+            docker = enable_api(self.clusters["eu"], "docker")
+            token = rows("bob-eu", "tokens", "make")["token"]
+            self.assertEqual(docker.request("POST", "/volumes/create", {"Name": "spare"}, token)[0], 201)
+        migrate = ("bob-eu", "migrate", "shop", "--to", "bob-us")
+        ok("bob-eu", "export", "shop", str(self.folder / "shop"))
+
+        self.refused("`agents` in the source, `agents` in the target, `run` in the target, `secrets` in the target",
+                     *migrate, "--force")
+        ok("us", "rights", "grant", "bob", "developer", *scope)
+        ok("us", "rights", "grant", "bob", "agents")
+        self.refused("permissions: `agents` in the source\n", *migrate, "--plan")
+        self.assertEqual(rows("eu", "migrations") + rows("us", "migrations"), [])
+        ok("eu", "rights", "grant", "bob", "agents")
+        self.refused("the source: bob lacks", "bob-eu", "migrate", "other", "--to", "bob-us")
+
+        self.assertIn("volume shop~db.0.data", ok(*migrate, "--until", "sync"))
+        if HAS_ADAPTERS:
+            ok("us", "rights", "grant", "bob", "agents", "keys")
+            space = re.search(r"cluster.apis/docker/shop/\w+", ok("us", "kv", "namespaces"))[0]
+            put = ("bob-us", "kv", "put", "--namespace", space)
+            ok(*put, "records/volumes/early", "{}")
+            self.refused('"permissions"', *put, "records/containers/1", "{}")
+        self.assertNotIn("warning", ok(*migrate, "--abort"))
+        self.expect_starts("bob-eu", "shop", 2)
+        ok(*migrate)
+        self.expect_starts("bob-us", "shop", 3)
+        if HAS_ADAPTERS:
+            docker = enable_api(self.clusters["us"], "docker")
+            token = rows("bob-us", "tokens", "make")["token"]
+            self.assertEqual(docker.request("GET", "/volumes/spare", token=token)[0], 200)
+            self.refused('"permissions"', *put, "records/volumes/late", "{}")
 
 
 if __name__ == "__main__":

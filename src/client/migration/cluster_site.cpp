@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <utility>
 
 #include "base/task/task_needs.hpp"
@@ -90,25 +91,31 @@ Result<wire::AdminBody> ClusterSite::ask_agent(const std::string& agent, wire::A
 
 std::vector<MigrationEvent> ClusterSite::describe_volumes(
     const std::vector<MigratedVolume>& volumes) {
-  const auto known = ask_for_volumes(own_, {});
-  if (!known)
-    return {{.text = "cannot measure the volumes: " + known.error().context, .is_warning = true}};
-  std::vector<MigrationEvent> lines;
-  for (const VolumesOfAgent& one : known->answers) {
-    for (const wire::VolumeRow& row : one.answer.rows) {
-      if (!own_.shows(row.name)) continue;
-      const auto moved = std::ranges::find_if(volumes, [&](const MigratedVolume& volume) {
-        return volume.name == row.name && volume.from == one.agent.id.value();
-      });
-      const bool stays = moved == volumes.end();
-      lines.push_back(
-          {.text = fmt::format(
-               "volume {}: {} on {} {}", row.name, mebibytes_text(row.bytes), one.agent.hostname,
-               stays ? "stays behind, as a snapshot, an old copy or an external volume"
-               : moved->to.empty() ? "fits on no agent"
-                                   : "goes to agent " + moved->to),
-           .is_warning = stays});
+  // Agents tell sizes only to users who may view the whole cluster.
+  std::map<std::pair<std::string, std::string>, std::string> sizes;  // By name and agent.
+  if (const auto known = ask_for_volumes(own_, {})) {
+    for (const VolumesOfAgent& one : known->answers) {
+      for (const wire::VolumeRow& row : one.answer.rows)
+        sizes[{row.name, one.agent.id.value()}] =
+            mebibytes_text(row.bytes) + " on " + one.agent.hostname;
     }
+  }
+  std::vector<MigrationEvent> lines;
+  for (const MigratedVolume& volume : volumes) {
+    const auto size =
+        sizes.try_emplace({volume.name, volume.from}, "the data on " + volume.from).first;
+    lines.push_back({.text = fmt::format(
+                         "volume {}: {} {}", volume.name, size->second,
+                         volume.to.empty() ? "fits on no agent" : "goes to agent " + volume.to)});
+  }
+  for (const MigratedVolume& volume : volumes) sizes.erase({volume.name, volume.from});
+  for (const auto& [copy, size] : sizes) {
+    if (!own_.shows(copy.first)) continue;
+    lines.push_back(
+        {.text = fmt::format(
+             "volume {}: {} stays behind, as a snapshot, an old copy or an external volume",
+             copy.first, size),
+         .is_warning = true});
   }
   if (!volumes.empty() && !has_root_agent(own_) && has_root_agent(other_)) {
     lines.push_back({.text = "only the target's agents run as root, and files keep their numeric "

@@ -29,6 +29,14 @@ const char* advice_in_state(MigrationState source) {
   return source == released ? "; the source stays stopped: repeat the migration, or abort it" : "";
 }
 
+// The user has to see the risks of both clusters before deciding to force the migration.
+wire::ProjectReport joined_findings(wire::ProjectReport all, const wire::ProjectReport& more) {
+  using Report = wire::ProjectReport;
+  for (const auto list : {&Report::problems, &Report::risks, &Report::warnings})
+    (all.*list).insert((all.*list).end(), (more.*list).begin(), (more.*list).end());
+  return all;
+}
+
 }  // namespace
 
 MigrationCoordinator::MigrationCoordinator(MigrationHost& host, MigrationSite& source,
@@ -74,7 +82,9 @@ Result<bool> MigrationCoordinator::advance() {
   if (!is_leaving) return begin();
   id_ = source_.record.info.id;
   if (order_.options.until == MigrationStep::plan) {
-    say("the migration has begun already, and is in the state " + std::string(word_of(state)));
+    say(state == migrated ? "the project has migrated already"
+                          : "the migration has begun already, and is in the state " +
+                                std::string(word_of(state)));
     return true;
   }
   if (has_target_started()) return finish();
@@ -93,9 +103,8 @@ Result<bool> MigrationCoordinator::begin() {
   if (!report) return report.error();
   const auto planned = plan(report->contents);
   if (!planned) return planned.error();
-  show_plan(report->contents, planned->contents.volumes);
-  Result<void> accepted = accept(*report);
-  if (accepted) accepted = accept(*planned);
+  Result<void> accepted = show_plan(report->contents, planned->contents.volumes);
+  if (accepted) accepted = accept(joined_findings(*report, *planned));
   if (!accepted) return accepted.error();
   if (order_.options.until == MigrationStep::plan) return true;
   return enter(source_, MigrationState::copying,
@@ -124,6 +133,7 @@ Result<bool> MigrationCoordinator::drain() {
   if (!report->batch.empty())
     return wait("job " + report->batch + " has not ended; `cluster kill` stops it");
   Result<void> done = install(*report);
+  if (done) done = copy_records(report->contents);
   if (done && order_.options.until == MigrationStep::drain) return true;
   if (done) done = copy_until_small();
   if (!done) return done.error();
@@ -143,6 +153,8 @@ Result<bool> MigrationCoordinator::release() {
   }
   if (auto installed = install(*report); !installed) return installed.error();
   if (auto copied = pass(true); !copied) return copied.error();
+  // These come last, because a write that an API has admitted before the fence may be late.
+  if (auto copied = copy_records(report->contents); !copied) return copied.error();
   if (!reaches(MigrationStep::release, "the source gives up the project")) return true;
   return enter(source_, MigrationState::released,
                {.contents = {.checksum = report->contents.checksum}});

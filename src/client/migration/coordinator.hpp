@@ -86,6 +86,10 @@ class MigrationCoordinator {
   Result<bool> clean_up();
   Result<bool> turn_back();
 
+  // coordinator_plan.cpp
+  Result<void> check_permissions(const wire::ProjectContents&);
+  Result<void> show_plan(const wire::ProjectContents&, const std::vector<MigratedVolume>&);
+
   // coordinator_requests.cpp
   Result<void> read(Side&, bool is_urgent = false);
   Result<void> check_peer() const;
@@ -95,12 +99,16 @@ class MigrationCoordinator {
   Result<bool> enter(Side&, MigrationState, wire::ChangeMigration details = {});
   Result<void> change_volume(Side&, const std::string& agent, wire::ChangeVolume);
   Result<std::uint64_t> pass(bool is_last);  // Returns the number of changed bytes.
-  void show_plan(const wire::ProjectContents&, const std::vector<MigratedVolume>&);
+  // A discarded target loses its records instead.
+  Result<void> copy_records(const wire::ProjectContents&);
   Result<bool> wait(const std::string& what, Duration patience = Duration::max());
   bool reaches(MigrationStep, const std::string& text);  // False: the order ends before it.
   void say(const std::string& text, bool is_warning = false);
   bool is_paired() const { return source_.record.info.id == target_.record.info.id; }
   bool has_target_started() const;
+  std::string name_of(const Side& side) const {
+    return &side == &source_ ? "the source" : "the target";
+  }
 
   MigrationHost& host_;
   Side source_;
@@ -108,6 +116,7 @@ class MigrationCoordinator {
   MigrationOrder order_;
   std::string id_;  // The migration that this object works on; empty: it has not seen one yet.
   bool is_return_ = false;
+  bool is_permitted_ = false;
   std::set<std::string> pulled_;
   MigrationStep step_ = MigrationStep::plan;
   std::set<std::string> said_;

@@ -87,8 +87,13 @@ Result<bool> MigrationCoordinator::clean_up() {
     if (!removed) say("an unfinished copy stays in the target: " + removed.error().context, true);
   }
   // After a release, agents may have adopted volumes, for which the project's name stays reserved.
-  if (target_.record.is_new && !target_.record.has_started && source_.record.checksum.empty())
+  if (target_.record.is_new && !target_.record.has_started && source_.record.checksum.empty()) {
+    const auto report = describe(target_);
+    const auto removed = report ? copy_records(report->contents) : report.error();
+    if (!removed && removed.error().code != Errc::not_found)
+      say("records of Docker or ECS may stay in the target: " + removed.error().context, true);
     return enter(target_, MigrationState::discarded, {.purges = true});
+  }
   say("the target keeps a stopped copy; `cluster projects remove --volumes " + order_.project +
       "` there deletes it");
   return true;

@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "admin/client.hpp"
+#include "client/migration/api_records.hpp"
 #include "client/migration/coordinator.hpp"
 #include "cluster/text.hpp"
-#include "model/built_images.hpp"
-#include "operator/migration/workloads.hpp"
+#include "model/project.hpp"
 #include "registry/state/format.hpp"
 #include "wire/member_messages.hpp"
 
@@ -24,7 +24,7 @@ std::string mebibytes_text(std::uint64_t bytes) {
 Result<void> MigrationCoordinator::read(Side& side, bool is_urgent) {
   const auto failure = [&](const Error& error) {
     side = {.site = side.site};
-    return Error{error.code, (&side == &source_ ? "the source: " : "the target: ") + error.context};
+    return Error{error.code, name_of(side) + ": " + error.context};
   };
   if (side.cluster.empty()) {
     const auto status =
@@ -68,7 +68,7 @@ bool MigrationCoordinator::has_target_started() const {
 Result<wire::ProjectReport> MigrationCoordinator::describe(Side& side, bool with_secrets) {
   auto report = admin::expect<wire::ProjectReport>(
       side.site->ask(wire::DescribeProject{order_.project, with_secrets}, false));
-  if (!report) return report;
+  if (!report) return Error{report.error().code, name_of(side) + ": " + report.error().context};
   if (report->migration.revision != side.revision)
     return Error{Errc::conflict, "the migration has changed meanwhile"};
   if (report->absent.empty()) return report;
@@ -80,6 +80,7 @@ Result<wire::ProjectReport> MigrationCoordinator::describe(Side& side, bool with
 }
 
 Result<wire::ProjectReport> MigrationCoordinator::plan(const wire::ProjectContents& contents) {
+  if (auto permitted = check_permissions(contents); !permitted) return permitted.error();
   const std::string lineage = source_.record.is_purged ? "" : source_.record.lineage;
   auto planned = admin::expect<wire::ProjectReport>(
       target_.site->ask(wire::PlanMigration{order_.project, lineage, contents}, false));
@@ -144,28 +145,16 @@ Result<std::uint64_t> MigrationCoordinator::pass(bool is_last) {
   return totals->changed_bytes;
 }
 
-void MigrationCoordinator::show_plan(const wire::ProjectContents& contents,
-                                     const std::vector<MigratedVolume>& volumes) {
-  say(fmt::format("project {} moves from cluster {} to cluster {}", order_.project, source_.cluster,
-                  target_.cluster));
-  const auto workloads = operators::decode_workloads(order_.project, contents);
-  if (!workloads) return;
-  for (const operators::Workload& one : workloads->all) {
-    say(one.schedule
-            ? fmt::format("schedule {}: {}", one.job.name, one.schedule->settings.times)
-            : fmt::format("service {}: {}", one.job.name, count_of(one.instances, "instance")));
-    for (const std::string& image : operators::images_of_job(one.job)) {
-      if (parse_built_image(image)) say("image " + image);
-    }
-  }
-  for (const wire::MigratedSecret& secret : contents.secrets) say("secret " + secret.name);
-  for (const MigrationEvent& line : source_.site->describe_volumes(volumes))
-    say(line.text, line.is_warning);
-  if (!workloads->project.allow_from.empty()) {
-    say(fmt::format("the target's projects with these names may connect: {}",
-                    fmt::join(workloads->project.allow_from, ", ")),
-        true);
-  }
+Result<void> MigrationCoordinator::copy_records(const wire::ProjectContents& contents) {
+  const auto project = parse_project_record(contents.project);
+  if (!project) return project.error();
+  const auto is_unchanged = [this]() -> Result<void> {
+    Side now = target_;
+    if (auto known = read(now); !known || now.revision == target_.revision) return known;
+    return Error{Errc::conflict, "the migration has changed meanwhile"};
+  };
+  MigrationSite* from = target_.state() == MigrationState::discarded ? nullptr : source_.site;
+  return copy_api_records(from, *target_.site, *project, is_unchanged);
 }
 
 // The pauses begin short, because the project may be down meanwhile.
@@ -175,7 +164,7 @@ Result<bool> MigrationCoordinator::wait(const std::string& what, Duration patien
   const Duration waited = host_.now() - awaited_since_;
   if (waited > patience) return Error{Errc::fenced, what};
   if (waited > 1s) say("waiting: " + what);
-  const auto slept = host_.sleep(std::clamp<Duration>(waited / 10, 10ms, 2s));
+  const auto slept = host_.sleep(std::clamp<Duration>(waited / 25, 5ms, 2s));
   if (!slept) return slept.error();
   return false;
 }

@@ -16,7 +16,7 @@
 namespace cluster::operators {
 namespace {
 
-using VolumeSet = std::vector<MigratedVolume*>;
+using TiedVolumes = std::vector<MigratedVolume*>;
 
 bool share_binding(const MigratedVolume& a, const MigratedVolume& b, bool counts_mounts) {
   return std::ranges::any_of(a.bindings, [&](const VolumeBinding& one) {
@@ -26,11 +26,11 @@ bool share_binding(const MigratedVolume& a, const MigratedVolume& b, bool counts
 }
 
 // Returns the sets of volumes that have to be on one agent.
-std::vector<VolumeSet> sets_of_volumes(std::vector<MigratedVolume>& volumes) {
-  std::vector<VolumeSet> sets;
+std::vector<TiedVolumes> sets_of_volumes(std::vector<MigratedVolume>& volumes) {
+  std::vector<TiedVolumes> sets;
   for (MigratedVolume& volume : volumes) {
-    VolumeSet joined{&volume};
-    std::erase_if(sets, [&](const VolumeSet& set) {
+    TiedVolumes joined{&volume};
+    std::erase_if(sets, [&](const TiedVolumes& set) {
       const bool is_linked = std::ranges::any_of(set, [&](const MigratedVolume* other) {
         return other->from == volume.from && share_binding(volume, *other, true);
       });
@@ -57,7 +57,7 @@ class ArrivalPlanner {
     auto report = simulate({});
     if (!report || request_.contents.volumes.empty()) return report;
     std::vector<MigratedVolume> volumes = request_.contents.volumes;
-    for (const VolumeSet& set : sets_of_volumes(volumes)) {
+    for (const TiedVolumes& set : sets_of_volumes(volumes)) {
       if (place(set)) continue;
       report->problems.push_back("no agent of the target can take the volume " + set.front()->name +
                                  " of agent " + set.front()->from +
@@ -130,7 +130,8 @@ class ArrivalPlanner {
     using enum VolumeBinding::Kind;
     const std::string& agent = happening.agent.value();
     starts_[{instance, service, happening.job->index}].push_back(agent);
-    starts_[{group, job->spec.stages.front().settings.colocate}].push_back(agent);
+    if (const std::string& name = job->spec.stages.front().settings.colocate; !name.empty())
+      starts_[{group, name}].push_back(agent);
     starts_[{mount, service}].push_back(agent);
     for (const std::string& image : images_of_job(with_pinned_images(*workload))) {
       const wire::PlannedImage needed{.agent = agent, .image = image};
@@ -172,7 +173,7 @@ class ArrivalPlanner {
   }
 
   // Returns the agents that the set could go to, the best first.
-  std::vector<std::string> candidates(const VolumeSet& set) {
+  std::vector<std::string> candidates(const TiedVolumes& set) {
     std::vector<std::string> agents;
     const auto add = [&](const AgentId& id) {
       if (std::ranges::all_of(set, [&](const auto* volume) { return can_store(id, *volume); }))
@@ -203,7 +204,7 @@ class ArrivalPlanner {
     return agents;
   }
 
-  bool place(const VolumeSet& set) {
+  bool place(const TiedVolumes& set) {
     for (const std::string& agent : candidates(set)) {
       const auto is_taken = [&](const auto* volume) {
         return taken_.contains({agent, volume->name});

@@ -9,6 +9,7 @@
 #include "base/task/external_volumes.hpp"
 #include "base/text/base64.hpp"
 #include "model/colocation.hpp"
+#include "model/volume_set.hpp"
 #include "operator/migration/workloads.hpp"
 #include "registry/state/projects.hpp"
 #include "schedules/followers.hpp"
@@ -41,6 +42,7 @@ class ProjectReader {
     if (!workloads) return workloads.error();
     workloads_ = std::move(workloads->all);
     for (const Workload& one : workloads_) check_portability(one);
+    if (is_planned()) check_dependents();
     read_jobs();
     read_agents();
     bind_instances();
@@ -55,6 +57,10 @@ class ProjectReader {
 
   bool owns(const std::string& name) const { return is_in_project(project_, name); }
   ProjectGate gate() const { return gate_of(report_.migration.record); }
+  bool is_planned() const {
+    return gate() == ProjectGate::open &&
+           report_.migration.record.info.state != MigrationState::copying;
+  }
 
   Result<void> read_services() {
     for (const auto* document : project_documents(state_, document_of_service(""), project_)) {
@@ -111,7 +117,29 @@ class ProjectReader {
     }
   }
 
+  // The user may not be allowed to see the dependents, so they are not named.
+  void check_dependents() {
+    std::set<std::string> needed;
+    for (const auto& [name, document] : state_.documents()) {
+      if (const auto service = service_of_document(name); service && !owns(*service)) {
+        const auto record = parse_service_record(document.value.view());
+        if (!record || record->versions.empty()) continue;
+        for (const std::string& other : record->versions.back().settings.depends_on)
+          needed.insert(other);
+      } else if (const auto schedule = schedule_of_document(name); schedule && !owns(*schedule)) {
+        const auto record = parse_schedule_record(document.value.view());
+        if (!record) continue;
+        for (const FollowedSchedule& other : record->followed) needed.insert(other.name);
+      }
+    }
+    for (const std::string& name : needed) {
+      if (owns(name))
+        report_.warnings.push_back("another project of the source depends on " + name);
+    }
+  }
+
   void read_jobs() {
+    constexpr std::size_t warnings_max = 100;
     for (const auto& [id, job] : state_.jobs()) {
       if (is_terminal(job.state) || !owns(id.value())) continue;
       if (job.spec.service.empty()) {
@@ -119,6 +147,9 @@ class ProjectReader {
         if (job.spec.kind == JobKind::service && gate() == ProjectGate::open) {
           report_.problems.push_back(id.value() +
                                      " never ends and is no deployed service; deploy or stop it");
+        } else if (is_planned() && report_.warnings.size() < warnings_max) {
+          report_.warnings.push_back("job " + id.value() +
+                                     " does not move; the migration waits for its end");
         }
       }
       if (gate() != ProjectGate::fenced) continue;
@@ -135,6 +166,7 @@ class ProjectReader {
     for (const auto& [id, agent] : state_.agents()) {
       if (agent.state == AgentRecord::State::gone) continue;
       if (facts_.may_have_strays(id)) report_.absent = id.value();
+      check_evacuation(id);
       const auto reported = facts_.volumes.find(id);
       if (reported == facts_.volumes.end()) continue;
       for (const auto& [name, copy] : reported->second->copies) {
@@ -144,6 +176,21 @@ class ProjectReader {
         if (!copy.problem.empty())
           report_.problems.push_back("volume " + name + ": " + copy.problem);
         copies_[name][id.value()] = {.name = name, .from = id.value(), .role = copy.identity.role};
+      }
+    }
+  }
+
+  // While a drain switches a volume to another agent, both copies may look current.
+  void check_evacuation(const AgentId& agent) {
+    const DocumentRecord* document = state_.documents().get(document_of_evacuation(agent));
+    if (document == nullptr) return;
+    const auto record = parse_evacuation_record(document->value.view());
+    if (!record) return;
+    for (const VolumeSet& set : record->sets) {
+      for (const std::string& name : set.volumes) {
+        if (set.is_committed() && owns(name))
+          report_.problems.push_back("volume " + name +
+                                     " is moving to another agent; try again soon");
       }
     }
   }
@@ -190,6 +237,11 @@ class ProjectReader {
     const auto stored =
         parse_colocation_record(document == nullptr ? "{}" : document->value.view());
     if (!stored) return;
+    // A group without a name stands for all tasks that mount the volume.
+    for (const auto& [name, place] : stored->followed) {
+      if (MigratedVolume* copy = find_copy(name, place.agent))
+        copy->bindings.push_back({.kind = Binding::group});
+    }
     for (const auto& [name, agent] : stored->volumes) {
       MigratedVolume* copy = find_copy(name, agent);
       if (copy == nullptr) continue;

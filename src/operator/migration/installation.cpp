@@ -221,8 +221,12 @@ StateEdits edits_to_bind(const ClusterState& state, const master::VolumeReports:
     for (const VolumeBinding& binding : volume.bindings) {
       home.instance = binding.instance;
       if (binding.kind == VolumeBinding::Kind::instance) set_home(services[binding.name], home);
-      if (binding.kind == VolumeBinding::Kind::group)
+      if (binding.kind != VolumeBinding::Kind::group) continue;
+      if (binding.name.empty()) {
+        groups.followed[volume.name] = {.agent = volume.to, .role = volume.role};
+      } else {
         groups.groups[binding.name] = groups.volumes[volume.name] = volume.to;
+      }
     }
   }
   StateEdits edits;
@@ -234,7 +238,7 @@ StateEdits edits_to_bind(const ClusterState& state, const master::VolumeReports:
   }
   edits.push_back(
       document_edit(colocation_documents + project,
-                    groups.groups.empty() ? std::nullopt : std::optional(to_json(groups))));
+                    groups == ColocationRecord() ? std::nullopt : std::optional(to_json(groups))));
   return edits;
 }
 

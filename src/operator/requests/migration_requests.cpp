@@ -1,16 +1,17 @@
 // The requests with which a client migrates or exports a project (src/operator/migration).
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "base/text/base64.hpp"
 #include "model/uploads.hpp"
+#include "operator/migration/permissions.hpp"
 #include "operator/migration/transition.hpp"
 #include "operator/migration/workloads.hpp"
 #include "operator/requests/request_kinds.hpp"
-#include "operator/requests/service_requests.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/projects.hpp"
 #include "registry/state/task_inputs.hpp"
@@ -32,23 +33,15 @@ AccessObject object_of_project(const ClusterState& state, const std::string& nam
       registry::find_project(state.tables(), name).value_or(ProjectRecord{.name = name}));
 }
 
-// A migration reads and replaces volumes, which needs the right "agents".
 RequestNeeds needs_to_migrate(const ClusterState& state, std::string what,
                               const std::string& project, const wire::ProjectContents& contents) {
   RequestNeeds all = needs(std::move(what), Right::agents);
-  const auto add_project = [&](const AccessObject& object) {
-    all.needs.push_back({Right::run, object});
-    all.needs.push_back({Right::secrets, object});
-  };
   if (state.documents().contains(document_of_project(project)))
-    add_project(object_of_project(state, project));
-  const auto workloads = decode_workloads(project, contents);
-  if (!workloads) return all;  // Nothing is installed then.
-  add_project(registry::object_of(workloads->project));
-  for (const Workload& one : workloads->all) {
-    const RequestNeeds its = needs_to_run("", one.job, one.job.name);
-    all.needs.insert(all.needs.end(), its.needs.begin(), its.needs.end());
-  }
+    all.needs = permissions_to_migrate(
+        registry::find_project(state.tables(), project).value_or(ProjectRecord{.name = project}));
+  // Unreadable contents are not installed.
+  if (const auto workloads = decode_workloads(project, contents))
+    std::ranges::copy(permissions_to_install(*workloads), std::back_inserter(all.needs));
   return all;
 }
 

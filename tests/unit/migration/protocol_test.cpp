@@ -6,6 +6,8 @@
 #include <memory>
 
 #include "model/project.hpp"
+#include "model/volume_set.hpp"
+#include "registry/state/project_gate.hpp"
 #include "schedules/changes.hpp"
 #include "schedules/core.hpp"
 #include "tests/unit/migration/simulated_site.hpp"
@@ -63,6 +65,10 @@ struct TwoClusters final : calls::MigrationHost {
         std::optional<int>& volume = site->disks[agent.value()].volume;
         if (volume.value_or(0) != writes) FAIL("an acknowledged write is lost");
         volume = ++writes;
+        if (registry::is_fenced(site->state.tables(), "shop~db")) continue;
+        if (site->api_record("volumes/data") != api_record) FAIL("an acknowledged record is lost");
+        api_record = std::to_string(writes);
+        site->put_record("volumes/data", api_record);
       }
     }
     const auto is_active = [](const SimulatedSite& site) {
@@ -159,6 +165,7 @@ struct TwoClusters final : calls::MigrationHost {
   SimulatedSite b{2};
   bool has_faults = false;
   int writes = 0;
+  std::string api_record;
   int sleeps = 0;
   std::set<JobId> runs;
   std::set<MigrationState> reached;
@@ -205,6 +212,35 @@ TEST_CASE("a migration can be resumed or aborted after every step", "[migration]
   REQUIRE(world.order(world.a, {}, is_abort) == "");
 
   CHECK(world.runs_in(is_abort ? world.a : world.b));
+}
+
+TEST_CASE("many and large records of an API move, and an abort removes them", "[migration]") {
+  TwoClusters world(1);
+  const auto value_of = [](int i) { return std::string(i % 100 == 0 ? 900'000 : 10, 'x'); };
+  for (int i = 0; i < 350; ++i) world.a.put_record("configs/" + std::to_string(i), value_of(i));
+  world.a.put_record("containers/1", "{}");
+
+  REQUIRE(world.order(world.a, {.until = MigrationStep::sync}) == "");
+
+  for (int i = 0; i < 350; ++i)
+    REQUIRE(world.b.api_record("configs/" + std::to_string(i)) == value_of(i));
+  CHECK(world.b.api_record("containers/1") == "");
+  REQUIRE(world.order(world.a, {}, true) == "");
+  CHECK(world.b.api_record("configs/349") == "");
+}
+
+TEST_CASE("nothing stops while a drain switches a volume to another agent", "[migration]") {
+  TwoClusters world(1);
+  REQUIRE(world.order(world.a, {.until = MigrationStep::drain}) == "");
+  const EvacuationRecord drain{
+      .sets = {
+          {.volumes = {"shop~files"}, .step = VolumeSetStep::retiring, .number = 1, .to = "a2"}}};
+  world.a.apply(
+      SetDocument{.name = document_of_evacuation(AgentId("a1")), .value = Bytes(to_json(drain))});
+
+  CHECK_THAT(world.order(world.a, {.force = true}), Catch::Contains("shop~files is moving"));
+
+  CHECK(world.a.migration() == MigrationState::draining);
 }
 
 TEST_CASE("a task on an unreachable agent does not count as stopped", "[migration]") {

@@ -10,10 +10,14 @@
 #include <vector>
 
 #include "client/migration/coordinator.hpp"
+#include "model/api_setting.hpp"
 #include "operator/migration/arrival_plan.hpp"
 #include "operator/migration/transition.hpp"
+#include "registry/client/remote_keys.hpp"
+#include "registry/keys/keys_state.hpp"
 #include "registry/state/format.hpp"
 #include "tests/unit/services/world.hpp"
+#include "wire/access_messages.hpp"
 #include "wire/member_messages.hpp"
 
 namespace cluster::test {
@@ -34,6 +38,13 @@ struct SimulatedSite final : calls::MigrationSite, services::ServiceWorld {
   }
 
   Result<wire::AdminBody> ask(wire::AdminBody request, bool) override {
+    if (request.is<wire::CheckAccess>()) return wire::AdminBody(wire::AccessAnswer());
+    if (const auto* keyed = request.get_if<wire::AskKeys>()) {
+      // Faults spare the reads of empty ranges, or else few rounds would get through.
+      const ByteView text = keyed->command.view();
+      if (text.find("records/volumes/") == text.npos && text.find("migration") == text.npos)
+        return serve(request);
+    }
     return over_network([this, request] { return serve(request); });
   }
   Result<wire::AdminBody> ask_agent(const std::string& agent, wire::AdminBody request) override {
@@ -96,6 +107,10 @@ struct SimulatedSite final : calls::MigrationSite, services::ServiceWorld {
   }
 
   Result<wire::AdminBody> serve(const wire::AdminBody& request) {
+    if (const auto* keyed = request.get_if<wire::AskKeys>()) {
+      const auto answer = use_keys(registry::decode_key_command(keyed->command).value());
+      return wire::AdminBody(wire::KeysAnswer{registry::encode_answer(answer)});
+    }
     if (request.is<wire::GetStatus>())
       return wire::AdminBody(wire::MasterStatus{.cluster = uid, .format = state.format()});
     if (request.is<wire::GetMigrations>())
@@ -121,6 +136,22 @@ struct SimulatedSite final : calls::MigrationSite, services::ServiceWorld {
     }
   }
 
+  Result<registry::KeyAnswer> use_keys(const registry::KeyCommand& command) {
+    return keys.apply(keys.applied().next(), command).answer;
+  }
+  static std::string docker_namespace() { return records_namespace("docker", {.name = "shop"}); }
+  void put_record(const std::string& key, const std::string& value) {
+    use_keys({.body = registry::SetNamespace{.name = docker_namespace()}}).value();
+    use_keys({.space = docker_namespace(),
+              .body = Transaction{.then = {PutKey{.key = "records/" + key,
+                                                  .value = Bytes(ByteView(value))}}}})
+        .value();
+  }
+  std::string api_record(const std::string& key) const {
+    const auto found = keys.get(docker_namespace(), "records/" + key);
+    return found && *found ? std::string((*found)->value.view()) : "";
+  }
+
   // Returns the agents on which the service has a process, as far as the masters know.
   std::set<AgentId> agents_of(const std::string& name) const {
     std::set<AgentId> agents;
@@ -137,6 +168,7 @@ struct SimulatedSite final : calls::MigrationSite, services::ServiceWorld {
   std::function<Result<wire::AdminBody>(const Delivery&)> over_network;
   std::function<bool()> leader_survives;  // Is called before each commit.
   std::map<std::string, Disk> disks;
+  registry::KeysState keys;
   bool has_stray = false;  // A task runs on although the masters have given it up.
 };
 

@@ -1,0 +1,22 @@
+// Copies the records that the Docker and ECS APIs store for a project
+// (docs/PROTOCOL.md#migrations). All functions block.
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "client/migration/coordinator.hpp"
+#include "operator/migration/workloads.hpp"
+
+namespace cluster::calls {
+
+// Returns the plan's lines about the records that move, and those that stay.
+Result<std::vector<MigrationEvent>> describe_api_records(MigrationSite& source,
+                                                         const operators::ProjectWorkloads&);
+
+// Makes the target's records equal to the source's; a null `source` removes them. `is_wanted` is
+// called between reading and writing. Fails with `conflict` if another copy has overtaken this one.
+Result<void> copy_api_records(MigrationSite* source, MigrationSite& target, const ProjectRecord&,
+                              const std::function<Result<void>()>& is_wanted);
+
+}  // namespace cluster::calls
