@@ -1,7 +1,5 @@
 #include "pki/token.hpp"
 
-#include <algorithm>
-
 #include "base/bytes/byte_codec.hpp"
 #include "base/bytes/crc32c.hpp"
 #include "base/text/base64.hpp"
@@ -24,10 +22,8 @@ std::string bytes_of_hex(std::string_view digits) {
   return bytes;
 }
 
-Result<Token> decode_body(IdentityKind kind, std::string body) {
-  std::ranges::replace(body, '-', '+');
-  std::ranges::replace(body, '_', '/');
-  const std::string bytes = from_base64(body).value_or("");
+Result<Token> decode_body(IdentityKind kind, std::string_view body) {
+  const std::string bytes = from_base64url(body).value_or("");
   ByteReader in(bytes);
   if (in.byte() != token_version) in.fail();
   Token token{.kind = kind, .fingerprint = hex_of(in.text()), .secret = hex_of(in.text())};
@@ -56,19 +52,14 @@ std::string encode_token(const Token& token) {
   out.number(token.addresses.size());
   for (const Endpoint& address : token.addresses) out.text(to_string(address));
   out.number(crc32c(prefix_of(token.kind).append(out.view())));
-  std::string body;
-  append_base64(out.view(), body);
-  std::erase(body, '=');
-  std::ranges::replace(body, '+', '-');
-  std::ranges::replace(body, '/', '_');
-  return prefix_of(token.kind) + body;
+  return prefix_of(token.kind) + to_base64url(out.view());
 }
 
 Result<Token> decode_token(std::string_view text) {
   text = without_spaces(text);
   for (const auto kind : {IdentityKind::agent, IdentityKind::master, IdentityKind::user}) {
     const std::string prefix = prefix_of(kind);
-    if (text.starts_with(prefix)) return decode_body(kind, std::string(text.substr(prefix.size())));
+    if (text.starts_with(prefix)) return decode_body(kind, text.substr(prefix.size()));
   }
   return Error{Errc::invalid_argument,
                "this is not a join token, which begins with cluster-agent-, cluster-master- or "

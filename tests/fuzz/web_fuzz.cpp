@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/check.hpp"
+#include "base/text/base64.hpp"
 #include "gateway/authentication.hpp"
 #include "gateway/web/calls/arguments.hpp"
 #include "gateway/web/lists/selection.hpp"
@@ -70,8 +71,8 @@ void read_identity(std::string_view text) {
   const auto keys = gateway::read_provider_keys(text);
   const auto identity = gateway::read_id_token(text, keys, {.nonce = "n"});
   CLUSTER_CHECK(!identity, "nobody can sign by accident");
-  const std::string encoded = gateway::to_base64url(text);
-  CLUSTER_CHECK(gateway::from_base64url(encoded) == text, "the encoding keeps all bytes");
+  const std::string encoded = to_base64url(text);
+  CLUSTER_CHECK(from_base64url(encoded) == text, "the encoding keeps all bytes");
   const std::string token = encoded + "." + encoded + "." + encoded;
   CLUSTER_CHECK(!gateway::read_id_token(token, keys, {.nonce = "n"}), "nor with valid parts");
 }

@@ -51,10 +51,6 @@ const Json& field(const Json& object, std::string_view name) {
   return found == object.end() ? null : *found;
 }
 
-std::string text_in(const Json& object, std::string_view name) {
-  return field(object, name).is_string() ? field(object, name).get<std::string>() : "";
-}
-
 Json list_in(const Json& object, std::string_view name) {
   return field(object, name).is_array() ? field(object, name) : Json::array();
 }

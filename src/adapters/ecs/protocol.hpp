@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "adapters/ecs/definition/conversion.hpp"
+#include "base/text/json_text.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 
@@ -31,7 +32,6 @@ ErrorResponse response_of(const Error&);
 
 // These accept any JSON, and return an empty value for a field that is missing or of another type.
 const Json& field(const Json&, std::string_view name);
-std::string text_in(const Json&, std::string_view name);
 Json list_in(const Json&, std::string_view name);
 Json object_in(const Json&, std::string_view name);
 Json parse_object(std::string_view text);

@@ -1,5 +1,6 @@
 #include "base/text/base64.hpp"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace cluster {
@@ -39,6 +40,23 @@ std::optional<std::string> from_base64(std::string_view text) {
     bytes += static_cast<char>(word >> bits & 0xff);
   }
   return bytes;
+}
+
+std::string to_base64url(std::string_view bytes) {
+  std::string text;
+  append_base64(bytes, text);
+  std::erase(text, '=');
+  std::ranges::replace(text, '+', '-');
+  std::ranges::replace(text, '/', '_');
+  return text;
+}
+
+std::optional<std::string> from_base64url(std::string_view text) {
+  if (text.find_first_of("+/=") != std::string_view::npos) return std::nullopt;
+  std::string standard(text);
+  std::ranges::replace(standard, '-', '+');
+  std::ranges::replace(standard, '_', '/');
+  return from_base64(standard);
 }
 
 }  // namespace cluster

@@ -14,6 +14,11 @@ std::string printed(const nlohmann::ordered_json& value, int indent) {
   return value.dump(indent, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
 }
 
+std::string text_in(const nlohmann::json& object, std::string_view name) {
+  const auto found = object.find(name);
+  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
+}
+
 template <class Json>
 Json json_from(std::string_view text) {
   return Json::parse(text.begin(), text.end(), nullptr, false);

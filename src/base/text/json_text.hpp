@@ -18,6 +18,9 @@ inline namespace json_text {
 std::string printed(const nlohmann::json&, int indent = -1);
 std::string printed(const nlohmann::ordered_json&, int indent = -1);
 
+// Returns "" unless `object` is an object whose member `name` is a string.
+std::string text_in(const nlohmann::json& object, std::string_view name);
+
 // Returns a value that `is_discarded()` if the text is not JSON.
 template <class Json>
 Json json_from(std::string_view text);

@@ -15,12 +15,7 @@ namespace cluster::net {
 namespace {
 
 std::string jwk_base64(std::span<const unsigned char> bytes) {
-  std::string text;
-  append_base64(std::string(bytes.begin(), bytes.end()), text);
-  std::ranges::replace(text, '+', '-');
-  std::ranges::replace(text, '/', '_');
-  std::erase(text, '=');
-  return text;
+  return to_base64url(std::string(bytes.begin(), bytes.end()));
 }
 
 }  // namespace

@@ -52,20 +52,12 @@ std::string cursor_text(const ChangeCursor& cursor) {
   bytes.byte(cursor.is_partial ? 1 : 0);
   bytes.byte(cursor.listed ? 1 : 0);
   if (cursor.listed) write(bytes, *cursor.listed);
-  std::string text;
-  append_base64(bytes.view(), text);
-  while (text.ends_with('=')) text.pop_back();
-  std::ranges::replace(text, '+', '-');
-  std::ranges::replace(text, '/', '_');
-  return text;
+  return to_base64url(bytes.view());
 }
 
 std::optional<ChangeCursor> parse_cursor(std::string_view text) {
   if (text.size() > cursor_size_max) return std::nullopt;
-  std::string base64(text);
-  std::ranges::replace(base64, '-', '+');
-  std::ranges::replace(base64, '_', '/');
-  const auto bytes = from_base64(base64);
+  const auto bytes = from_base64url(text);
   if (!bytes) return std::nullopt;
   ByteReader from(*bytes);
   if (from.byte() != cursor_version) return std::nullopt;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "base/text/hex.hpp"
 #include "cluster/project_names.hpp"
 #include "model/task_ends.hpp"
 #include "registry/common/row_hash.hpp"
@@ -17,10 +18,6 @@ namespace {
 constexpr std::chrono::minutes repeat_gap_max{15};
 constexpr std::size_t agent_rows_max = 8;
 constexpr std::size_t repeat_candidates_max = 32;
-
-void append_hex(std::string& text, std::uint64_t number, int digits) {
-  while (digits-- > 0) text += "0123456789abcdef"[(number >> (4 * digits)) & 15];
-}
 
 using EventRows = std::vector<const EventRecord*>;
 
@@ -117,14 +114,14 @@ std::string event_signature(const EventFacts& event, std::string_view detail) {
   // The messages of tasks and runs contain ids and measurements, which differ each time.
   if (event.task.empty() && schedule.empty()) hash.add(event.agent).add(event.message);
   std::string signature;
-  for (const std::uint64_t half : hash.finish()) append_hex(signature, half, 16);
+  for (const std::uint64_t half : hash.finish()) signature += hex_of(half);
   return signature;
 }
 
 std::string event_key(const std::string& signature, Position position, std::uint32_t index) {
   std::string key = signature;
-  append_hex(key, ~position.value(), 16);
-  append_hex(key, ~index, 8);
+  key += hex_of(~position.value());
+  key += hex_of(~index).substr(8);
   return key;
 }
 

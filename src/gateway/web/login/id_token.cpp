@@ -22,11 +22,6 @@ Error refused(std::string why) { return {Errc::permission, "the login is not val
 // Returns a value that is discarded if the text is not JSON.
 Json parse(std::string_view text) { return json_from<Json>(text); }
 
-std::string text_in(const Json& object, const std::string& name) {
-  const auto found = object.is_object() ? object.find(name) : object.end();
-  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
-}
-
 // A claim may be one text or a list of texts.
 std::vector<std::string> texts_in(const Json& claims, const std::string& name) {
   std::vector<std::string> texts;
@@ -68,30 +63,15 @@ std::string problem_of_claims(const Json& claims, const IdTokenRules& rules) {
 
 }  // namespace
 
-std::string to_base64url(std::string_view bytes) {
-  std::string text;
-  append_base64(bytes, text);
-  while (text.ends_with('=')) text.pop_back();
-  std::ranges::replace(text, '+', '-');
-  std::ranges::replace(text, '/', '_');
-  return text;
-}
-
-std::string from_base64url(std::string_view text) {
-  std::string plain(text);
-  if (plain.find_first_of("+/=") != std::string::npos) return {};
-  std::ranges::replace(plain, '-', '+');
-  std::ranges::replace(plain, '_', '/');
-  return from_base64(plain).value_or("");
-}
-
 std::vector<ProviderKey> read_provider_keys(std::string_view json) {
   std::vector<ProviderKey> keys;
   const Json set = parse(json);
   const auto list = set.is_object() ? set.find("keys") : set.end();
   if (list == set.end() || !list->is_array()) return keys;
   for (const Json& one : *list) {
-    const auto bytes = [&](const char* name) { return from_base64url(text_in(one, name)); };
+    const auto bytes = [&](const char* name) {
+      return from_base64url(text_in(one, name)).value_or("");
+    };
     if (const std::string use = text_in(one, "use"); !use.empty() && use != "sig") continue;
     const std::string kind = text_in(one, "kty");
     auto key = kind == "RSA" ? net::PublicKey::rsa(bytes("n"), bytes("e"))
@@ -111,16 +91,16 @@ Result<std::string> read_claims(std::string_view token, const std::vector<Provid
   if (second == std::string_view::npos || token.size() > token_size_max) {
     return refused("the provider sent no ID token");
   }
-  const Json header = parse(from_base64url(token.substr(0, first)));
+  const Json header = parse(from_base64url(token.substr(0, first)).value_or(""));
   const std::string id = text_in(header, "kid");
   const auto key = std::ranges::find_if(
       keys, [&](const ProviderKey& one) { return id.empty() ? keys.size() == 1 : one.id == id; });
   if (key == keys.end()) return Error{Errc::not_found, "the provider has no key '" + id + "'"};
   if (!key->key.verify(text_in(header, "alg"), token.substr(0, second),
-                       from_base64url(token.substr(second + 1)))) {
+                       from_base64url(token.substr(second + 1)).value_or(""))) {
     return refused("its signature is wrong");
   }
-  std::string text = from_base64url(token.substr(first + 1, second - first - 1));
+  std::string text = from_base64url(token.substr(first + 1, second - first - 1)).value_or("");
   const Json claims = parse(text);
   if (!claims.is_object()) return refused("it contains no claims");
   if (std::string problem = problem_of_claims(claims, rules); !problem.empty()) {

@@ -53,8 +53,4 @@ Result<OidcIdentity> identity_in(std::string_view claims, const IdTokenRules&);
 Result<OidcIdentity> read_id_token(std::string_view token, const std::vector<ProviderKey>& keys,
                                    const IdTokenRules&);
 
-// Base64 without padding, with '-' and '_' instead of '+' and '/' (RFC 4648, 5).
-std::string to_base64url(std::string_view bytes);
-std::string from_base64url(std::string_view text);  // Empty if it is not valid.
-
 }  // namespace cluster::gateway

@@ -8,6 +8,7 @@
 
 #include "base/bytes/sha256.hpp"
 #include "base/random.hpp"
+#include "base/text/base64.hpp"
 #include "base/text/json_text.hpp"
 #include "base/text/url_encoding.hpp"
 
@@ -36,11 +37,6 @@ std::string sha256_text(std::string_view text) {
   sum.add(text);
   const auto bytes = sum.bytes();
   return to_base64url({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
-}
-
-std::string text_in(const nlohmann::json& object, const char* name) {
-  const auto found = object.is_object() ? object.find(name) : object.end();
-  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
 
 std::optional<std::vector<std::string>> texts_in(const nlohmann::json& object, const char* name) {
