@@ -19,8 +19,9 @@ struct ProjectRecord {
   std::vector<std::string> allow_from{};  // Sorted names of projects, "default" or "*".
   std::map<std::string, std::string> notes{};
   bool is_removed = false;  // The record only reserves the name, and thereby the data, for `role`.
+  std::string id{};  // It is random, and tells the project from earlier ones of the same name.
   std::map<std::string, std::string> newer{};  // Fields that only newer versions know.
-  CLUSTER_FIELDS(name, role, allow_from, notes, is_removed | named("removed"))
+  CLUSTER_FIELDS(name, role, allow_from, notes, is_removed | named("removed"), id)
   friend bool operator==(const ProjectRecord&, const ProjectRecord&) = default;
 };
 

@@ -76,6 +76,16 @@ class ApisTest(ApisCase):
             self.assertIn("cannot listen", cluster("apis").stderr)
             self.assertGreater(cluster.json("apis", "enable", "docker")["port"], docker.port)
 
+    def test_a_new_project_inherits_no_records(self):
+        cluster = self.start("1")
+        cluster("projects", "create", "shop", check=True)
+        path = "/projects/shop/volumes/"
+        self.expect(201, enable_api(cluster, "docker").request("POST", path + "create", {"Name": "data"}))
+        cluster("apis", "disable", "docker", check=True)  # This prevents the cleanup.
+        cluster("projects", "remove", "--volumes", "shop", check=True)
+        cluster("projects", "create", "shop", check=True)
+        self.expect(404, enable_api(cluster, "docker").request("GET", path + "data"))
+
     def test_callers_have_only_their_own_permissions_and_records(self):
         cluster = self.start("1")
         docker, dcos = enable_api(cluster, "docker"), enable_api(cluster, "dcos")

@@ -7,6 +7,7 @@
 #include "adapters/hosting/key_records.hpp"
 #include "adapters/hosting/project_access.hpp"
 #include "registry/driver.hpp"
+#include "registry/state/project_gate.hpp"
 #include "registry/state/projects.hpp"
 
 namespace cluster::hosting {
@@ -31,6 +32,8 @@ Result<void> clean_up_project(EnabledApi& enabled, const std::string& project,
       master.with_master([&](const gateway::MasterParts& parts) -> Result<std::optional<Client>> {
         if (is_orphaned(parts.registry.state(), enabled.name, project, space.name))
           return std::optional<Client>();
+        if (registry::project_gate(parts.registry.state().tables(), project) == ProjectGate::fenced)
+          return Error{Errc::conflict, registry::migration_notice(project)};
         return std::optional(master.clean_up_client(project));
       });
   if (!client) return client.error();

@@ -7,13 +7,13 @@
 #include <utility>
 #include <variant>
 
+#include "model/api_setting.hpp"
 #include "registry/client/remote_keys.hpp"
 #include "wire/member_messages.hpp"
 
 namespace cluster::hosting {
 namespace {
 
-constexpr std::uint64_t project_bytes_max = 256u << 20;
 constexpr auto receipt_lifetime = std::chrono::minutes(10);
 constexpr Duration keys_retry_pause = std::chrono::milliseconds(50);
 constexpr std::size_t removals_max = 5000;
@@ -155,7 +155,7 @@ Result<registry::KeyAnswer> KeyRecords::send(const decltype(registry::KeyCommand
 Result<registry::KeyAnswer> KeyRecords::transact(const Transaction& transaction) {
   auto answer = send(transaction);
   if (answer || answer.error().code != Errc::not_found) return answer;
-  answer = send(registry::SetNamespace{.name = space_, .quota = {.bytes = project_bytes_max}});
+  answer = send(registry::SetNamespace{.name = space_, .quota = {.bytes = api_records_bytes_max}});
   return answer ? send(transaction) : answer;
 }
 

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "model/api_setting.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/access_objects.hpp"
 #include "wire/admin_messages.hpp"
@@ -81,15 +80,12 @@ Result<void> check_project_right(const ClusterState& state, const Caller& caller
   return Error{Errc::permission, std::move(refusal)};
 }
 
-std::string records_namespace(const std::string& api, const ProjectRecord& project) {
-  return std::string(api_namespace_prefix) + api + '/' + project.name + '/' + project.role;
-}
-
 bool is_clean_up(const wire::AdminBody& request, const std::string& project) {
   if (const auto* stop = request.get_if<wire::StopJobRequest>())
     return is_in_project(project, stop->job.value());
   if (const auto* change = request.get_if<wire::ChangeServiceRequest>()) {
-    return is_in_project(project, change->name) &&
+    // The volume of a co-location group belongs to no service.
+    return is_in_project(project, change->name.empty() ? change->volume.volume : change->name) &&
            (change->action == wire::ServiceAction::remove ||
             change->action == wire::ServiceAction::forget_volume);
   }

@@ -19,9 +19,6 @@ std::string take_project(http::HttpRequest&);
 Result<ProjectRecord> select_project(const ClusterState&, const Caller&, const std::string& name);
 Result<void> check_project_right(const ClusterState&, const Caller&, Right, const ProjectRecord&);
 
-// The name includes the role, so that a team which reuses a project's name inherits no records.
-std::string records_namespace(const std::string& api, const ProjectRecord&);
-
 // True if the request only reads, or stops or removes something of the project.
 bool is_clean_up(const wire::AdminBody&, const std::string& project);
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/text/hex.hpp"
 #include "cluster/project_names.hpp"
 #include "model/colocation.hpp"
 #include "model/migration.hpp"
@@ -85,7 +86,8 @@ Result<ChangedDocument> project_with_change(ProjectRecord project, const Project
 
 Result<ChangedDocument> changed_project(const ClusterState& state,
                                         const wire::ChangeProjectRequest& request,
-                                        const DocumentRecord* document) {
+                                        const DocumentRecord* document,
+                                        const std::string& new_id = {}) {
   const std::string& name = request.name;
   const bool exists = document != nullptr || name == default_project;
   Result<ProjectRecord> project = ProjectRecord{.name = name};
@@ -101,7 +103,10 @@ Result<ChangedDocument> changed_project(const ClusterState& state,
                                              " is reserved for the data of a removed project of "
                                              "another role; choose another name"};
     }
-    return project_with_change({.name = name, .role = request.role, .notes = project->notes},
+    return project_with_change({.name = name,
+                                .role = request.role,
+                                .notes = project->notes,
+                                .id = exists ? project->id : new_id},
                                request.change);
   }
   if (!exists) return Error{Errc::not_found, "no project " + name};
@@ -133,9 +138,10 @@ void change_project(const Call& call, const wire::ChangeProjectRequest& request)
         call.effects.propose(RemoveDocument{.name = its->name, .replaces = its->revision});
     }
   }
+  const std::string id = call.random ? hex_of(call.random()) : "";
   call.change_document(document_of_project(request.name), audit_text(request),
-                       [&state = call.state, request](const DocumentRecord* document) {
-                         return changed_project(state, request, document);
+                       [&state = call.state, request, id](const DocumentRecord* document) {
+                         return changed_project(state, request, document, id);
                        });
 }
 
