@@ -493,6 +493,7 @@ struct AccessRows {
 struct Token {
   id @0 :Text;
   token @1 :Text;
+  awsAccessKeyId @2 :Text;
 }
 
 struct AccessAnswer {

@@ -1,20 +1,20 @@
-// Access tokens as keys for AWS clients, which sign requests and never send their secret. Pure.
+// Access tokens as keys for AWS clients, which sign requests and never send their secret.
 //
 // The secret key is the token. Masters need it to verify a signature, but store only its hash. So
-// the key's id carries the token encrypted with that hash, and neither of the two alone reveals it.
+// the key's id carries the token, encrypted with the secrets key, which no backup contains.
 #pragma once
 
-#include <array>
-#include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "base/bytes/secret_box.hpp"
+
 namespace cluster {
 
-// These functions return an empty text if their first argument has another form.
-std::string aws_access_key_id(std::string_view token);
-std::string token_id_of_aws_key(std::string_view key_id);
-// It is also empty if the result does not have this hash.
-std::string token_of_aws_key(std::string_view key_id, const std::array<std::uint8_t, 32>& hash);
+inline constexpr std::string_view aws_key_prefix = "CLUSTER";
+
+// Both return an empty text if the box is null or lacks the secrets key, or for an invalid id.
+std::string aws_access_key_id(SecretBox*, std::string_view token);
+std::string token_of_aws_key(SecretBox*, std::string_view key_id);
 
 }  // namespace cluster

@@ -106,6 +106,7 @@ class Service {
   void set_https(bool is_https) { is_https_ = is_https; }
   // Sets the source of `MasterStatus::apis`. Null: this master has none.
   void set_apis(std::function<std::vector<wire::ApiListener>()> apis) { apis_ = std::move(apis); }
+  SecretBox* secrets() const { return parts_.secrets.get(); }  // It may be null.
   // Returns where a master serves HTTP; "" if it does not, or is not connected to this one.
   std::string http_of(NodeId member);
   // Called when a result of `http_of` has changed. Null: nobody observes it.

@@ -89,7 +89,8 @@ struct AccessRows {
 struct TokenAnswer {
   std::string id;
   std::string token;  // Shown only once.
-  CLUSTER_FIELDS(id, token)
+  std::string aws_access_key_id{};
+  CLUSTER_FIELDS(id, token, aws_access_key_id)
   friend bool operator==(const TokenAnswer&, const TokenAnswer&) = default;
 };
 struct AccessAnswer {

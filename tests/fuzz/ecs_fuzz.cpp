@@ -13,6 +13,7 @@
 #include "adapters/ecs/signature.hpp"
 #include "base/check.hpp"
 #include "model/aws_access_key.hpp"
+#include "net/tls/secret_keys.hpp"
 
 using namespace cluster;
 using namespace cluster::ecs;
@@ -23,7 +24,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string second = text.substr(text.find('\f') + 1);
   static_cast<void>(parse_expression(first));
   if (const auto given = parse_authorization(first)) {
-    CLUSTER_CHECK(token_of_aws_key(given->key_id, {}).empty(), "no token has this hash");
+    const auto box = net::open_secret_keys("", true).value();
+    CLUSTER_CHECK(token_of_aws_key(box.get(), given->key_id).empty(), "the box has no key");
     CLUSTER_CHECK(!verify_signature({{{"x-amz-date", second}}, text}, *given, "secret", {}),
                   "nobody has signed it");
   }

@@ -10,7 +10,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from harness import ClusterTest, program, until
+from harness import Cluster, ClusterTest, program, until
 from optional_apis import enable_api
 
 ANONYMOUS = {"aws_access_key_id": "invented", "token": "invented"}
@@ -97,6 +97,18 @@ class EcsTest(ClusterTest):
               "the service is inactive")
         until(lambda: self.call("DescribeTasks", tasks=first[:1])["tasks"][0].get("stopCode") == "TaskFailedToStart",
               20, "the missing image has stopped the task")
+
+    def test_the_state_alone_cannot_decrypt_an_access_key(self):
+        cluster = Cluster("--masters", "1", "--agents", "1")
+        self.addCleanup(cluster.remove)
+        self.api = enable_api(cluster, "ecs")
+        old = cluster.json("tokens", "make", "ann")
+        self.call("ListClusters", old)
+        self.call("ListClusters", old | {"aws_access_key_id": old["aws_access_key_id"][:-4]}, "UnrecognizedClient")
+        for file in pathlib.Path(cluster.directory).rglob("secrets.key"):
+            file.write_text("ab" * 32 + "\n")
+        self.call("ListClusters", cluster.json("tokens", "make", "ann"))
+        self.call("ListClusters", old, "UnrecognizedClient")
 
     def test_keys_have_the_permissions_of_their_user(self):
         keys = {name: json.loads(program("tokens", "make", name, "--json", "--dir", self.cluster.directory,

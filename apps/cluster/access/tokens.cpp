@@ -39,6 +39,12 @@ int cmd_make_token(const TokensOptions& options) {
   if (!client) return fail(client.error());
   const auto token = (*client)->create_token(options.token, options.change).get();
   if (!token) return fail(token.error());
+  if (options.aws && token->aws_access_key_id.empty()) {
+    static_cast<void>((*client)->remove_token(token->id).get());
+    return fail(
+        Error{Errc::unsupported,
+              "--aws needs masters of this version with a secrets key (--secrets-key FILE)"});
+  }
   const std::string text = options.aws
                                ? fmt::format("export AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={}",
                                              token->aws_access_key_id, token->token)

@@ -61,7 +61,8 @@ struct NewToken {
   std::string id{};
   std::string principal{};
   std::string token{};  // The secret text. The masters store only its hash.
-  // Clients of the ECS API use this as their access key id, and `token` as their secret key.
+  // Clients of the ECS API use this as their access key id, and `token` as their secret key. It is
+  // empty if the leading master has no secrets key.
   std::string aws_access_key_id{};
   CLUSTER_FIELDS(id, principal, token, aws_access_key_id)
   friend bool operator==(const NewToken&, const NewToken&) = default;

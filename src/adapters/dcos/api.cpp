@@ -114,7 +114,7 @@ class DcosApi final : public hosting::OptionalApi {
   }
 
   Result<hosting::RequestIdentity> identify(const HttpRequest& request,
-                                            const hosting::TokenHashLookup&) override {
+                                            const hosting::AccessKeyLookup&) override {
     constexpr std::string_view scheme = "token=";
     hosting::RequestIdentity identity{.is_unscoped = true};
     if (request.path == login_path) {

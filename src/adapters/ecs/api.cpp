@@ -98,25 +98,25 @@ Result<Json> serve(hosting::Exchange& exchange, const Client& client,
 class EcsApi final : public hosting::OptionalApi {
  public:
   Result<hosting::RequestIdentity> identify(const http::HttpRequest& request,
-                                            const hosting::TokenHashLookup& hash_of) override {
+                                            const hosting::AccessKeyLookup& token_of) override {
     const std::string_view header = request.header("authorization");
     if (!header.starts_with("AWS")) return hosting::RequestIdentity{.is_unscoped = true};
     const auto given = parse_authorization(header);
     if (!given) return given.error();
     // AWS clients do not work without keys, so foreign ones stand for an anonymous caller.
-    const std::string id = token_id_of_aws_key(given->key_id);
-    if (id.empty()) return hosting::RequestIdentity{.token = "", .is_unscoped = true};
-    const auto hash = hash_of(id);
-    const std::string token = hash ? token_of_aws_key(given->key_id, *hash) : "";
-    if (token.empty())
+    if (!given->key_id.starts_with(aws_key_prefix))
+      return hosting::RequestIdentity{.token = "", .is_unscoped = true};
+    const auto token = token_of(given->key_id);
+    if (!token) return token.error();
+    if (token->empty())
       return fault("UnrecognizedClientException",
-                   "the access key was revoked, or belongs to another cluster; `cluster tokens "
-                   "make --aws` creates one");
+                   "the access key has expired or was revoked, or this master lacks its secrets "
+                   "key; `cluster tokens make --aws` creates one");
     if (auto verified =
-            verify_signature({request.headers, request.body}, *given, token, wall_clock());
+            verify_signature({request.headers, request.body}, *given, *token, wall_clock());
         !verified)
       return verified.error();
-    return hosting::RequestIdentity{.token = token, .is_unscoped = true};
+    return hosting::RequestIdentity{.token = *token, .is_unscoped = true};
   }
 
   void handle(hosting::Exchange& exchange, const hosting::Scope& scope) override {

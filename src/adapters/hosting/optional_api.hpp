@@ -4,8 +4,6 @@
 // handler may block, for example in `Op::get`. See docs/adr/0043-optional-apis.md.
 #pragma once
 
-#include <array>
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -68,14 +66,14 @@ class Exchange {
   // which includes a half-closed connection. Fails with `cancelled` after `cancel` or
   // `Scope::stop`.
   virtual Result<std::string> read(std::stop_token cancel = {}) = 0;
-  // Closes the connection, so that the client sees an incomplete response. Otherwise a stream ends
-  // when its handler returns.
+  // Closes the connection, so that the client sees an incomplete response.
   virtual void abort() = 0;
+  // Ends a stream normally, as the handler's return does. This does not cause `Scope::stop`.
+  virtual void end_stream() = 0;
 };
 
-// Returns `TokenRecord::hash` of the token with this id. It may block.
-using TokenHashLookup =
-    std::function<std::optional<std::array<std::uint8_t, 32>>(const std::string& id)>;
+// Returns the token of an AWS access key id, or "" unless that token is valid. It may block.
+using AccessKeyLookup = std::function<Result<std::string>(const std::string& key_id)>;
 
 struct RequestIdentity {
   // None: the usual headers have the token. Empty: the certificate, if any, names the caller.
@@ -96,7 +94,7 @@ class OptionalApi {
   // request, and limited to 4 MiB. It must not block.
   virtual bool is_streamed(const http::HttpRequest& /*head*/) const { return false; }
   // Reads credentials that have the API's own form.
-  virtual Result<RequestIdentity> identify(const http::HttpRequest&, const TokenHashLookup&) {
+  virtual Result<RequestIdentity> identify(const http::HttpRequest&, const AccessKeyLookup&) {
     return RequestIdentity();
   }
   // Responds to a request that needs no caller, such as a ping. It is called before `identify`.

@@ -1,5 +1,4 @@
 // Serves one request of an optional API on its own thread.
-#include <array>
 #include <exception>
 #include <utility>
 
@@ -11,9 +10,11 @@
 #include "gateway/agent_address.hpp"
 #include "gateway/authentication.hpp"
 #include "master/driver.hpp"
+#include "model/aws_access_key.hpp"
 #include "model/caller.hpp"
 #include "operator/service.hpp"
 #include "registry/driver.hpp"
+#include "registry/state/project_gate.hpp"
 
 namespace cluster::hosting {
 namespace {
@@ -85,6 +86,7 @@ class ServedRequest final : public Exchange {
   bool write(std::string_view data) override { return transfer_->write(data); }
   Result<std::string> read(std::stop_token cancel) override { return transfer_->read(cancel); }
   void abort() override { transfer_->abort(); }
+  void end_stream() override { transfer_->finish(); }
 
  private:
   Result<void> serve() {
@@ -95,7 +97,7 @@ class ServedRequest final : public Exchange {
     }
     if (auto current = master_.catch_up(stop_.get_token()); !current) return current;
     auto identity =
-        enabled_.api.identify(request_, [this](const std::string& id) { return token_hash(id); });
+        enabled_.api.identify(request_, [this](const std::string& id) { return token_of_key(id); });
     if (!identity) return identity.error();
     if (identity->project.empty()) identity->project = named;
     const auto client =
@@ -108,13 +110,13 @@ class ServedRequest final : public Exchange {
     return {};
   }
 
-  std::optional<std::array<std::uint8_t, 32>> token_hash(const std::string& id) const {
-    const auto token = master_.with_master([&](const MasterParts& parts) -> Result<TokenRecord> {
-      const TokenRecord* found = parts.registry.state().tokens().get(id);
-      if (found == nullptr) return Error{Errc::not_found, "no token " + id};
-      return *found;
+  // A stopping master must not call a key invalid, because clients would not retry.
+  Result<std::string> token_of_key(const std::string& key_id) const {
+    return master_.with_master([&](const MasterParts& parts) -> Result<std::string> {
+      Caller holder;
+      holder.token = token_of_aws_key(parts.operators.secrets(), key_id);
+      return parts.master.identify(holder) ? holder.token : std::string();
     });
-    return token ? std::optional(token->hash) : std::nullopt;
   }
 
   Result<std::shared_ptr<Client>> admit(const MasterParts& parts, const RequestIdentity& identity) {
@@ -146,6 +148,10 @@ class ServedRequest final : public Exchange {
       if (!caller) return caller.error();
       const auto allowed = check_project_right(parts.registry.state(), *caller, right, project);
       if (!allowed) return audited(parts, *caller, allowed.error());
+      // A record that is written after a migration's last copy would be lost.
+      if (right == Right::run && registry::project_gate(parts.registry.state().tables(),
+                                                        project.name) == ProjectGate::fenced)
+        return Error{Errc::permission, registry::migration_notice(project.name)};
       return {};
     });
   }

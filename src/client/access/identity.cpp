@@ -7,7 +7,6 @@
 
 #include "client/agents/plain_calls.hpp"
 #include "client/start.hpp"
-#include "model/aws_access_key.hpp"
 #include "operator/queries/group_names.hpp"
 
 namespace cluster::calls {
@@ -70,7 +69,7 @@ Op<NewToken> issue_token(Call call, TokenOptions settings, ChangeOptions options
   co_return NewToken{.id = token->id,
                      .principal = settings.principal,
                      .token = token->token,
-                     .aws_access_key_id = aws_access_key_id(token->token)};
+                     .aws_access_key_id = token->aws_access_key_id};
 }
 
 Op<std::vector<AuditEntry>> read_audit(Call call, AuditOptions filter) {

@@ -4,6 +4,7 @@
 
 #include "base/bytes/sha256.hpp"
 #include "base/text/hex.hpp"
+#include "model/aws_access_key.hpp"
 #include "operator/queries/group_names.hpp"
 #include "operator/requests/request_kinds.hpp"
 #include "registry/state/access_objects.hpp"
@@ -110,9 +111,11 @@ void make_token(const Call& call, const wire::MakeTokenRequest& make) {
       .expires_at = call.at.wall + std::chrono::duration_cast<WallTime::duration>(make.lifetime),
       .made_by = call.request.who};
   if (!call.is_valid(problem_of(token))) return;
-  call.propose("make token " + id + " for " + make.principal, AddToken{std::move(token)},
-               refusal_is_failure,
-               wire::TokenAnswer{.id = id, .token = registry::make_token(id, secret)});
+  const std::string text = registry::make_token(id, secret);
+  call.propose(
+      "make token " + id + " for " + make.principal, AddToken{std::move(token)}, refusal_is_failure,
+      wire::TokenAnswer{
+          .id = id, .token = text, .aws_access_key_id = aws_access_key_id(call.secrets, text)});
 }
 
 RequestNeeds needs_for(const Context& context, const wire::RemoveTokenRequest& remove) {

@@ -5,9 +5,7 @@
 #include "adapters/ecs/expiry.hpp"
 #include "adapters/ecs/launch.hpp"
 #include "adapters/ecs/signature.hpp"
-#include "base/bytes/sha256.hpp"
 #include "cluster/text.hpp"
-#include "model/aws_access_key.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::ecs {
@@ -62,20 +60,6 @@ TEST_CASE("a signature of botocore is valid only for its request, key and time",
   CHECK_FALSE(verify_signature({request.headers, "{ }"}, given, "secret", now));
   request.headers.emplace_back("x-amz-target", "a.C");
   CHECK_FALSE(verify_signature(request, given, "secret", now));
-}
-
-TEST_CASE("an access key id yields its token only with the token's hash", "[ecs]") {
-  const std::string secret(64, '7');
-  const std::string token = "cluster_0123456789abcdef_" + secret;
-  Sha256 sum;
-  sum.add(secret);
-
-  const std::string key = aws_access_key_id(token);
-
-  CHECK(key.find("77777777") == key.npos);
-  CHECK(token_id_of_aws_key(key) == "0123456789abcdef");
-  CHECK(token_of_aws_key(key, sum.bytes()) == token);
-  CHECK(token_of_aws_key(key, {}).empty());
 }
 
 TEST_CASE("a registered definition has defaults and can be registered again", "[ecs]") {
