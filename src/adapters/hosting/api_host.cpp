@@ -1,5 +1,6 @@
 #include "adapters/hosting/api_host.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <filesystem>
@@ -13,6 +14,7 @@
 #include "cluster/text.hpp"
 #include "gateway/own_address.hpp"
 #include "master/driver.hpp"
+#include "net/port_beacon.hpp"
 #include "net/threads/thread.hpp"
 #include "operator/service.hpp"
 #include "registry/driver.hpp"
@@ -22,6 +24,9 @@ namespace {
 
 constexpr Duration reconcile_interval = std::chrono::milliseconds(500);
 constexpr Duration takeover_interval = std::chrono::milliseconds(50);
+// A dying process closes its beacon and its port in any order.
+constexpr Duration quick_takeover_interval = std::chrono::milliseconds(1);
+constexpr Duration quick_takeover_time = std::chrono::milliseconds(100);
 constexpr Duration clean_up_interval = std::chrono::seconds(3);
 constexpr http::HttpLimits api_limits{.connections_max = 2 * requests_max,
                                       .body_size_max = 4u << 20,
@@ -35,6 +40,9 @@ struct Listener {
   std::uint64_t revision = 0;  // The revision of the setting; 0: there is none.
   std::shared_ptr<EnabledApi> enabled{};
   std::unique_ptr<http::HttpServer> server{};
+  net::Descriptor beacon{};
+  std::unique_ptr<net::PortWatch> holder{};  // Watches the master that has the port.
+  Time quick_until{};
   Time clean_up_at{};
 };
 
@@ -72,6 +80,7 @@ class ApiHost final : public gateway::HttpApi {
 
   void serve(const gateway::MasterParts& parts) override {
     parts_.emplace(parts);
+    serving_.emplace();
     master_.emplace(parts, context_->admission, tls_);
     alarm_ = parts.host.make_alarm([this] { reconcile(); });
     alarm_->set(parts.host.now());
@@ -86,6 +95,7 @@ class ApiHost final : public gateway::HttpApi {
   void leave() override {
     parts_->operators.set_apis(nullptr);
     alarm_.reset();
+    serving_.reset();
     for (Listener& listener : listeners_) disable(listener);
     master_->leave();
     parts_.reset();
@@ -93,16 +103,38 @@ class ApiHost final : public gateway::HttpApi {
 
  private:
   void reconcile() {
-    bool awaits_port = false;
+    Duration pause = reconcile_interval;
     for (Listener& listener : listeners_) {
       follow_setting(listener);
       if (!listener.enabled) continue;
       if (!listener.server) listen(listener);
-      awaits_port |= listener.status.is_port_taken;
+      if (listener.status.is_port_taken) pause = std::min(pause, await_port(listener));
+      if (listener.server && listener.beacon.get() < 0)
+        listener.beacon = net::open_port_beacon(address_of(listener));
       if (parts_->master.is_leading()) clean_up_if_due(listener);
     }
     master_->close_idle_clients();
-    alarm_->set(parts_->host.now() + (awaits_port ? takeover_interval : reconcile_interval));
+    alarm_->set(parts_->host.now() + pause);
+  }
+
+  Endpoint address_of(const Listener& listener) const {
+    return {context_->server.endpoint().host, static_cast<std::uint16_t>(listener.status.port)};
+  }
+
+  // Returns the time until the next attempt. Polling alone is too slow for the AWS SDKs, which give
+  // up after three attempts within 75 ms on average.
+  Duration await_port(Listener& listener) {
+    runtime::Host& host = parts_->host;
+    if (host.now() < listener.quick_until) return quick_takeover_interval;
+    if (listener.holder && listener.holder->has_beacon()) return takeover_interval;
+    const auto take_over = serving_->guard([this, &listener] {
+      listener.holder.reset();
+      listener.quick_until = parts_->host.now() + quick_takeover_time;
+      reconcile();
+    });
+    listener.holder = std::make_unique<net::PortWatch>(
+        address_of(listener), [&host, take_over] { host.post(take_over); });
+    return takeover_interval;
   }
 
   void follow_setting(Listener& listener) {
@@ -123,6 +155,8 @@ class ApiHost final : public gateway::HttpApi {
 
   static void disable(Listener& listener) {
     listener.server.reset();
+    listener.beacon.close();
+    listener.holder.reset();
     if (listener.enabled) std::exchange(listener.enabled, nullptr)->stop.request_stop();
     listener.revision = 0;
     listener.status = {.name = listener.status.name};
@@ -140,7 +174,7 @@ class ApiHost final : public gateway::HttpApi {
       return api.is_streamed(head);
     };
     auto server = http::HttpServer::start(
-        {.listen = {context_->server.endpoint().host, port},
+        {.listen = address_of(listener),
          .tls = tls_,
          .needs_certificate = context_->options.needs_certificate,
          .limits = api_limits,
@@ -219,6 +253,7 @@ class ApiHost final : public gateway::HttpApi {
   std::optional<gateway::MasterParts> parts_;
   std::vector<Listener> listeners_;
   std::unique_ptr<runtime::Alarm> alarm_;
+  std::optional<runtime::Lifeline> serving_;
 };
 
 }  // namespace

@@ -10,6 +10,7 @@
 
 #include "adapters/hosting/project_access.hpp"
 #include "adapters/v1client/tcp_channel.hpp"
+#include "net/port_beacon.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/node/guarded_master.hpp"
 #include "tests/unit/sockets.hpp"
@@ -50,7 +51,7 @@ struct OpenRequest {
     std::vector<std::unique_ptr<gateway::HttpApi>> apis;
     apis.push_back(make_api_host(std::move(optional)));
     master.emplace(gateway::make_gateway({.listen = {"127.0.0.1", 0}}, std::move(apis)));
-    const std::uint16_t port = test::free_port();
+    port = test::free_port();
     REQUIRE(master->ask_when_able("admin", wire::SetApiRequest{.name = "docker", .port = port}));
     REQUIRE(master->ask("admin", wire::GetStatus()));
     client = v1client::open_tcp({"127.0.0.1", port}, deadline, interrupt).value();
@@ -61,6 +62,7 @@ struct OpenRequest {
 
   const v1client::Deadline deadline = std::chrono::steady_clock::now() + 60s;
   std::optional<test::GuardedMaster> master;
+  std::uint16_t port = 0;
   v1client::Interrupt interrupt;
   std::unique_ptr<v1client::Channel> client;
   std::future<void> ended;
@@ -125,10 +127,31 @@ TEST_CASE("closing a node ends the calls of its handlers", "[hosting]") {
   CHECK(open.ended.wait_for(0s) == std::future_status::ready);
 }
 
+TEST_CASE("disabling an API ends its streams, and wakes those who wait for its port", "[hosting]") {
+  OpenRequest open([](Exchange& exchange, const Scope& scope) {
+    exchange.begin_stream({});
+    while (exchange.write("x") && scope.records.put("a", "1")) continue;
+  });
+  std::promise<void> release;
+  const auto released = release.get_future();
+  const net::PortWatch watch({"127.0.0.1", open.port}, [&] { release.set_value(); });
+  REQUIRE(watch.has_beacon());
+  CHECK(released.wait_for(0s) == std::future_status::timeout);
+
+  REQUIRE(open.master->ask("admin", wire::SetApiRequest{.name = "docker"}));
+
+  CHECK(open.ended.wait_until(open.deadline) == std::future_status::ready);
+  CHECK(released.wait_until(open.deadline) == std::future_status::ready);
+}
+
 TEST_CASE("a cleanup starts nothing, and stays in its project", "[hosting]") {
   CHECK(is_clean_up(wire::StopJobRequest{JobId("shop~a")}, "shop"));
   CHECK_FALSE(is_clean_up(wire::StopJobRequest{JobId("shop~a")}, "default"));
   CHECK_FALSE(is_clean_up(wire::ChangeServiceRequest{.name = "shop~a", .number = 9}, "shop"));
+  const wire::ChangeServiceRequest forget{
+      .name = {}, .action = wire::ServiceAction::forget_volume, .volume = {.volume = "shop~data"}};
+  CHECK(is_clean_up(forget, "shop"));
+  CHECK_FALSE(is_clean_up(forget, "default"));
   CHECK_FALSE(is_clean_up(wire::SubmitJobRequest(), "default"));
   CHECK_FALSE(is_clean_up(wire::SetGrantRequest(), "default"));
 }
