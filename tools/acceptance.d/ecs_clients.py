@@ -75,6 +75,11 @@ def use_command_line(session: Session) -> None:
     expect_page(8080, "two")
     tasks = aws("list-tasks --cluster My_Shop --service-name web --page-size 1")["taskArns"]
     expect(len(tasks), 2)
+    session.ecs.update_service(cluster="My_Shop", service="web", desiredCount=1)
+    session.wait("services_stable", cluster="My_Shop", services=["web"])
+    expect(len(session.ecs.list_tasks(cluster="My_Shop", serviceName="web")["taskArns"]), 1)
+    described = session.ecs.describe_tasks(cluster="My_Shop", tasks=tasks)["tasks"]
+    expect(sorted(one["desiredStatus"] for one in described), ["RUNNING", "STOPPED"])
     aws("delete-service --cluster My_Shop --service web --force")
     aws("wait services-inactive --cluster My_Shop --services web")
     session.wait("tasks_stopped", cluster="My_Shop", tasks=tasks)

@@ -91,6 +91,12 @@ Result<void> deploy_parameters(const Call& call, const EcsCluster& cluster, Json
   const std::string arn = text_in(found->definition(), "taskDefinitionArn");
   if (arn != before && text_in(found->definition(), "status") != "ACTIVE")
     return invalid("TaskDefinition is inactive");
+  // After a migration, the same ARN may name somebody else's definition.
+  const Json registered = field(found->definition(), "registeredAt");
+  if (!call.request.contains("taskDefinition") && note.contains("registeredAt") &&
+      note["registeredAt"] != registered)
+    return invalid(arn + " is no longer the service's task definition; specify taskDefinition");
+  note["registeredAt"] = registered;
   Launch launch = service_launch(found->definition(), in);
   const std::string source = in.text("propagateTags");
   if (source != "NONE")

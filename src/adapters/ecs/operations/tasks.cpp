@@ -1,5 +1,7 @@
 // Finds, lists and stops tasks. Those of services have their native ids, which contain dots.
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
 
 #include "adapters/ecs/operations.hpp"
@@ -49,6 +51,18 @@ Json task_of_service(const ServiceInfo& service, const ServiceVersion& version) 
                                          deployment->state == DeploymentState::rolled_back);
   if (is_settled && version.number != service.version) fixed["desiredStatus"] = "STOPPED";
   return fixed;
+}
+
+// Returns the tasks that a service no longer wants. They run until their stop delay has passed.
+Result<std::set<std::string>> retired_tasks(const EcsCluster& cluster, const std::string& version) {
+  std::set<std::string> retired;
+  const auto job = cluster.client.job(version, {.tasks = true}).get();
+  if (!job && job.error().code != Errc::not_found) return job.error();
+  if (!job || job->stages.empty()) return retired;
+  for (const JobTaskInfo& one : job->stages.front().tasks) {
+    if (one.retired_at != WallTime()) retired.insert(one.task);
+  }
+  return retired;
 }
 
 Result<FoundTask> find_service_task(const EcsCluster& cluster, const std::string& id) {
@@ -109,6 +123,11 @@ Result<Json> describe_task(const EcsCluster& cluster, const std::string& id) {
   const auto changes = load(*cluster.records, "task/" + id);
   if (!changes) return changes.error();
   task->fixed.update(changes->value);
+  if (const TaskInfo& info = task->description.info; !is_standalone(id) && !is_stopping(info)) {
+    const auto retired = retired_tasks(cluster, info.job);
+    if (!retired) return retired.error();
+    if (retired->contains(info.id)) task->fixed["desiredStatus"] = "STOPPED";
+  }
   return task_json(cluster, id, task->description, task->fixed);
 }
 
@@ -159,20 +178,28 @@ Result<Json> list_tasks(const Call& call) {
   const auto jobs = tasks_by_job(*cluster);
   if (!jobs) return jobs.error();
   std::map<std::string, Json> arns;
+  std::map<std::string, std::set<std::string>> retired;  // The keys are jobs.
   for (const TaskInfo& task : *tasks) {
     if (!jobs->contains(task.job) || task.state == TaskState::dropped) continue;
     const Json& fixed = jobs->at(task.job);
     const bool matches =
         (!task.agent.empty() || fixed.contains("id")) && (agent.empty() || agent == task.agent) &&
-        status == (is_stopping(task) || fixed.contains("desiredStatus") ? "STOPPED" : "RUNNING") &&
         (family.empty() ||
          last_part(text_in(fixed, "taskDefinitionArn")).starts_with(family + ":")) &&
         std::ranges::all_of(wanted, [&](const auto& one) {
           return one.second.empty() || text_in(fixed, one.first) == one.second;
         });
+    if (!matches) continue;
+    if (!fixed.contains("id") && !is_stopping(task) && !retired.contains(task.job)) {
+      auto found = retired_tasks(*cluster, task.job);
+      if (!found) return found.error();
+      retired[task.job] = *std::move(found);
+    }
+    const bool must_stop =
+        is_stopping(task) || fixed.contains("desiredStatus") || retired[task.job].contains(task.id);
     const std::string id =
         fixed.contains("id") ? text_in(fixed, "id") : std::string(unqualified_name(task.id));
-    if (matches) arns[id] = cluster->arn("task", id);
+    if (status == (must_stop ? "STOPPED" : "RUNNING")) arns[id] = cluster->arn("task", id);
   }
   return page(call.in, "taskArns", arns);
 }
