@@ -51,6 +51,7 @@ class DockerApi final : public hosting::OptionalApi {
   }
 
   void clean_up(const Scope& scope) override {
+    clean_up_volumes(scope);
     clean_up_containers(scope);
     clean_up_execs(scope);
     clean_up_events(scope);

@@ -1,6 +1,5 @@
 // The routes below /volumes, and the volumes that mounts create.
 #include <algorithm>
-#include <chrono>
 #include <cstdint>
 #include <set>
 #include <utility>
@@ -11,10 +10,6 @@
 
 namespace cluster::docker {
 namespace {
-
-bool is_anonymous_name(const std::string& name) {
-  return name.size() == 64 && name.find_first_not_of("0123456789abcdef") == name.npos;
-}
 
 // As in Docker, an existing volume stays as it is. The revision of a new one is 0.
 Result<StoredObject> ensure_volume(const Scope& scope, const std::string& name,
@@ -38,42 +33,6 @@ Result<StoredObject> ensure_volume(const Scope& scope, const std::string& name,
   if (done) done = store_object(scope, volume);
   if (done) return volume;
   return done.error().code == Errc::conflict ? object_named(scope, "volume", name) : done.error();
-}
-
-// Lists the copies of a volume on agents. The tasks of a removed service may take a while to end.
-Result<VolumeList> await_idle_copies(const Scope& scope, const std::string& name) {
-  for (int polls_left = 60;; --polls_left) {
-    auto list = scope.client.volumes().get();
-    if (!list) return list;
-    std::erase_if(list->volumes,
-                  [&](const VolumeInfo& one) { return unqualified_name(one.name) != name; });
-    if (std::ranges::all_of(list->volumes, [](const VolumeInfo& one) { return one.tasks == 0; }))
-      return list;
-    if (polls_left == 0 || !pause_for(scope, std::chrono::milliseconds(250)))
-      return Error{Errc::conflict,
-                   "volume " + name + " is in use by a task; see `cluster volumes`"};
-  }
-}
-
-// Deletes the data before the record, so that an interrupted call can be repeated. Returns its
-// size.
-Result<std::uint64_t> destroy_volume(const Scope& scope, const StoredObject& volume,
-                                     bool is_forced) {
-  const auto copies = await_idle_copies(scope, volume.name);
-  if (!copies) return copies.error();
-  if (copies->volumes.empty() && !copies->skipped.empty() && !is_forced) {
-    return Error{Errc::unreachable, "volume " + volume.name + " may be on " +
-                                        copies->skipped.front().hostname +
-                                        ", which does not respond; --force leaves its data there"};
-  }
-  std::uint64_t bytes = 0;
-  for (const VolumeInfo& copy : copies->volumes) {
-    const auto removed = scope.client.remove_volume(copy.name, {.agent = copy.agent}).get();
-    if (!removed && removed.error().code != Errc::not_found) return removed.error();
-    bytes += copy.bytes;
-  }
-  if (const auto erased = erase_object(scope, volume); !erased) return erased.error();
-  return bytes;
 }
 
 Result<Reply> get_volumes(Request& request) {
@@ -121,7 +80,7 @@ Result<Reply> remove_volume(Request& request) {
   if (!volume) return volume.error();
   if (const auto unused = check_unused(find_object_users(request), *volume); !unused)
     return unused.error();
-  if (const auto destroyed = destroy_volume(request, *volume, is_forced); !destroyed)
+  if (const auto destroyed = destroy_volumes(request, {*volume}, is_forced); !destroyed)
     return destroyed.error();
   return empty_reply();
 }
@@ -136,17 +95,17 @@ Result<Reply> prune_volumes(Request& request) {
   const auto users = find_object_users(request);
   if (!users) return users.error();
   Json deleted = Json::array();
-  std::uint64_t bytes = 0;
+  std::vector<StoredObject> unused;
   for (const StoredObject& one : *volumes) {
     if (!includes_named && !is_anonymous_name(one.name)) continue;
     if (!check_unused(users, one) || !filters->match_labels(labels_at(one.json, "Labels")))
       continue;
-    const auto destroyed = destroy_volume(request, one, false);
-    if (!destroyed) return destroyed.error();
-    bytes += *destroyed;
+    unused.push_back(one);
     deleted.push_back(one.name);
   }
-  return json_reply({{"VolumesDeleted", deleted}, {"SpaceReclaimed", bytes}});
+  const auto bytes = destroy_volumes(request, unused, false);
+  if (!bytes) return bytes.error();
+  return json_reply({{"VolumesDeleted", deleted}, {"SpaceReclaimed", *bytes}});
 }
 
 // Compose passes the anonymous volumes of a container on to the one that replaces it.
@@ -161,7 +120,7 @@ Result<void> follow_anonymous_volumes(const Scope& scope, const std::set<std::st
   }
   if (!list) return list.error();
   for (const VolumeInfo& copy : list->volumes) {
-    if (!names.contains(std::string(unqualified_name(copy.name)))) continue;
+    if (copy.is_stale || !names.contains(std::string(unqualified_name(copy.name)))) continue;
     settings.placement.push_back({.attribute = "agent", .value = copy.agent});
     break;
   }
@@ -169,6 +128,10 @@ Result<void> follow_anonymous_volumes(const Scope& scope, const std::set<std::st
 }
 
 }  // namespace
+
+bool is_anonymous_name(const std::string& name) {
+  return name.size() == 64 && name.find_first_not_of("0123456789abcdef") == name.npos;
+}
 
 Result<void> create_mounted_volumes(const Scope& scope, TaskSettings& settings,
                                     const VolumeDefinitions& definitions,
@@ -194,6 +157,9 @@ Result<void> create_mounted_volumes(const Scope& scope, TaskSettings& settings,
 
 Result<void> remove_anonymous_volumes(const Scope& scope, const TaskSettings& settings) {
   if (std::ranges::none_of(settings.volumes, is_anonymous_name, &VolumeMount::source)) return {};
+  const auto is_allowed = may_delete_volumes(scope);
+  if (!is_allowed) return is_allowed.error();
+  if (!*is_allowed) return {};  // The leader's cleanup calls this too.
   const auto users = find_object_users(scope);
   if (!users) return users.error();
   for (const VolumeMount& mount : settings.volumes) {
@@ -201,7 +167,7 @@ Result<void> remove_anonymous_volumes(const Scope& scope, const TaskSettings& se
     const auto volume = object_named(scope, "volume", mount.source);
     // As in Docker, a volume that cannot be deleted stays listed, and fails no removal.
     if (volume && check_unused(users, *volume))
-      static_cast<void>(destroy_volume(scope, *volume, false));
+      static_cast<void>(destroy_volumes(scope, {*volume}, false));
   }
   return {};
 }
