@@ -14,13 +14,24 @@ namespace cluster {
 
 inline constexpr const char* colocation_documents = "colocation/";  // The project's name follows.
 inline constexpr const char* application_group = "volumes";  // That of a Compose application.
+// A group whose name begins with this may lose its agent once all its jobs have ended.
+inline constexpr const char* temporary_group_prefix = "temporary.";
+
+// Tasks that mount this volume run on its agent while that is in service, also without a group.
+struct FollowedVolume {
+  std::string agent{};
+  std::string role{};  // Tasks that may not use the volume do not follow it.
+  CLUSTER_FIELDS(agent, role)
+  friend bool operator==(const FollowedVolume&, const FollowedVolume&) = default;
+};
 
 struct ColocationRecord {
   std::map<std::string, std::string> groups{};  // The ids of agents, by group.
   // The same by volume, so that a task finds its data after it has changed its group.
   std::map<std::string, std::string> volumes{};
-  std::map<std::string, std::string> newer{};  // Fields that only newer versions know.
-  CLUSTER_FIELDS(groups, volumes)
+  std::map<std::string, FollowedVolume> followed{};  // Evacuations add these volumes.
+  std::map<std::string, std::string> newer{};        // Fields that only newer versions know.
+  CLUSTER_FIELDS(groups, volumes, followed)
   friend bool operator==(const ColocationRecord&, const ColocationRecord&) = default;
 };
 

@@ -162,6 +162,21 @@ TEST_CASE("a co-location group stays on one agent until that is gone", "[jobs][c
   CHECK(world.place_members_on({"a1"}) == Places{{"c.main.0.1", "a1"}});
 }
 
+TEST_CASE("a temporary co-location group is forgotten after its jobs", "[jobs][colocate]") {
+  HomeWorld world;
+  world.submit_member("a", "temporary.a", {"a"});
+  REQUIRE(world.place_members_on({"a1"}).size() == 1);
+  world.submit_member("b", "temporary.b", {"b"});
+  REQUIRE(world.place_members_on({"a1"}).size() == 1);
+  world.finish("a.main.0.1");
+  world.submit_member("c", "temporary.c", {"c"});
+  REQUIRE(world.place_members_on({"a1"}).size() == 1);
+
+  world.submit_member("d", "temporary.a", {"d"});
+  world.submit_member("e", "temporary.b", {"e"});
+  CHECK(world.place_members_on({"a2"}) == Places{{"d.main.0.1", "a2"}});
+}
+
 TEST_CASE("a task that changes its co-location group never starts without its data",
           "[jobs][colocate]") {
   HomeWorld world;

@@ -9,6 +9,7 @@
 #include "adapters/docker/resources/resources.hpp"
 #include "base/random.hpp"
 #include "base/text/signal_name.hpp"
+#include "model/colocation.hpp"
 
 namespace cluster::docker {
 namespace {
@@ -117,6 +118,24 @@ Result<void> signal_and_await(const Scope& scope, const Container& container, in
   return sent && timeout > Duration() ? await_job_end(scope, container.job(), timeout) : sent;
 }
 
+// Adds the writable layer, and keeps all tasks of the job on the agent that has it. Unlike a
+// placement rule, a co-location group follows the layer when a site is drained.
+void mount_layer(const Container& container, TaskSettings& settings) {
+  const bool has_named_volume = std::ranges::any_of(settings.volumes, [](const VolumeMount& one) {
+    return one.kind == VolumeKind::persistent && !is_anonymous_name(one.source);
+  });
+  settings.volumes.insert(
+      settings.volumes.begin(),
+      {.kind = VolumeKind::persistent, .source = container.layer(), .target = "/"});
+  if (has_named_volume) return;  // The group of that volume holds the container.
+  const std::string group = temporary_group_prefix + container.short_id();
+  if (!container.agent.empty()) {
+    settings.colocate = group + ".on." + container.agent;
+  } else if (!settings.at_most_once) {
+    join_colocation_group(settings, group);
+  }
+}
+
 }  // namespace
 
 Result<TaskInfo> await_launch(const Scope& scope, const std::string& job,
@@ -147,15 +166,7 @@ void abandon_job(const Scope& scope, const std::string& job) {
 Result<void> complete_job(const Scope& scope, const Container& container, JobSpec& job) {
   job.name = container.job_name();
   TaskSettings& settings = job.stages.front().settings;
-  if (container.has_layer)
-    settings.volumes.insert(
-        settings.volumes.begin(),
-        {.kind = VolumeKind::persistent, .source = container.layer(), .target = "/"});
-  if (container.has_layer && !container.agent.empty()) {
-    const auto agent = scope.client.agent(container.agent).get();
-    if (agent ? agent->state != AgentPresence::gone : agent.error().code != Errc::not_found)
-      settings.placement.push_back({.attribute = "agent", .value = container.agent});
-  }
+  if (container.has_layer) mount_layer(container, settings);
   std::vector<NetworkAttachment> attachments;
   for (const ContainerNetwork& network : container.networks) {
     auto found = find_network(scope, network.id);

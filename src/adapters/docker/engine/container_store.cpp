@@ -49,6 +49,15 @@ void remove_released_volumes(const Scope& scope) {
     static_cast<void>(scope.records.remove(record.key));
 }
 
+// The drain of a site may have copied a layer to another agent. Returns false if a copy remains.
+bool remove_moved_layer(const Scope& scope, const Json& layer, const VolumeList& copies) {
+  const std::string name = text_at(layer, "volume");
+  return std::ranges::all_of(copies.volumes, [&](const VolumeInfo& copy) {
+    return unqualified_name(copy.name) != name || copy.agent == text_at(layer, "agent") ||
+           scope.client.remove_volume(copy.name, {.agent = copy.agent}).get().has_value();
+  });
+}
+
 bool is_removal_due(const Container& container) {
   return container.auto_remove && container.phase == ContainerPhase::exited &&
          time_of(container.kept_until) < wall_now();
@@ -219,6 +228,7 @@ void clean_up_containers(const Scope& scope) {
   if (!layers || layers->records.empty()) return;
   const auto agents = scope.client.agents().get();
   if (!agents) return;
+  std::optional<VolumeList> copies;
   for (const hosting::Record& record : layers->records) {
     const auto layer = marathon::parse_json(record.value);
     // A container that has moved keeps its earlier layers until it is removed.
@@ -233,7 +243,13 @@ void clean_up_containers(const Scope& scope) {
           scope.client.remove_volume(text_at(*layer, "volume"), {.agent = agent->id.value()}).get();
       if (!removed && removed.error().code != Errc::not_found) continue;
     }
-    static_cast<void>(scope.records.remove(record.key));
+    if (!copies) {
+      auto list = scope.client.volumes().get();
+      if (!list) return;
+      copies = *std::move(list);
+    }
+    if (remove_moved_layer(scope, *layer, *copies))
+      static_cast<void>(scope.records.remove(record.key));
   }
 }
 
