@@ -263,6 +263,12 @@ void Connection::watch_drain(const std::shared_ptr<Exchange>& exchange,
 }
 
 void Connection::abort_stream() {
+  // An upgraded connection has no final chunk, so only a reset shows that it is incomplete.
+  if (!is_over_ && !exchanges_.empty() && exchanges_.front()->is_upgrade) {
+    flush();
+    const sockaddr none{.sa_family = AF_UNSPEC, .sa_data = {}};  // Linux disconnects with a reset.
+    if (!is_over_) static_cast<void>(::connect(socket_.get(), &none, sizeof none));
+  }
   if (!is_over_) finish();
 }
 

@@ -7,12 +7,13 @@ import pathlib
 import shutil
 import socket
 import struct
+import subprocess
 import sys
 import tarfile
 import unittest
 import urllib.parse
 
-from harness import HAS_ADAPTERS, SLOWNESS, ClusterTest, until
+from harness import HAS_ADAPTERS, PROGRAM, SLOWNESS, ClusterTest, until
 from namespaces import command, run_in_namespaces
 from optional_apis import enable_api
 
@@ -32,7 +33,7 @@ def streams_of(data):
 @unittest.skipUnless(HAS_ADAPTERS and all(map(shutil.which, ["skopeo", "busybox", "nft", "haproxy"])),
                      "it needs the adapters, skopeo, busybox, nft and haproxy")
 class DockerTest(ClusterTest):
-    up = ("--masters", "1", "--agents", "2", "--agent-cpus", "2")
+    up = ("--masters", "3", "--agents", "2", "--agent-cpus", "2")
 
     @classmethod
     def setUpClass(cls):
@@ -42,8 +43,8 @@ class DockerTest(ClusterTest):
         cls.registry = Registry()
         cls().send("POST", "/images/create?fromImage=" + cls.registry.image).read()
 
-    def send(self, method, path, body=None, status=200, token=""):
-        connection = http.client.HTTPConnection("127.0.0.1", self.api.port, timeout=20 * SLOWNESS)
+    def send(self, method, path, body=None, status=200, token="", host="127.0.0.1"):
+        connection = http.client.HTTPConnection(host, self.api.port, timeout=20 * SLOWNESS)
         self.addCleanup(connection.close)
         connection.request(method, path, json.dumps(body) if isinstance(body, dict) else body,
                            {"Authorization": "Bearer " + token} if token else {})
@@ -66,9 +67,10 @@ class DockerTest(ClusterTest):
     def wait(self, path):
         return json.load(self.send("POST", path + "/wait"))["StatusCode"]
 
-    def upgrade(self, path):
+    def upgrade(self, path, program="test"):
         link = self.enterContext(socket.create_connection(("127.0.0.1", self.api.port), 20 * SLOWNESS))
-        link.sendall(f"POST {path} HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n".encode())
+        link.sendall(f"POST {path} HTTP/1.1\r\nHost: a\r\nUser-Agent: {program}\r\n"
+                     "Connection: Upgrade\r\nUpgrade: tcp\r\n\r\n".encode())
         file = self.enterContext(link.makefile("rb"))
         self.assertIn(b" 101 ", file.readline())
         while file.readline().strip():
@@ -117,6 +119,69 @@ class DockerTest(ClusterTest):
         link, output = self.upgrade(path + "/attach?stream=1&stdin=1&stdout=1")
         link.sendall(b"a\n")
         self.assertEqual(output.read(), b"a\r\n31 91\r\n")
+
+    def test_detaching_releases_the_client_and_keeps_the_command(self):
+        path = self.start(self.create("exec cat", Tty=True, OpenStdin=True))
+        link, output = self.upgrade(path + "/attach?stream=1&stdin=1&stdout=1", "Docker-Client/29")
+        link.shutdown(socket.SHUT_WR)
+        self.assertRaises(ConnectionResetError, output.read)
+        body = {"Cmd": ["cat"], "Tty": True, "AttachStdin": True}
+        run = "/exec/" + json.load(self.send("POST", path + "/exec", body, 201))["Id"]
+        link, output = self.upgrade(run + "/start")
+        link.shutdown(socket.SHUT_WR)
+        output.read()
+        self.assertTrue(self.get(run + "/json")["Running"])
+
+    def test_other_masters_inspect_and_resize_an_exec(self):
+        other = "127.0.0.2"
+        name = next(one for one in ("master-1", "master-2") if one != self.cluster.leader())
+        self.cluster.kill(name)
+        arguments = self.cluster.daemons()[name]["arguments"]
+        arguments[arguments.index("--http") + 1] = other + ":5050"
+        master = subprocess.Popen([PROGRAM, *arguments], stderr=subprocess.DEVNULL)
+        self.addCleanup(master.wait)
+        self.addCleanup(master.kill)
+        until(lambda: any(len(one["urls"]) == 2 for one in self.cluster.json("apis")), 20, "two masters serve it")
+        path = self.start(self.create("exec sleep 600"))
+        body = {"Cmd": ["sh", "-c", "until stty size | grep '31 91'; do sleep 0.1; done; exit 5"], "Tty": True}
+        resized, lost = ("/exec/" + json.load(self.send("POST", path + "/exec", body, 201))["Id"] for _ in range(2))
+        for run in resized, lost:
+            self.send("POST", run + "/start", {"Detach": True}, host=other)
+            found = self.get(run + "/json")
+            self.assertEqual((found["Running"], found["ExitCode"]), (True, None))
+        self.send("POST", resized + "/resize?h=31&w=91")
+        self.assertEqual(until(lambda: self.get(resized + "/json")["ExitCode"], 20, "the command has ended"), 5)
+        master.kill()
+        self.assertEqual(self.get(lost + "/json")["ExitCode"], 137)
+
+    def test_the_first_run_of_a_restart_policy_stays_with_its_layer(self):
+        path = self.start(self.create("test -f /once && exit 0; touch /once; echo up; exec sleep 600", StopTimeout=0,
+                                      HostConfig={"RestartPolicy": {"Name": "on-failure"}}))
+        until(lambda: self.send("GET", path + "/logs?stdout=1").read(), 20, "it has written its file")
+        found = self.get(path + "/json")
+        self.cluster("agents", "drain", found["Node"]["Name"], "--wait", "20s", check=True)
+        job = f"docker-{found['Id'][:12]}-1"
+        until(lambda: "waits for agent" in str(self.cluster.tasks(job)), 20, "it waits")
+        self.cluster("agents", "reactivate", found["Node"]["Name"], check=True)
+        self.assertEqual(self.wait(path), 0)
+
+        agent = found["Node"]["Name"]
+        spare = "agent-2" if agent == "agent-1" else "agent-1"
+        self.cluster("agents", "deactivate", spare, check=True)
+        self.cluster("agents", "label", agent, "site=old", check=True)
+        for other in self.get("/containers/json?all=1"):
+            if other["Id"] != found["Id"]:
+                self.send("DELETE", f"/containers/{other['Id']}?force=1", status=204)
+        running = self.start(self.create("test -f /once || exec touch /once; echo again; exec sleep 600", StopTimeout=0,
+                                         HostConfig={"RestartPolicy": {"Name": "on-failure"}}))
+        self.wait(running)
+        self.cluster("agents", "reactivate", spare, check=True)
+        self.start(running)
+        self.cluster("agents", "drain", "site=old", "--wait", "60s", check=True)
+        until(lambda: self.get(running + "/json")["Node"]["Name"] == spare, 20, "it has moved")
+        until(lambda: b"again" in self.send("GET", running + "/logs?stdout=1&tail=1").read(), 20, "it has its file")
+        self.cluster("agents", "reactivate", "site=old", check=True)
+        self.assertEqual(self.wait(self.start(path)), 0)
 
     def test_exec_signals_ports_and_health(self):
         ports = {"PortBindings": {"80/tcp": [{"HostPort": "8080"}]}}
@@ -176,7 +241,8 @@ class DockerTest(ClusterTest):
             tokens[user] = self.cluster("tokens", "make", user, check=True).stdout.strip()
         for user in "bob", "ann":
             self.send("POST", "/images/create?fromImage=" + self.registry.image, token=tokens[user]).read()
-            path = self.create("exec sleep 600", "web", tokens[user], Env=["KEY=secret"])
+            path = self.create("exec sleep 600", "web", tokens[user], Env=["KEY=secret"],
+                               HostConfig={"Binds": ["data:/data"]})
         self.start(path, tokens["ann"])
         self.get(path + "/json", status=404, token=tokens["bob"])
         self.assertEqual(self.get(path + "/json", token=tokens["eve"])["Config"]["Env"], [])
@@ -185,6 +251,13 @@ class DockerTest(ClusterTest):
             self.send(method, path + rest, status=403, token=tokens["eve"])
         self.assertIn("a~layer-", self.cluster("volumes", "--json").stdout)
         self.send("DELETE", path + "?force=1", status=204, token=tokens["ann"])
+        self.send("DELETE", "/volumes/data", status=403, token=tokens["eve"])
+        self.cluster("volumes", "snapshot", "a~data", "kept", check=True)
+        self.send("POST", "/volumes/create", {"Name": "data.kept"}, 201, tokens["ann"])
+        self.send("DELETE", "/volumes/data.kept", status=403, token=tokens["ann"])
+        self.send("DELETE", "/volumes/data", status=204, token=tokens["ann"])
+        self.assertNotIn('"a~data"', self.cluster("volumes", "--json").stdout)
+        self.get("/volumes/data", token=tokens["bob"])
         until(lambda: "a~layer-" not in self.cluster("volumes", "--json").stdout, 20, "its layer is deleted")
 
 

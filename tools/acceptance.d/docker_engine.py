@@ -102,6 +102,12 @@ def run_commands(docker: Docker, image: str) -> None:
 
 def use_terminals(docker: Docker, image: str) -> None:
     expect(converse(docker, ["run", "--rm", "-it", image], b"exit 5\n"), 5)
+    detach = b"\x10\x11"
+    expect(converse(docker, ["run", "-it", "--name", "left", image], detach), 1)
+    expect(converse(docker, ["attach", "left"], detach), 1)
+    expect(converse(docker, ["exec", "-it", "left", "ash"], detach), 0)
+    docker.run("exec", "left", "pidof", "ash")
+    docker.run("rm", "-f", "left")
     docker.run("run", "-dit", "--name", "shell", image)
     expect(converse(docker, ["exec", "-it", "shell", "sh"], b"exit 6\n"), 6)
     expect(converse(docker, ["attach", "shell"], b"exit 7\n"), 7)

@@ -8,13 +8,13 @@
 
 #include "adapters/docker/common/fields.hpp"
 #include "adapters/docker/engine/container_store.hpp"
+#include "adapters/docker/engine/exec_requests.hpp"
 #include "adapters/docker/engine/output_stream.hpp"
 #include "adapters/docker/engine/routes.hpp"
 
 namespace cluster::docker {
 namespace {
 
-constexpr const char* exec_records = "execs/";
 constexpr std::uint32_t lost_exec_code = 137;
 
 // Has the commands that this master relays, by id.
@@ -67,7 +67,7 @@ std::string exec_action(const std::string& action, const Json& body) {
 
 Result<Json> find_exec(Request& request) {
   if (auto allowed = request.exchange.require(Right::exec); !allowed) return allowed.error();
-  const auto record = request.records.get(exec_records + request.name);
+  const auto record = request.records.get(exec_key(request.name));
   if (!record) return record.error();
   if (!*record) return Error{Errc::not_found, "No such exec instance: " + request.name};
   auto exec = marathon::parse_json((*record)->value);
@@ -79,7 +79,7 @@ hosting::RecordWrite exec_write(const std::string& id, Json exec, const char* st
   exec.erase("revision");
   exec["state"] = state;
   exec["changed"] = stamp_of(wall_now());
-  return {exec_records + id, marathon::printed(exec)};
+  return {exec_key(id), marathon::printed(exec)};
 }
 
 Result<Reply> post_exec(Request& request) {
@@ -108,8 +108,10 @@ std::uint32_t relay_exec(Request& request, const Json& body, const ExecSession& 
   }
   const std::jthread input([&](const std::stop_token& stop) {
     const bool has_input = out && json_at(body, "AttachStdin") == true;
-    if (has_input ? relay_input(request, session, stop).has_value() : !has_terminal)
-      static_cast<void>(client.with({.cancel = stop}).close_exec_input(session).get());
+    if (has_input ? !relay_input(request, session, stop) : has_terminal) return;
+    // As in Docker, the end of a terminal's input detaches the client, and the command continues.
+    if (has_terminal) return request.exchange.end_stream();
+    static_cast<void>(client.with({.cancel = stop}).close_exec_input(session).get());
   });
   auto events = client.exec_output(session);
   for (;;) {
@@ -149,11 +151,16 @@ Result<Reply> start_exec_instance(Request& request, RelayedExecs& relayed) {
   const Client lasting = lasting_client(request);
   const auto session = lasting.start_exec(container->task(), texts_at(body, "Cmd"), *options).get();
   std::uint32_t code = 126;
+  std::jthread requests;
   if (session) {
+    requests = std::jthread([&](const std::stop_token& stop) {
+      serve_exec_requests(request, request.name, *session, stop);
+    });
     relayed.set(request.name, std::pair(lasting, *session));
     code = relay_exec(request, body, *session);
     static_cast<void>(lasting.close_exec(*session).get());
   }
+  requests.request_stop();  // The next write wakes that thread.
   // The client asks for the exit code as soon as the stream ends.
   (*exec)["exit_code"] = code;
   static_cast<void>(request.records.write(
@@ -166,8 +173,14 @@ Result<Reply> start_exec_instance(Request& request, RelayedExecs& relayed) {
 }
 
 Result<Reply> get_exec(Request& request, const RelayedExecs& relayed) {
-  const bool is_relayed = relayed.find(request.name).has_value();
-  const auto exec = find_exec(request);
+  bool is_relayed = relayed.find(request.name).has_value();
+  auto exec = find_exec(request);
+  if (exec && !is_relayed && text_at(*exec, "state") == "running") {
+    const auto reached = reach_exec(request, request.name);
+    if (!reached) return reached.error();
+    is_relayed = *reached;
+    exec = find_exec(request);
+  }
   if (!exec) return exec.error();
   const Json& body = json_at(*exec, "body");
   const bool was_running = text_at(*exec, "state") == "running";
@@ -196,9 +209,14 @@ Result<Reply> resize_exec_instance(Request& request, const RelayedExecs& relayed
   if (!size) return size.error();
   if (const auto exec = find_exec(request); !exec) return exec.error();
   const auto entry = relayed.find(request.name);
-  if (!entry) return Error{Errc::conflict, "the command does not run through this master"};
-  if (auto resized = entry->first.resize_exec(entry->second, *size).get(); !resized)
-    return resized.error();
+  if (entry) {
+    const auto resized = entry->first.resize_exec(entry->second, *size).get();
+    if (!resized) return resized.error();
+  } else {
+    const auto reached = reach_exec(request, request.name, *size);
+    if (!reached) return reached.error();
+    if (!*reached) return Error{Errc::conflict, "the command is not running"};
+  }
   return empty_reply(200);
 }
 
@@ -216,7 +234,7 @@ Routes exec_routes() {
 }
 
 void clean_up_execs(const Scope& scope) {
-  const auto all = scope.records.list(exec_records);
+  const auto all = scope.records.list(exec_key(""));
   if (!all) return;
   for (const hosting::Record& record : all->records) {
     const auto exec = marathon::parse_json(record.value);

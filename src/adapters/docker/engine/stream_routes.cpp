@@ -95,6 +95,15 @@ bool feed_container(Request& request, const Container& container, bool closes_in
   return closes_input || !relayed;
 }
 
+// Over plain TCP, Docker's CLI takes its own detach keys for the end of its input, and then waits
+// for the container's exit. Only a broken connection ends that wait.
+void release_detached_cli(Request& request) {
+  const std::string_view program = request.exchange.request().header("user-agent");
+  if (!program.starts_with("Docker-Client/") && !program.starts_with("compose/")) return;
+  request.exchange.write("\r\nDetached; the container keeps running. Closing the connection.\r\n");
+  request.exchange.abort();
+}
+
 Result<Reply> attach_container(Request& request, const Container& found) {
   const auto stored = read_record(request, container_config_key(found.id));
   if (!stored) return stored.error();
@@ -127,9 +136,11 @@ Result<Reply> attach_container(Request& request, const Container& found) {
   std::stop_source detached;
   const std::stop_callback on_stop(request.stop, [&] { detached.request_stop(); });
   const std::jthread input([&](const std::stop_token& stop) {
-    if (has_input && container->is_running() &&
-        !feed_container(request, *container, closes_input, stop))
-      detached.request_stop();
+    if (!has_input || !container->is_running() ||
+        feed_container(request, *container, closes_input, stop))
+      return;
+    if (found.has_terminal) release_detached_cli(request);
+    detached.request_stop();
   });
   const Client client = request.client.with({.cancel = detached.get_token()});
   if (has_output) {
