@@ -71,7 +71,9 @@ Result<std::string> replace_mounts_of(const std::string& path, const std::string
               .target = mount->target,
               .read_only = mount->read_only};
     const Upload upload{.source = path, .path = mount->source};
-    if (is_volume) {
+    if (is_volume && job->service_settings.every_agent) {
+      mount->shared = true;
+    } else if (is_volume) {
       join_colocation_group(*settings, application_group);
     } else if (has_files && std::ranges::count(settings->uploads, upload) == 0) {
       settings->uploads.push_back(upload);

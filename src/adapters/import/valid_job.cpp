@@ -6,9 +6,11 @@
 #include <optional>
 #include <utility>
 
+#include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/text/json_text.hpp"
+#include "model/service_volumes.hpp"
 #include "schedules/times.hpp"
 
 namespace cluster::importing {
@@ -118,6 +120,29 @@ std::string repair_stage(StageSpec& stage, std::vector<std::string>& told) {
   return repair(stage.settings, find_problem, parse_task_settings, told);
 }
 
+// Importers give such a service the rule `unique`, which stays if masters would reject
+// `every_agent`.
+void repair_every_agent(ImportedJob& imported, std::vector<std::string>& told) {
+  TaskSettings settings = imported.job.stages.front().settings;
+  std::erase(settings.placement, PlacementRule{.rule = PlacementOperator::unique});
+  for (VolumeMount& volume : settings.volumes) {
+    if (is_lone(volume) && !is_external(volume)) volume.shared = true;
+  }
+  const auto only_selects = [](const PlacementRule& rule) {
+    return rule.rule <= PlacementOperator::unlike || rule.weight != 0;
+  };
+  if (!settings.ordered && settings.colocate.empty() && imported.settings.scaling.rules.empty() &&
+      std::ranges::none_of(settings.volumes, is_lone) &&
+      std::ranges::all_of(settings.placement, only_selects)) {
+    imported.job.stages.front().settings = std::move(settings);
+    return;
+  }
+  imported.settings.every_agent = false;
+  told.emplace_back(
+      "its volumes, scaling or placement rule out every_agent; set `instances` to the number of "
+      "agents");
+}
+
 }  // namespace
 
 bool has_suspended_stage(const JobSpec& job) {
@@ -132,6 +157,8 @@ std::string make_valid(ImportedJob& imported, std::vector<std::string>& told) {
   for (StageSpec& stage : imported.job.stages) {
     if (std::string problem = repair_stage(stage, told); !problem.empty()) return problem;
   }
+  if (imported.settings.every_agent && !imported.job.stages.empty())
+    repair_every_agent(imported, told);
   const auto find_problem = [](const ServiceSettings& settings) { return problem_of(settings); };
   std::string problem = repair(imported.settings, find_problem, parse_service_settings, told);
   if (problem.empty()) {

@@ -294,8 +294,8 @@ TEST_CASE("other kinds of workloads are services", "[import]") {
   const Converted agent =
       convert(workload("DaemonSet", "minReadySeconds: 1", "volumes: []", "ports: []"));
   CHECK(agent.file("web").job.kind == JobKind::service);
-  CHECK(agent.only().settings.placement.front().rule == PlacementOperator::unique);
-  CHECK(agent.says("cluster scale web"));
+  CHECK(agent.file("web").service.every_agent);
+  CHECK(agent.only().settings.placement.empty());
   const Converted old = convert(workload(
       "ReplicationController", "replicas: 2\n  selector: {app: web}", "volumes: []", "ports: []"));
   CHECK(old.only().instances == 2);

@@ -39,9 +39,7 @@ class DeploymentReader {
     if (mode.ends_with("-job")) is_batch_ = true;
     if (mode.starts_with("global")) {
       settings().placement.push_back({.rule = PlacementOperator::unique});
-      deploy.refuse("mode", "is " + mode +
-                                ", which runs a task on each machine; set `instances` to "
-                                "the number of agents");
+      job_.settings.every_agent = true;
     }
     FieldReader<update_fields> update(deploy, "update_config");
     if (update.is_missing()) return;
@@ -120,6 +118,10 @@ class DeploymentReader {
                                        : static_cast<std::uint32_t>(std::min<unsigned long>(
                                              most + 1, rules::attempts_limit));
     }
+    if (is_batch && job_.settings.every_agent)
+      deploy.refuse("mode",
+                    "runs a task on each machine, which a batch cannot; set `instances` to the "
+                    "number of agents");
     if (is_batch) return drop_service_settings(in);
     const bool restarts = restart != "no" && (!restart.empty() || !condition.empty());
     job_.settings.deployment.failures_max =

@@ -181,10 +181,7 @@ class WorkloadReader {
     FieldReader<strategy_fields> strategy(in, "updateStrategy");
     read_strategy(strategy);
     stage_.settings.placement.push_back({.rule = PlacementOperator::unique});
-    findings_.push_back({pointer(workload_.object->place, "kind"),
-                         "is DaemonSet, which runs a pod on each node; the service has one "
-                         "instance, so scale it to the number of agents: cluster scale " +
-                             workload_.job_name + " NUMBER"});
+    workload_.job.settings.every_agent = true;
     read_service(in);
   }
 

@@ -38,11 +38,12 @@ class JobReader {
     name_ = named_job(in.text("name", id), in.place_of("name"), findings_);
     const std::string type = in.text("type", "service");
     is_service_ = type == "service" || type == "system";
-    if (type == "system" || type == "sysbatch") {
-      placement_.push_back({.rule = PlacementOperator::unique});
-      in.refuse("type", "is " + type +
-                            ", which runs a task on each node; here it has one instance, "
-                            "so set `instances` to the number of agents");
+    is_system_ = type == "system";
+    if (is_system_ || type == "sysbatch") placement_.push_back({.rule = PlacementOperator::unique});
+    if (type == "sysbatch") {
+      in.refuse("type",
+                "is sysbatch, which runs a task on each node; here it has one instance, so set "
+                "`instances` to the number of agents");
     }
     if (const std::string space = in.text("namespace"); space != "default") source_.project = space;
     meta_ = read_map(in, "meta");
@@ -84,6 +85,7 @@ class JobReader {
   void add_group(const Json& group, const std::string& at, bool is_single, ImportedJob& batch) {
     ImportedJob own{.job = {.name = name_, .kind = JobKind::service}};
     own.settings.deployment = update_;
+    own.settings.every_agent = is_system_;
     StageSpec stage = read_group(group, at, own);
     const bool is_on_host = stage.settings.network.mode == NetworkMode::host;
     if (is_on_host)
@@ -350,6 +352,7 @@ class JobReader {
   ScheduleSettings schedule_;
   std::string datacenter_ = "dc1";
   bool is_service_ = true;
+  bool is_system_ = false;
   std::string stopped_at_;  // The field that says so. Empty: the job runs.
   std::uint32_t parallel_ = 1;
   std::vector<PlacementRule> placement_;
