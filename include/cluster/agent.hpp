@@ -76,7 +76,8 @@ struct AgentOptions {
   // on this machine need not be listed.
   std::vector<std::string> insecure_registries{};
   // Directories and files of this machine that tasks may use as volumes. Without an entry here,
-  // images and downloads can still be files that every user may read.
+  // images and downloads can still be files that every user may read. The suffix ":map-ids" also
+  // allows mounts with `map_ids` there, through which tasks write as root.
   std::vector<std::string> host_paths{};
   std::uint64_t image_bytes_max = std::uint64_t{20} << 30;    // Limits unused images, and each one.
   std::uint64_t download_bytes_max = std::uint64_t{4} << 30;  // Limits cached files, and each one.

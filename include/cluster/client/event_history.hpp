@@ -34,7 +34,7 @@ struct RecordedEvent {
   EventSeverity severity = EventSeverity::info;
   std::string reason{};  // The cause in one word, as in `TaskInfo`: "memory_limit".
   std::string message{};
-  std::string actor{};  // Who asked for it, as in the audit trail. Empty: nobody did.
+  std::string actor{};  // Names the requester, as in the audit trail. Empty: there is none.
   std::string project{};
   std::string service{};
   std::uint32_t version = 0;

@@ -33,7 +33,7 @@ struct ProjectInfo {
   std::map<std::string, std::string> notes{};  // The cluster only stores them.
   ProjectState state = ProjectState::active;
   std::uint32_t services = 0;  // The counts include what the caller may view.
-  std::uint32_t jobs = 0;      // Those that have not ended, without versions of services.
+  std::uint32_t jobs = 0;      // Counts unfinished jobs, except versions of services.
   std::uint32_t schedules = 0;
   std::uint32_t secrets = 0;
   std::uint64_t revision = 0;
