@@ -75,10 +75,9 @@ class SwarmTest(ClusterTest):
         self.call("GET", "/services/db/logs?stdout=1", status=403, token=tokens["eve"])
         self.call("DELETE", "/services/db", status=403, token=tokens["eve"])
         self.call("DELETE", "/services/db", token=tokens["ann"])
-        for path in "/networks/back", "/secrets/key":
+        for path in "/networks/back", "/secrets/key", "/volumes/data":
             for user, status in ("eve", 403), ("ann", 204), ("bob", 409):
                 self.call("DELETE", path, status=status, token=tokens[user])
-        self.call("DELETE", "/volumes/data", status=403, token=tokens["ann"])  # Only operators delete data.
 
 
 if __name__ == "__main__":
