@@ -20,7 +20,7 @@
 #include "master/parts/validation.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/format.hpp"
-#include "registry/state/task_network.hpp"
+#include "registry/state/registration.hpp"
 
 namespace cluster::master {
 namespace {
@@ -42,24 +42,14 @@ AgentRecord record_of(const wire::RegisterAgentRequest& request, const AgentHold
   return record;
 }
 
-bool is_static(const Reservation& one) { return one.holders.back().is_static; }
-
 // Returns true if the record has the agent's description. The record's other fields do not come
 // from the agent.
 bool is_recorded(const ClusterState& state, const wire::RegisterAgentRequest& request,
                  const AgentHolder& holder) {
   const AgentRecord* record = state.find(request.agent);
   if (!record) return false;
-  AgentRecord said = record_of(request, holder, record->since, state.format());
-  said.service = record->service;
-  said.network = registry::granted_network(state, request.agent, request.network);
-  std::ranges::copy_if(record->reservations, std::back_inserter(said.reservations),
-                       [](const Reservation& one) { return !is_static(one); });
-  std::ranges::sort(said.reservations, {}, &Reservation::holders);
-  said.volumes = record->volumes;
-  said.labels = record->labels;
-  said.maintenance = record->maintenance;
-  return *record == said;
+  return *record == registry::record_after_registration(
+                        state, record_of(request, holder, record->since, state.format()));
 }
 
 Claimant claimant_on(const Parts& parts, const Session& session,

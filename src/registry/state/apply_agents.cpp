@@ -9,7 +9,7 @@
 #include "model/evacuation.hpp"
 #include "registry/state/apply.hpp"
 #include "registry/state/holdings.hpp"
-#include "registry/state/task_network.hpp"
+#include "registry/state/registration.hpp"
 
 namespace cluster {
 
@@ -46,25 +46,7 @@ void RegistryApply::on(const RegisterAgent& command) {
   if (known != nullptr && known->state == State::gone) {
     return refuse({.agent = agent.id}, "the agent was declared gone for good");
   }
-  AgentRecord row = agent;
-  if (!has_format_8()) row.attributes.clear();
-  if (!has_format_10()) row.holder = {};
-  row.network = registry::granted_network(state_, agent.id, agent.network);
-  row.state = State::registered;
-  row.service = known == nullptr ? Service::active : known->service;
-  row.maintenance = known == nullptr ? std::nullopt : known->maintenance;
-  row.labels = known == nullptr ? std::map<std::string, std::string>() : known->labels;
-  row.volumes = known == nullptr ? std::vector<Volume>() : known->volumes;
-  const auto is_static = [](const Reservation& one) {
-    return one.holders.size() == 1 && one.holders.front().is_static;
-  };
-  std::erase_if(row.reservations, [&](const Reservation& one) { return !is_static(one); });
-  if (known != nullptr) {
-    for (const Reservation& one : known->reservations) {
-      if (!is_static(one)) row.reservations.push_back(one);
-    }
-  }
-  std::ranges::sort(row.reservations, {}, &Reservation::holders);
+  AgentRecord row = registry::record_after_registration(state_, agent);
   std::string problem = registry::problem_of_holdings(row);
   for (const Reservation& one :
        known == nullptr ? std::vector<Reservation>() : known->reservations) {

@@ -263,6 +263,26 @@ TEST_CASE("a new leader acknowledges a running task only if its agent repeats th
   CHECK(world.heard<wire::Update>(framework).empty());
 }
 
+TEST_CASE("a registration keeps what operators have set, without a commit", "[master][agents]") {
+  World world;
+  const AgentId id("a");
+  world.apply(RaiseFormat{.format = 10, .by = "test"});
+  world.running();
+  const AgentRecord described = *world.state.find(id);
+  world.apply(LabelAgent{.agent = id, .change = {.labels = {{"rack", "7"}}}});
+  world.apply(SetService{.agent = id, .service = AgentRecord::Service::deactivated, .at = {}});
+  const AgentRecord before = *world.state.find(id);
+
+  world.apply(RegisterAgent{described});
+  CHECK(*world.state.find(id) == before);
+
+  world.lead();
+  const Position applied = world.state.applied();
+  const SessionId back = world.agent("a", "cpus:4;mem:1000");
+  CHECK(world.heard<wire::AgentRegistered>(back).size() == 1);
+  CHECK(world.state.applied() == applied);
+}
+
 TEST_CASE("an agent with labels registers at a new leader", "[master][agents]") {
   World world;
   world.apply(RaiseFormat{.format = 10, .by = "test"});
