@@ -130,6 +130,22 @@ TEST_CASE("members of a gang get each other's task addresses", "[jobs][addresses
   CHECK(environment.at("MASTER_ADDR") == "10.112.1.2");
 }
 
+TEST_CASE("a dynamic port avoids the ports that jobs publish", "[jobs][addresses]") {
+  AddressWorld world;
+  world.join("a");
+  StageSpec publisher = AddressWorld::stage(1);
+  publisher.settings.network.publish = {{.port = 31000, .target = 80}};
+  world.submit(job_of("publisher", GENERATE(JobKind::batch, JobKind::service), {publisher}));
+  world.place();
+  REQUIRE(world.placed().size() == 1);
+  StageSpec other = stage_of("m", 1);
+  other.settings.network.ports = {{.name = "http"}};
+
+  const Resources given = world.run("other", other).at(0).resources;
+
+  CHECK(given.contains(amount("ports:[31001-31001]")));
+}
+
 TEST_CASE("extra ports leave out declared and malformed ones", "[jobs][addresses]") {
   NetworkSettings network{.ports = {{.port = 80}}};
   network.publish = {{.port = 8443, .target = 443}};
