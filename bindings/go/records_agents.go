@@ -71,6 +71,8 @@ type DrainStatus struct {
 	NeededOutputs string `json:"needed_outputs"`
 	// The machine may be shut down.
 	IsComplete bool `json:"is_complete"`
+	// After `drain_agents`, it says which other volumes have yet to leave the agent, and why.
+	MovingVolumes string `json:"moving_volumes"`
 }
 
 type StopAgentOptions struct {

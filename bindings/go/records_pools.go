@@ -102,6 +102,6 @@ type PoolInfo struct {
 type DrainAgentsOptions struct {
 	// Drains each agent as `drain_agent` does, for machines that will return with their data.
 	KeepVolumes bool `json:"keep_volumes"`
-	// Also drains agents with volumes that cannot move.
+	// Leaves all volumes behind except those of ordered instances.
 	Force bool `json:"force"`
 }

@@ -492,8 +492,8 @@ class Client {
   // problems, or if it is paused before.
   Op<void> wait_for_pool(std::string name) const;
   // Begins to drain all agents with an attribute ("cloud=a"), and keeps pools from adding such
-  // agents. Instances run until they are replaced, and ordered services move with their volumes.
-  // Fails if another service has a volume there. An interrupted call can be repeated.
+  // agents. Instances run until they are replaced, and volumes move with the tasks that use them.
+  // An interrupted call can be repeated.
   Op<std::vector<AgentInfo>> drain_agents(
       std::string attribute, DrainAgentsOptions options = defaults_of<DrainAgentsOptions>()) const;
   // Undoes `drain_agents`, also before the drain is complete.

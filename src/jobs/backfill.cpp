@@ -126,6 +126,7 @@ bool JobCore::lacks_only_room(const StageKey& stage) const {
   return !refused_.contains(stage) &&
          (forbidden == forbidden_.end() || forbidden->second.empty()) &&
          settings.executor.empty() && volumes_of(job, 0).empty() && settings.colocate.empty() &&
+         !homes_.home_of(job, 0, stage.second) &&
          registry::missing_secret(registry_, settings).empty() &&
          room_maker_.what_for(stage).empty();
 }

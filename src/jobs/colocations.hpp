@@ -1,11 +1,14 @@
 // Keeps the tasks of a co-location group on one agent (model/colocation.hpp). The agent is
-// committed before the first task is launched, and is replaced only when it was declared gone.
+// committed before the first task is launched, and is replaced only when it is evacuated or gone.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 
 #include "cluster/task_settings.hpp"
+#include "model/colocation.hpp"
+#include "model/volume_set.hpp"
 #include "registry/state/cluster_state.hpp"
 
 namespace cluster::jobs {
@@ -26,5 +29,16 @@ std::optional<SetDocument> record_group_home(const ClusterState&, const TaskSett
 // may be anywhere. The agent's last volume takes its idle groups along. None: nothing changes.
 std::optional<SetDocument> forget_group_volume(const ClusterState&, const std::string& volume,
                                                const std::string& agent);
+
+// Returns the entries that name the agent, by project.
+std::map<std::string, ColocationRecord> colocations_on(const ClusterState&, const AgentId&);
+std::optional<FollowedVolume> find_followed(const ClusterState&, const std::string& volume);
+
+// These two change one project's document at a time, and return none when nothing is left to do.
+// The first keeps existing entries. The second removes the entries of a set that has no target.
+std::optional<SetDocument> follow_volumes(const ClusterState&,
+                                          const std::map<std::string, FollowedVolume>&);
+std::optional<SetDocument> relocate_groups(const ClusterState&, const AgentId& from,
+                                           const VolumeSet&);
 
 }  // namespace cluster::jobs

@@ -50,7 +50,8 @@ void JobCore::on(Time now, WallTime wall, const std::vector<ClusterEvent>& event
     // An instance may begin anew elsewhere now.
     const bool is_of_volumes =
         event.kind == Kind::document_changed &&
-        (service_of_volumes(event.document) || event.document.starts_with(colocation_documents));
+        (service_of_volumes(event.document) || event.document.starts_with(colocation_documents) ||
+         event.document.starts_with(evacuation_documents));
     if (is_of_cluster || is_of_volumes || is_awaited(event)) is_round_due_ = true;
   }
   settle(now, effects);

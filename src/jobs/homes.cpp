@@ -1,10 +1,12 @@
 #include "jobs/homes.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "jobs/colocations.hpp"
 #include "jobs/placement_rules.hpp"
 #include "registry/state/format.hpp"
+#include "registry/state/volume_sets.hpp"
 
 namespace cluster::jobs {
 namespace {
@@ -24,6 +26,39 @@ VolumeHome relocated(VolumeHome home, const JobSpec& job) {
     begin_generation(home, VolumeOrigin::empty);
   }
   return home;
+}
+
+// True if a rule keeps this instance off an agent that has another one. With `every_agent`, which
+// is the rule for the attribute "agent", no instance is the first.
+bool is_kept_apart(const TaskSettings& settings, std::uint32_t instance) {
+  return std::ranges::any_of(settings.placement, [&](const PlacementRule& one) {
+    using enum PlacementOperator;
+    const bool separates = one.rule == unique || one.rule == spread || one.rule == at_most;
+    return separates && one.weight == 0 && (instance > 0 || one.attribute == "agent");
+  });
+}
+
+// A volume to which an instance of a service writes alone attracts no second one.
+std::vector<std::string> volumes_to_follow(const JobSpec& job, std::uint32_t instance,
+                                           std::size_t stage) {
+  const TaskSettings& settings = job.stages[stage].settings;
+  if (is_kept_apart(settings, instance) || (instance > 0 && !volumes_of(job, 0).empty())) return {};
+  std::vector<std::string> names;
+  for (const VolumeMount& mount : settings.volumes) {
+    const bool is_local = mount.kind == VolumeKind::persistent && mount.csi.driver.empty();
+    if (is_local && (job.service.empty() || !is_lone(mount))) names.push_back(mount.source);
+  }
+  return names;
+}
+
+// Returns an evacuated agent that may have a volume of the task, but has no list yet; or no id.
+AgentId find_unlisted(const ClusterState& state, const Evacuations& evacuations, const JobSpec& job,
+                      std::uint32_t instance, std::size_t stage) {
+  if (evacuations.unlisted().empty() || volumes_to_follow(job, instance, stage).empty()) return {};
+  for (const AgentId& agent : evacuations.unlisted()) {
+    if (PlacementRules::why_never(job, stage, *state.find(agent)).empty()) return agent;
+  }
+  return {};
 }
 
 }  // namespace
@@ -51,10 +86,49 @@ const Homes::Stored& Homes::of(const std::string& service) const {
 
 std::optional<AgentId> Homes::home_of(const JobSpec& job, std::uint32_t instance,
                                       std::size_t stage) const {
+  if (!has_ties(job.stages[stage].settings)) return std::nullopt;
+  auto home = recorded_home_of(job, instance, stage);
+  if (!home && find_unlisted(state_, evacuations_, job, instance, stage)) return AgentId();
+  const bool is_held = !evacuations_.all().empty() &&
+                       evacuations_.find_holding(ties_of(job, stage, instance), home) != nullptr;
+  return is_held ? AgentId() : home;
+}
+
+std::string Homes::why_evacuated(const JobSpec& job, std::uint32_t instance,
+                                 std::size_t stage) const {
+  const auto home = recorded_home_of(job, instance, stage);
+  if (const AgentId agent = find_unlisted(state_, evacuations_, job, instance, stage);
+      agent && !home)
+    return "waits until agent " + agent.value() +
+           ", which is being drained, has listed its volumes";
+  const TaskTies ties = ties_of(job, stage, instance);
+  const VolumeSet* set = evacuations_.find_holding(ties, home);
+  if (set == nullptr && home) set = evacuations_.find_keeping(*home, ties);
+  return set == nullptr ? "" : "waits, because " + progress_of(*set);
+}
+
+std::optional<AgentId> Homes::recorded_home_of(const JobSpec& job, std::uint32_t instance,
+                                               std::size_t stage) const {
   const auto group = find_group_home(state_, job.stages[stage].settings);
   if (group && group->agent.empty()) return AgentId();
-  auto own = own_home_of(job, instance);
-  return own || !group ? own : group->agent;
+  if (auto own = own_home_of(job, instance)) return own;
+  return group ? group->agent : followed_home_of(job, instance, stage);
+}
+
+std::optional<AgentId> Homes::followed_home_of(const JobSpec& job, std::uint32_t instance,
+                                               std::size_t stage) const {
+  const StageSpec& spec = job.stages[stage];
+  for (const std::string& volume : volumes_to_follow(job, instance, stage)) {
+    const auto place = find_followed(state_, volume);
+    const AgentRecord* agent = place ? state_.find(AgentId(place->agent)) : nullptr;
+    if (agent == nullptr || !may_use_volume(role_of(spec), place->role)) continue;
+    const bool serves = agent->state == AgentRecord::State::registered &&
+                        agent->service == AgentRecord::Service::active;
+    if ((serves || registry::moves_volume_sets(agent)) &&
+        PlacementRules::why_never(job, stage, *agent).empty())
+      return agent->id;
+  }
+  return std::nullopt;
 }
 
 std::optional<AgentId> Homes::own_home_of(const JobSpec& job, std::uint32_t instance) const {
@@ -71,6 +145,7 @@ std::optional<AgentId> Homes::own_home_of(const JobSpec& job, std::uint32_t inst
     const AgentId agent(home->agent);
     // If the agent is gone, the engine of services first looks for the volume on other agents.
     if (has_identities() && is_pinned(job)) return agent;
+    if (evacuations_.keeps(agent, volume)) return agent;
     return must_return(job, state_.find(agent)) ? std::optional(agent) : std::nullopt;
   }
   return std::nullopt;

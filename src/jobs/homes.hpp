@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "jobs/evacuations.hpp"
 #include "model/service_volumes.hpp"
 #include "registry/state/cluster_state.hpp"
 
@@ -28,7 +29,7 @@ bool must_return(const JobSpec&, const AgentRecord*);
 class Homes {
  public:
   // `state` must outlive this object, and is read at every call.
-  explicit Homes(const ClusterState& state) : state_(state) {}
+  explicit Homes(const ClusterState& state) : state_(state), evacuations_(state) {}
 
   struct Stored {
     ServiceVolumes volumes{};
@@ -43,6 +44,12 @@ class Homes {
   // it may run anywhere.
   std::optional<AgentId> home_of(const JobSpec&, std::uint32_t instance,
                                  std::size_t stage = 0) const;
+  // Returns the same, except that no evacuation holds the instance back.
+  std::optional<AgentId> recorded_home_of(const JobSpec&, std::uint32_t instance,
+                                          std::size_t stage) const;
+  const Evacuations& evacuations() const { return evacuations_; }
+  // Says how an evacuation keeps the instance from starting; empty if none does.
+  std::string why_evacuated(const JobSpec&, std::uint32_t instance, std::size_t stage) const;
   // Returns the volume that keeps the instance from starting, or null.
   const VolumeHome* find_blocking(const JobSpec&, std::uint32_t instance) const;
   // See `cluster::why_inaccessible`.
@@ -56,9 +63,12 @@ class Homes {
 
  private:
   std::optional<AgentId> own_home_of(const JobSpec&, std::uint32_t instance) const;
+  std::optional<AgentId> followed_home_of(const JobSpec&, std::uint32_t instance,
+                                          std::size_t stage) const;
   bool has_identities() const;
 
   const ClusterState& state_;
+  Evacuations evacuations_;
   mutable std::map<std::string, Stored> known_;  // As of their last revisions.
 };
 

@@ -96,17 +96,35 @@ std::vector<VolumeReservation> reservations_of(const ClusterState& state, const 
   return all;
 }
 
+std::vector<VolumeReservation> reservations_of_sets(const Homes& homes, const AgentId& source) {
+  std::vector<VolumeReservation> all;
+  const auto record = homes.evacuations().all().find(source);
+  if (record == homes.evacuations().all().end()) return all;
+  for (const VolumeSet& set : record->second.sets) {
+    if (!set.reserves_room()) continue;
+    all.push_back({.instance = static_cast<std::uint32_t>(all.size()),
+                   .agent = AgentId(set.to),
+                   .resources = resources_of(set),
+                   .account = {.role = set.demand.role.empty() ? "*" : set.demand.role},
+                   .is_move_target = true});
+  }
+  return all;
+}
+
 VolumeReservations::VolumeReservations(const ClusterState& state, const Homes& homes)
     : state_(state), homes_(homes) {
   for (const auto& [name, document] : state.documents()) {
     if (const auto service = service_of_volumes(name)) services_.insert(*service);
   }
   changed_ = services_;
+  for (const auto& [agent, record] : homes.evacuations().all())
+    changed_.insert(document_of_evacuation(agent));
 }
 
 void VolumeReservations::on(const ClusterEvent& event) {
   using Kind = ClusterEvent::Kind;
   if (event.kind == Kind::document_changed) {
+    if (event.document.starts_with(evacuation_documents)) changed_.insert(event.document);
     auto service = service_of_volumes(event.document);
     if (service) services_.insert(*service);
     if (!service) service = service_of_document(event.document);
@@ -157,7 +175,9 @@ void VolumeReservations::hold(const std::string& service, Entry& entry, Allocato
 
 void VolumeReservations::recompute(const std::string& service) {
   std::vector<Entry> entries;
-  for (VolumeReservation& wanted : reservations_of(state_, homes_, service)) {
+  const AgentId source = agent_of_evacuation(service);
+  for (VolumeReservation& wanted :
+       source ? reservations_of_sets(homes_, source) : reservations_of(state_, homes_, service)) {
     const Entry* before = find(service, wanted.instance, wanted.agent);
     entries.push_back({std::move(wanted), before == nullptr ? Resources() : before->held});
   }
@@ -204,9 +224,10 @@ std::string VolumeReservations::explain(const JobSpec& waiting, const Resources&
       if (common_resources(entry.held, need).empty()) continue;
       // The names of other teams' services are not shown.
       const bool is_visible = entry.wanted.account.role == role_of(waiting.stages.front());
+      std::string owner = is_visible ? "service " + service : "another service";
+      if (const AgentId source = agent_of_evacuation(service)) owner = "agent " + source.value();
       return "; " + entry.held.to_string() + " on agent " + entry.wanted.agent.value() +
-             " is reserved for the volumes of " +
-             (is_visible ? "service " + service : "another service");
+             " is reserved for the volumes of " + owner;
     }
   }
   return {};

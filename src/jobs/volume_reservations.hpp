@@ -29,6 +29,9 @@ struct VolumeReservation {
 std::vector<VolumeReservation> reservations_of(const ClusterState&, const Homes&,
                                                const std::string& service);
 
+// Returns the room that the volume sets of an evacuated agent reserve on their targets.
+std::vector<VolumeReservation> reservations_of_sets(const Homes&, const AgentId& source);
+
 // Holds the reservations in the allocator, so that they also count for frameworks and quotas.
 class VolumeReservations {
  public:
@@ -71,7 +74,8 @@ class VolumeReservations {
   const Homes& homes_;
   std::set<std::string> services_;  // Those with volumes.
   std::set<std::string> changed_;
-  std::map<std::string, std::vector<Entry>> entries_;  // By service; no list is empty.
+  // The keys are services, and the documents of evacuations. No list is empty.
+  std::map<std::string, std::vector<Entry>> entries_;
 };
 
 }  // namespace cluster::jobs

@@ -91,6 +91,14 @@ void supersede(VolumeIdentity& identity, std::uint64_t generation) {
   identity.superseded_by = std::max(identity.superseded_by, generation);
 }
 
+void identify(VolumeIdentity& identity, const VolumeIdentity& next) {
+  if (std::max(identity.generation, identity.superseded_by) >= next.generation) return;
+  identity = {.id = next.id,
+              .generation = next.generation,
+              .role = next.role,
+              .created_at = next.created_at};
+}
+
 std::string volume_choice_advice(const std::string& name) {
   return "`cluster volumes use " + name + " --on AGENT` chooses a copy, and `cluster volumes use " +
          name + " --empty` starts without data";

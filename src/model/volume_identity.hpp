@@ -106,6 +106,8 @@ bool may_use_volume(std::string_view role, std::string_view owner);
 std::uint64_t generation_of(const VolumeIdentity&, std::string_view id);
 // Marks the copy as stale, unless it has reached `generation`.
 void supersede(VolumeIdentity&, std::uint64_t generation);
+// Makes a copy that has arrived the generation `next`, unless it knows of that or a later one.
+void identify(VolumeIdentity&, const VolumeIdentity& next);
 // Names the commands with which an operator chooses a copy or accepts an empty volume.
 std::string volume_choice_advice(const std::string& name);
 

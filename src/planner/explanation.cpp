@@ -13,6 +13,8 @@
 #include "model/task_ends.hpp"
 #include "planner/remedies.hpp"
 #include "registry/state/access_objects.hpp"
+#include "registry/state/project_gate.hpp"
+#include "registry/state/volume_sets.hpp"
 #include "services/instances.hpp"
 
 namespace cluster::planner {
@@ -157,6 +159,8 @@ class Explainer {
                      " of " + service.name + (service.instances == 1 ? " is" : " are") + " ready" +
                      (version == 0 ? "" : " with version " + std::to_string(version));
     if (service.is_stopping) answer.summary += "; the service is being removed";
+    if (registry::is_fenced(facts_.state, service.name))
+      answer.reasons.push_back(registry::migration_notice(project_of_name(service.name)));
     if (service.deployment) add_deployment(service, answer);
     add_moves(service.name, answer);
     for (const VolumeHome& home : find_volumes(service.name).homes) {
@@ -201,6 +205,15 @@ class Explainer {
   }
 
   void add_moves(const std::string& service, Explanation& answer) const {
+    for (const auto& [name, document] : facts_.state.documents) {
+      const auto record =
+          registry::read_evacuation(agent_of_evacuation(name) ? &document : nullptr);
+      if (!record) continue;
+      for (const VolumeSet& set : record->sets) {
+        if (std::ranges::count(set.demand.services, service) > 0)
+          add_once(answer.reasons, progress_of(set));
+      }
+    }
     for (const VolumeMove& move : find_volumes(service).moves) {
       const std::string instance = "instance " + std::to_string(move.instance);
       answer.reasons.push_back(

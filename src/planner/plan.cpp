@@ -71,7 +71,7 @@ Result<void> drain(Simulation& simulation, const std::vector<std::string>& names
     agents.insert(found->begin(), found->end());
     if (name.find('=') == std::string::npos) continue;
     for (const AgentId& agent : *found)
-      simulation.apply(LabelAgent{agent, {.labels = {{evacuation_label, "true"}}}});
+      simulation.apply(LabelAgent{agent, {.labels = {{evacuation_label, evacuated_by_operator}}}});
   }
   // None of them may get the tasks of another one.
   for (AgentRecord::Service service :
@@ -247,6 +247,16 @@ std::string abandoned_volumes_of(const std::vector<wire::PlannedStep>& steps,
   return text;
 }
 
+// Names one volume set of each evacuated agent that has found no other agent.
+std::string unmoved_sets_of(const ClusterState& state) {
+  const jobs::Evacuations evacuations(state);
+  std::string text;
+  for (const auto& [agent, record] : evacuations.all()) {
+    if (!record.sets.empty()) text += "; " + progress_of(record.sets.front());
+  }
+  return text;
+}
+
 // Names the services whose instances wait, because they return to their volumes.
 std::string stays_of(const std::vector<Happening>& happenings,
                      const std::set<std::string>& waited_before, const ClusterState& state,
@@ -302,7 +312,11 @@ Result<wire::PlanAnswer> plan(const ClusterView& view, const master::LiveView& l
     if (!outcome.empty()) answer.summary = outcome + "; " + answer.summary;
   }
   answer.summary += interruptions_of(answer.steps, simulation.state());
-  answer.summary += abandoned_volumes_of(answer.steps, simulation.state());
+  const auto is_site = [](const std::string& name) { return name.find('=') != std::string::npos; };
+  if (request.drain.empty() || !std::ranges::all_of(request.drain, is_site))
+    answer.summary += abandoned_volumes_of(answer.steps, simulation.state());
+  if (!request.drain.empty() && rights.allows(Right::agents, {}))
+    answer.summary += unmoved_sets_of(simulation.state());
   answer.summary += stays_of(happenings, waited_before, simulation.state(), rights);
   if (!rejection.empty()) answer.summary = rejection + ". If forced, " + answer.summary;
   if (answer.steps.size() > steps_max) {

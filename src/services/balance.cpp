@@ -24,22 +24,6 @@ struct Place {
 };
 using Places = std::map<AgentId, Place>;
 
-Resources free_on(const ClusterState& state, const AgentRecord& agent) {
-  Resources free = registry::left_within(agent, {});
-  const TasksOfAgent* its = state.tasks_of(agent.id);
-  if (its == nullptr) return free;
-  for (const HeldResources& held : its->held) {
-    Resources all = *held.resources;
-    for (const auto& [name, value] : held.resources->values()) {
-      if (const auto* amount = std::get_if<Scalar>(&value)) {
-        all.set(name, Scalar::thousandths(amount->in_thousandths() * held.tasks));
-      }
-    }
-    free -= all;
-  }
-  return free;
-}
-
 Places places_of(const ClusterState& state, const Instances& now, const jobs::Bookings& bookings,
                  WallTime at) {
   Places places;
@@ -49,7 +33,7 @@ Places places_of(const ClusterState& state, const Instances& now, const jobs::Bo
                       agent.service == AgentRecord::Service::active;
     place.is_open =
         place.is_active && !agent.maintenance && bookings.against(id, *now.job, 0, at) == nullptr;
-    if (place.is_open) place.free = free_on(state, agent);
+    if (place.is_open) place.free = unused_on(state, agent);
   }
   for (const Instance& one : now.all) {
     if (one.is_wanted && one.is_running) places[one.agent].instances.push_back(&one);
@@ -118,6 +102,22 @@ Places::iterator worst_place(Places& places, InstancePlaces& ranks, const AgentI
 }
 
 }  // namespace
+
+Resources unused_on(const ClusterState& state, const AgentRecord& agent) {
+  Resources free = registry::left_within(agent, {});
+  const TasksOfAgent* its = state.tasks_of(agent.id);
+  if (its == nullptr) return free;
+  for (const HeldResources& held : its->held) {
+    Resources all = *held.resources;
+    for (const auto& [name, value] : held.resources->values()) {
+      if (const auto* amount = std::get_if<Scalar>(&value)) {
+        all.set(name, Scalar::thousandths(amount->in_thousandths() * held.tasks));
+      }
+    }
+    free -= all;
+  }
+  return free;
+}
 
 MovePlan find_moves(const ClusterState& state, const Instances& now, const jobs::Bookings& bookings,
                     WallTime at, std::uint32_t count) {

@@ -13,6 +13,9 @@
 
 namespace cluster::services {
 
+// Returns the resources that no task uses and no role has reserved.
+Resources unused_on(const ClusterState&, const AgentRecord&);
+
 // How badly the instances are placed, all together; the lowest is the best.
 struct Unevenness {
   std::uint64_t forbidden = 0;  // Instances that the placement rules would put elsewhere now.

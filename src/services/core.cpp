@@ -6,6 +6,7 @@
 #include "base/metrics/metrics.hpp"
 #include "registry/state/project_gate.hpp"
 #include "services/departures.hpp"
+#include "services/evacuation/facts.hpp"
 #include "services/rollout.hpp"
 #include "services/round.hpp"
 
@@ -25,6 +26,7 @@ ServiceCore::ServiceCore(const ClusterState& state, Time now, Logger logger, Ser
       tuning_(tuning),
       homes_(state),
       bookings_(bookings_in(state.documents())),
+      evacuator_(state, tuning_, now, logger_),
       balance_at_(now + tuning_.balance_after) {
   for (const auto& [name, document] : state.documents()) {
     if (const auto service = service_of_document(name)) wake(services_[*service], now);
@@ -72,7 +74,9 @@ void ServiceCore::on_bookings(Time now) {
 void ServiceCore::on(Time now, const std::vector<ClusterEvent>& events) {
   using Kind = ClusterEvent::Kind;
   for (const ClusterEvent& event : events) {
+    evacuator_.on(now, event);
     if (event.kind == Kind::document_changed) {
+      if (event.document.starts_with(evacuation_documents)) on_evacuation(now);
       if (booking_of_document(event.document)) on_bookings(now);
       if (event.document.starts_with(migration_documents)) on_migration(now, event.document);
       if (const auto owner = service_of_volumes(event.document)) {
@@ -124,6 +128,7 @@ void ServiceCore::on_report(Time now, const TaskKey& key, const TaskStatus& stat
 }
 
 void ServiceCore::on_result(Time now, const std::string& service, const Result<void>& result) {
+  if (const AgentId agent = agent_of_evacuation(service)) evacuator_.on_result(now, agent, result);
   const auto found = services_.find(service);
   if (found == services_.end()) return;
   found->second.is_waiting = false;
@@ -132,12 +137,16 @@ void ServiceCore::on_result(Time now, const std::string& service, const Result<v
   if (!result) logger_.debug("proposal refused", "service", service, "why", result.error().context);
 }
 
-Time ServiceCore::deadline() const { return std::min({next_due_, balance_at_, next_drain()}); }
+Time ServiceCore::deadline() const {
+  return std::min({next_due_, balance_at_, next_drain(), evacuator_.deadline()});
+}
 
 void ServiceCore::settle(master::Timestamp at, const StatusOf& status_of,
                          const IsConnected& is_connected, ServiceEffects& effects,
                          const AgentNews& news) {
   end_drains(at.now, effects);
+  evacuator_.settle({state_, homes_, bookings_, tuning_, at, status_of, is_connected, news},
+                    effects);
   Time turn = at.now;
   const bool is_joined = at.now >= balance_at_;
   if (is_joined) balance_at_ = time_never;
@@ -191,20 +200,21 @@ bool ServiceCore::read_record(const std::string& name, Live& live) {
 void ServiceCore::examine(Round& round) {
   round.goals = goals_of(round.service);
   count_instances(round);
+  keep_set_members(round);
   keep_versions_apart(round);
   round.live.is_ordered = round.is_ordered;
   if (!round.service.is_stopping && registry::is_fenced(state_.tables(), round.name))
     return stop_fenced(round);
   if (check_volumes(round)) return;
-  if (round.is_ordered && move_volumes(round)) return;
+  if (round.is_ordered && !round.are_homes_changing && move_volumes(round)) return;
   if (round.service.is_stopping) {
     remove(round);
     return;
   }
-  if (round.is_ordered && give_up_homes(round)) return;
+  if (round.is_ordered && !round.are_homes_changing && give_up_homes(round)) return;
   if (follow_agents(round)) return;
   const bool is_active = is_deploying(round.service);
-  if (is_active && check_deployment(round)) return;
+  if (is_active && (postpone_deployment(round) || check_deployment(round))) return;
   if (round.is_ordered ? adjust_in_order(round) : adjust(round)) return;
   if (is_active && advance(round)) return;
   if (!is_active && (adopt(round) || plan_moves(round))) return;

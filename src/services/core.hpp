@@ -10,6 +10,7 @@
 // version, and ordered.cpp does that for ordered services; deployment.cpp moves deployments on;
 // upkeep.cpp drains agents, moves instances to new machines, and removes versions and services;
 // volumes.cpp keeps track of volumes, and volume_moves.cpp takes them to other agents.
+// The folder evacuation moves all other volumes off agents that will not return.
 #pragma once
 
 #include <cstdint>
@@ -29,6 +30,7 @@
 #include "registry/state/cluster_state.hpp"
 #include "services/balance.hpp"
 #include "services/changes.hpp"
+#include "services/evacuation/evacuator.hpp"
 #include "services/http.hpp"
 #include "services/instances.hpp"
 #include "services/live.hpp"
@@ -151,6 +153,11 @@ class ServiceCore {
   // every_agent.cpp
   bool follow_agents(Round&);
 
+  // evacuation/members.cpp
+  void on_evacuation(Time now);
+  void keep_set_members(Round&);
+  bool postpone_deployment(Round&);  // Returns true if the examination ends here.
+
   // fence.cpp
   void on_migration(Time now, const std::string& document);
   void stop_fenced(Round&);
@@ -205,6 +212,7 @@ class ServiceCore {
   const ServiceTuning tuning_;
   const jobs::Homes homes_;
   jobs::Bookings bookings_;
+  Evacuator evacuator_;
   std::map<std::string, Live> services_;
   Time next_due_ = time_never;      // No service that waits for nothing is due before.
   std::map<AgentId, Time> drains_;  // Draining agents, and when their time is over.

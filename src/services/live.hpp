@@ -59,7 +59,8 @@ struct LiveService {
   bool is_ordered = false;
   bool follows_agents = false;
   bool has_volumes = false;
-  Time supersede_at{};  // Stale copies are not told again before.
+  bool moves_with_set = false;  // An instance has yet to leave an agent with a `VolumeSet`.
+  Time supersede_at{};          // Stale copies are not told again before.
 
   // The progress of the current step of a deployment.
   struct Progress {

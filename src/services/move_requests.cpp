@@ -215,4 +215,16 @@ VolumeMove new_move(const ClusterState& state, const ServiceVolumes& volumes,
           .to = std::move(to)};
 }
 
+bool may_pass_in_move(Errc code) {
+  return code == Errc::unreachable || code == Errc::timed_out || code == Errc::closed ||
+         code == Errc::overloaded || code == Errc::permission || code == Errc::already_exists;
+}
+
+std::string absence_of(const ClusterState& state, const std::string& id) {
+  const AgentRecord* agent = state.find(AgentId(id));
+  if (agent != nullptr && agent->state == AgentRecord::State::registered) return {};
+  const bool is_gone = agent == nullptr || agent->state == AgentRecord::State::gone;
+  return "agent " + id + (is_gone ? " is gone" : " is unreachable");
+}
+
 }  // namespace cluster::services

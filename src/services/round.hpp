@@ -24,9 +24,10 @@ struct ServiceCore::Round {
   std::map<std::uint32_t, Instances> versions{};  // Whose job is active.
   std::vector<Goal> goals{};
   bool is_ordered = false;
-  bool is_alone = false;   // See `writes_alone`: its versions must not run at the same time.
-  bool is_even = false;    // All instances are there, and none has to leave.
-  Time next = time_never;  // When time alone changes something.
+  bool is_alone = false;  // See `writes_alone`: its versions must not run at the same time.
+  bool is_even = false;   // All instances are there, and none has to leave.
+  bool are_homes_changing = false;  // A committed move of a `VolumeSet` is about to change them.
+  Time next = time_never;           // When time alone changes something.
 
   void wake(Time at_latest) { next = std::min(next, at_latest); }
   std::uint32_t goal_of(std::uint32_t version) const {

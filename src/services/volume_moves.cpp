@@ -18,19 +18,13 @@
 #include "jobs/volume_reservations.hpp"
 #include "model/evacuation.hpp"
 #include "registry/state/format.hpp"
+#include "registry/state/volume_sets.hpp"
+#include "services/evacuation/survey.hpp"
 #include "services/move_requests.hpp"
 #include "services/round.hpp"
 
 namespace cluster::services {
 namespace {
-
-constexpr Duration volume_answer_wait = std::chrono::seconds(5);
-
-// True for errors after which the same request may succeed.
-bool may_pass_in_move(Errc code) {
-  return code == Errc::unreachable || code == Errc::timed_out || code == Errc::closed ||
-         code == Errc::overloaded || code == Errc::permission || code == Errc::already_exists;
-}
 
 // Returns the instance's volumes whose files have to be copied: all but the external ones.
 std::vector<std::string> volumes_to_copy(const ServiceVolumes& volumes, const VolumeMove& move,
@@ -48,14 +42,6 @@ std::vector<std::string> volumes_to_copy(const ServiceVolumes& volumes, const Vo
     }
   }
   return names;
-}
-
-// Says why an agent cannot take part in a move; empty if it can.
-std::string absence_of(const ClusterState& state, const std::string& id) {
-  const AgentRecord* agent = state.find(AgentId(id));
-  if (agent != nullptr && agent->state == AgentRecord::State::registered) return {};
-  const bool is_gone = agent == nullptr || agent->state == AgentRecord::State::gone;
-  return "agent " + id + (is_gone ? " is gone" : " is unreachable");
 }
 
 // Says why the instance's volumes must not be copied; empty if they may.
@@ -125,7 +111,10 @@ bool ServiceCore::begin_move_of_drain(Round& round) {
     const bool must_move = home.instance < round.service.instances &&
                            absence_of(state_, home.agent).empty() &&
                            leaves_with_volumes(round, AgentId(home.agent));
-    if (!must_move) continue;
+    if (!must_move || homes_.evacuations().keeps(AgentId(home.agent), home.volume)) continue;
+    if (registry::moves_volume_sets(state_.find(AgentId(home.agent))) &&
+        shares_volumes(round.find(round.goals.front().version)->job->spec))
+      continue;
     has_some = true;
     // One instance moves at a time. One that is down does not wait, because the others need it.
     const VolumeMove* known = find_move(volumes, home.instance);
@@ -301,6 +290,7 @@ bool ServiceCore::has_done(Round& round, const VolumeMove& move, LiveMove& live,
 
 void ServiceCore::on_volume_answer(Time now, const VolumeRequest& request,
                                    const Result<wire::VolumeProgress>& answer) {
+  if (agent_of_evacuation(request.service)) return evacuator_.on_answer(now, request, answer);
   if (request.change.action == wire::VolumeAction::supersede) return;  // A report follows.
   const auto service = services_.find(request.service);
   if (service == services_.end()) return;
@@ -352,6 +342,12 @@ Result<AgentId> ServiceCore::find_target(const Round& round, const VolumeMove& m
     for (const jobs::VolumeReservation& one : jobs::reservations_of(state_, homes_, *service)) {
       Resources& promised = search.promised[one.agent];
       if (!one.is_move_target && promised.compatible(one.resources)) promised += one.resources;
+    }
+  }
+  for (const auto& [source, record] : homes_.evacuations().all()) {
+    for (const jobs::VolumeReservation& one : jobs::reservations_of_sets(homes_, source)) {
+      Resources& promised = search.promised[one.agent];
+      if (promised.compatible(one.resources)) promised += one.resources;
     }
   }
   for (const auto& [agent, features] : search.features) {

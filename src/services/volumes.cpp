@@ -29,6 +29,7 @@ void cancel_restored_moves(ServiceVolumes& volumes, std::uint64_t revision, std:
 }  // namespace
 
 void ServiceCore::on_volumes(Time now, const AgentId& agent, const std::set<std::string>& volumes) {
+  evacuator_.on_volumes(now, agent);
   std::set<std::string> owners;
   for (const std::string& volume : volumes) owners.insert(owner_of_volume(volume).value_or(""));
   for (auto& [name, live] : services_) {
@@ -42,6 +43,7 @@ bool ServiceCore::check_volumes(Round& round) {
   round.live.has_volumes = round.is_alone || round.is_ordered;
   if (!round.live.has_volumes || state_.format() < registry::format_of_volume_identities)
     return false;
+  if (round.are_homes_changing) return false;
   const jobs::Homes::Stored& stored = homes_.of(round.name);
   const Instances* version = round.find(round.goals.front().version);
   if (!stored.is_readable || version == nullptr) return false;

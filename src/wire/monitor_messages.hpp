@@ -65,8 +65,9 @@ enum class VolumeAction : std::uint8_t {
   snapshot = 4,
   supersede = 5,  // Marks the copy as stale, unless it has reached the generation `move`.
   assign = 6,     // Gives the volume to the role `other`.
+  identify = 7,   // Gives the copy that this move has adopted the `VolumeIdentity` in `other`.
 };
-constexpr VolumeAction last_value(VolumeAction) { return VolumeAction::assign; }
+constexpr VolumeAction last_value(VolumeAction) { return VolumeAction::identify; }
 // Begins work on a volume, or asks how far it is. The response is VolumeProgress, at the work's end
 // or after `wait`. After a failure, the same request begins anew.
 struct ChangeVolume {

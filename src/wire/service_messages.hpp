@@ -115,7 +115,9 @@ struct ServiceRows {
   std::vector<ServiceRow> rows{};
   std::vector<ServiceVolumes> volumes{};  // If the request asks for them.
   std::vector<VolumeHome> unassigned{};   // With them: the first volumes that belong to no role.
-  CLUSTER_FIELDS(rows, volumes, unassigned)
+  // With them: says for evacuated agents, by id, which volumes have yet to leave.
+  std::map<std::string, std::string> leaving{};
+  CLUSTER_FIELDS(rows, volumes, unassigned, leaving)
   friend bool operator==(const ServiceRows&, const ServiceRows&) = default;
 };
 

@@ -9,6 +9,7 @@
 #include "base/check.hpp"
 #include "model/project.hpp"
 #include "model/volume_identity.hpp"
+#include "model/volume_set.hpp"
 
 using namespace cluster;
 
@@ -20,6 +21,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   if (const auto project = parse_project_record(text); project && problem_of(*project).empty()) {
     CLUSTER_CHECK(parse_project_record(to_json(*project)).has_value(), "it is read again");
+  }
+  if (const auto record = parse_evacuation_record(text); record && record->newer.empty()) {
+    CLUSTER_CHECK(parse_evacuation_record(to_json(*record)).value() == *record, "it is read again");
+    for (const VolumeSet& set : record->sets)
+      CLUSTER_CHECK(!progress_of(set).empty(), "it is shown");
   }
   const auto report = parse_volume_report(text);
   const auto claims = parse_volume_claims(text);
@@ -36,6 +42,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 
 std::vector<std::string> fuzz_corpus() {
   return {
+      to_json(EvacuationRecord{.sets = {{.volumes = {"v"},
+                                         .demand = {.placement = {{.value = "a"}}},
+                                         .step = VolumeSetStep::arriving,
+                                         .identities = {{"v", {.generation = 2}}}}}}),
       to_json(ProjectRecord{.name = "shop", .role = "web", .allow_from = {"*"}}),
       to_json(VolumeIdentity{.id = "5f0c", .generation = 2, .superseded_by = 3, .role = "a"}),
       R"({"copies":{"v":{"exists":true,"identity":{"id":"x","generation":1,"superseded_by":2}}},)"

@@ -98,6 +98,10 @@ int report_drain(const Client& client, const std::string& agent,
                     status->moving_service, agent, to_text(options.wait)));
     return 1;
   }
+  if (waits && !status->moving_volumes.empty()) {
+    complain(status->moving_volumes);
+    return 1;
+  }
   if (waits && status->agent.mode == AgentMode::draining) {
     complain(fmt::format("agent {} still runs something after {}: `cluster tasks --open` lists it",
                          agent, to_text(options.wait)));
@@ -129,9 +133,12 @@ int change_agents_by_attribute(const Client& client, const ChangeAgentOptions& o
                             .wait_until_drained(agent.id.value())
                             .get();
     if (!status && status.error().code == Errc::timed_out) {
-      return fail({Errc::timed_out, fmt::format("tasks or volumes have not left {} after {}; see "
-                                                "`cluster tasks --open` and `cluster pools`",
-                                                agent.hostname, to_text(options.wait))});
+      const auto now = client.drain_status(agent.id.value()).get();
+      const std::string why = now && !now->moving_volumes.empty()
+                                  ? now->moving_volumes
+                                  : "see `cluster tasks --open` and `cluster pools`";
+      return fail({Errc::timed_out, fmt::format("tasks or volumes have not left {} after {}; {}",
+                                                agent.hostname, to_text(options.wait), why)});
     }
     if (!status) return fail(status.error());
     agent = status->agent;
@@ -242,7 +249,7 @@ void add_agents(CliCommand program) {
   command.flag("--keep-volumes", drain->site.keep_volumes,
                "With an attribute: the machines will return, so drain each as usual");
   command.flag("--force", drain->site.force,
-               "With an attribute: leave volumes behind that cannot move");
+               "With an attribute: move only the volumes of ordered instances");
   command.wait(drain->wait,
                "How long to wait for the last task to end, and for its outputs to be copied");
   command.footer(

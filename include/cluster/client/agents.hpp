@@ -76,7 +76,9 @@ struct DrainStatus {
   // Outputs that later tasks have yet to copy: "stage load of job sales-1f0c9a3b and 2 more".
   std::string needed_outputs{};
   bool is_complete = false;  // The machine may be shut down.
-  CLUSTER_FIELDS(agent, moving_service, needed_outputs, is_complete)
+  // After `drain_agents`, it says which other volumes have yet to leave the agent, and why.
+  std::string moving_volumes{};
+  CLUSTER_FIELDS(agent, moving_service, needed_outputs, is_complete, moving_volumes)
   friend bool operator==(const DrainStatus&, const DrainStatus&) = default;
 };
 

@@ -104,7 +104,7 @@ struct PoolInfo {
 struct DrainAgentsOptions {
   // Drains each agent as `drain_agent` does, for machines that will return with their data.
   bool keep_volumes = false;
-  bool force = false;  // Also drains agents with volumes that cannot move.
+  bool force = false;  // Leaves all volumes behind except those of ordered instances.
   CLUSTER_FIELDS(keep_volumes, force)
 };
 

@@ -156,8 +156,7 @@ bool TaskMonitor::serve(const wire::AdminBody& request, Answer answer) {
              change != nullptr && change->action == wire::VolumeAction::snapshot) {
     snapshot_for(*change, std::move(answer));
   } else if (change != nullptr && options_.inventory &&
-             (change->action == wire::VolumeAction::supersede ||
-              change->action == wire::VolumeAction::assign)) {
+             change->action >= wire::VolumeAction::supersede) {
     answer_later(std::move(answer), [inventory = options_.inventory, asked = *change] {
       const auto changed = inventory->change(asked);
       return changed ? Result<wire::AdminBody>(wire::VolumeProgress{.is_done = true})

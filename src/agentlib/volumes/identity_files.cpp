@@ -223,6 +223,12 @@ Result<void> supersede_volume(const std::string& directory, const std::string& n
                          [&](VolumeIdentity& identity) { supersede(identity, generation); });
 }
 
+Result<void> identify_volume(const std::string& directory, const std::string& name,
+                             const VolumeIdentity& next) {
+  return change_identity(directory, name,
+                         [&](VolumeIdentity& identity) { identify(identity, next); });
+}
+
 Result<void> reset_identity(const std::string& directory, const std::string& name) {
   return change_identity(directory, name, [](VolumeIdentity& identity) {
     identity = {.superseded_by = identity.superseded_by};

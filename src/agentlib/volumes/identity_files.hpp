@@ -33,6 +33,9 @@ Result<void> claim_external_volume(const std::string& directory, const std::stri
 Result<void> raise_generation(const std::string& directory, const std::string& name);
 Result<void> supersede_volume(const std::string& directory, const std::string& name,
                               std::uint64_t generation);
+// Gives a copy that has arrived the identity of its source: see `identify`.
+Result<void> identify_volume(const std::string& directory, const std::string& name,
+                             const VolumeIdentity& next);
 // Call it before a copy from another agent takes the volume's place.
 Result<void> reset_identity(const std::string& directory, const std::string& name);
 // Call it after the volume was deleted. Its snapshots keep their role.

@@ -21,6 +21,17 @@ namespace {
 
 constexpr Duration inventory_interval = std::chrono::seconds(2);
 
+// A late request must not revive a copy that another move has brought or left behind.
+Result<void> identify_arrival(const std::string& directory, const wire::ChangeVolume& request) {
+  const auto identity = parse_volume_identity(request.other);
+  if (!identity) return identity.error();
+  const auto note = read_arrival_note(directory, request.name);
+  if (!note) return note.error();
+  if (*note != ArrivalNote{request.move, ArrivalNote::State::adopting})
+    return Error{Errc::not_found, "this move has brought no volume " + request.name};
+  return identify_volume(directory, request.name, *identity);
+}
+
 }  // namespace
 
 Result<VolumeClaim> claim_of_task(const TaskSpec& task, const std::string& volume) {
@@ -57,6 +68,11 @@ Result<void> VolumeInventory::change(const wire::ChangeVolume& request) {
       rules::is_scoped_id(name) && (::access((directory_ + "/" + name).c_str(), F_OK) == 0 ||
                                     (external_ && external_->has(name)));
   if (!exists) return Error{Errc::not_found, "this agent has no volume " + name};
+  if (request.action == wire::VolumeAction::identify) {
+    auto identified = identify_arrival(directory_, request);
+    refresh();
+    return identified;
+  }
   const bool is_assignment = request.action == wire::VolumeAction::assign;
   if (is_assignment && request.other != all_roles) {
     std::string problem = rules::problem_of_role(request.other);

@@ -12,6 +12,7 @@
 #include "client/jobs/waiting.hpp"
 #include "client/start.hpp"
 #include "client/volumes/moves.hpp"
+#include "model/evacuation.hpp"
 #include "runtime/transport.hpp"
 #include "wire/monitor_messages.hpp"
 #include "wire/service_messages.hpp"
@@ -79,14 +80,18 @@ Op<DrainStatus> get_drain_status(Call call, std::string name, bool is_exhaustive
   const wire::GetServices query{.volumes = true};
   const auto services = co_await call.ask<wire::ServiceRows>(query);
   // Not every operator of machines may see services.
-  if (!services && services.error().code != Errc::permission) co_return services.error();
+  if (!services && (services.error().code != Errc::permission || is_evacuated(status.agent)))
+    co_return services.error();
   if (services) status.moving_service = service_that_leaves(*services, status.agent);
-  if (!status.moving_service.empty() && !is_exhaustive) co_return status;
+  if (services && services->leaving.contains(status.agent.id.value()))
+    status.moving_volumes = services->leaving.at(status.agent.id.value());
+  const bool is_moving = !status.moving_service.empty() || !status.moving_volumes.empty();
+  if (is_moving && !is_exhaustive) co_return status;
 
   auto outputs = co_await needed_outputs(call);
   if (!outputs) co_return std::move(outputs).error();
   status.needed_outputs = (*outputs)[status.agent.id];
-  status.is_complete = is_drained && status.moving_service.empty() && status.needed_outputs.empty();
+  status.is_complete = is_drained && !is_moving && status.needed_outputs.empty();
   co_return status;
 }
 

@@ -1,7 +1,5 @@
 // Drains and activates all agents with an attribute, together with the pools that add such agents.
 // The steps follow from the present state, so an interrupted call can be repeated.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -16,7 +14,6 @@
 #include "model/pool.hpp"
 #include "wire/pool_messages.hpp"
 #include "wire/resource_messages.hpp"
-#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -53,29 +50,20 @@ std::vector<std::string> pools_of_site(const std::vector<PoolInfo>& all,
   return names;
 }
 
-// Only ordered services move with their volumes, and their volumes are named after instances.
-std::string problem_of_site_volumes(const Site& site, const wire::ServiceRows& services) {
-  for (const ServiceVolumes& volumes : services.volumes) {
-    const auto row = std::ranges::find(services.rows, volumes.service,
-                                       [](const wire::ServiceRow& one) { return one.record.name; });
-    if (row == services.rows.end()) continue;
-    for (const VolumeHome& home : volumes.homes) {
-      const auto agent = std::ranges::find(site.agents, AgentId(home.agent), &AgentInfo::id);
-      if (agent == site.agents.end() || owner_of_volume(home.volume) == volumes.service) continue;
-      return fmt::format(
-          "nothing was drained: the volume {} on {} cannot move, because service {} is not "
-          "ordered; --force leaves it behind",
-          home.volume, agent->hostname, volumes.service);
-    }
-  }
-  return {};
-}
-
 std::vector<wire::AdminBody> steps_for_site(const Site& site,
                                             const std::optional<DrainAgentsOptions>& drain) {
   using Service = AgentRecord::Service;
   std::vector<wire::AdminBody> steps;
-  // All agents close first, so that no task moves to one that is drained next.
+  // Without the label, a task that restarts after its agent has closed would leave its volumes.
+  AgentLabelChange label;
+  if (drain)
+    label.labels[evacuation_label] = drain->force ? evacuated_by_force : evacuated_by_operator;
+  if (!drain) label.remove = {evacuation_label};
+  for (const AgentInfo& agent : site.agents) {
+    if (drain ? !drain->keep_volumes : is_evacuated(agent) && agent.mode == AgentMode::active)
+      steps.emplace_back(wire::ChangeAgentRequest{.agent = agent.id, .to = label});
+  }
+  // All agents close before any drains, so that no task moves to one that is drained next.
   const Service first = drain ? Service::deactivated : Service::active;
   for (const AgentInfo& agent : site.agents) {
     if ((agent.mode == AgentMode::active) == drain.has_value())
@@ -88,10 +76,7 @@ std::vector<wire::AdminBody> steps_for_site(const Site& site,
         .subject = site.attribute});
   }
   if (!drain) return {steps.rbegin(), steps.rend()};  // Otherwise a pool would drain them again.
-  const AgentLabelChange evacuate{.labels = {{evacuation_label, "true"}}};
   for (const AgentInfo& agent : site.agents) {
-    if (!drain->keep_volumes && !is_evacuated(agent))
-      steps.emplace_back(wire::ChangeAgentRequest{.agent = agent.id, .to = evacuate});
     if (agent.mode < AgentMode::draining)
       steps.emplace_back(wire::ChangeAgentRequest{.agent = agent.id, .to = Service::draining});
   }
@@ -111,13 +96,6 @@ Op<std::vector<AgentInfo>> change_site(Call scoped, std::string attribute,
   const Site site{attribute, agents_of_site(*agents, attribute), pools_of_site(*pools, attribute)};
   if (site.agents.empty() && site.pools.empty())
     co_return Error{Errc::not_found, "no agent or pool has " + attribute};
-  if (drain && !drain->keep_volumes && !drain->force) {
-    const wire::GetServices query{.volumes = true};
-    const auto services = co_await call.ask<wire::ServiceRows>(query);
-    if (!services) co_return services.error();
-    const std::string problem = problem_of_site_volumes(site, *services);
-    if (!problem.empty()) co_return Error{Errc::failed, problem};
-  }
   const std::vector<wire::AdminBody> steps = steps_for_site(site, drain);
   const ChangeOptions options;
   for (const wire::AdminBody& step : steps) {

@@ -76,6 +76,7 @@ struct Evidence {
   std::vector<SeenService> unready_services;
   std::vector<ServiceVolumes> volumes;  // Those of deployed services.
   std::vector<VolumeHome> unassigned_volumes;
+  std::map<std::string, std::string> leaving_volumes;  // See `wire::ServiceRows`.
   // Why the person who asks may not see all of this; empty: they may.
   std::string refusal;
   // True if a member reported that too few others are running. This program alone may just be

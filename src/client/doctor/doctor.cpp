@@ -8,8 +8,10 @@
 #include "client/jobs/outputs.hpp"
 #include "client/masters/reports.hpp"
 #include "client/start.hpp"
+#include "cluster/project_names.hpp"
 #include "runtime/transport.hpp"
 #include "wire/access_messages.hpp"
+#include "wire/migration_messages.hpp"
 #include "wire/resource_messages.hpp"
 #include "wire/service_messages.hpp"
 
@@ -120,6 +122,7 @@ void add_agent_evidence(const wire::AgentRows& agents, Evidence& seen) {
 
 void add_service_evidence(const wire::ServiceRows& services, Evidence& seen) {
   seen.unassigned_volumes = services.unassigned;
+  seen.leaving_volumes = services.leaving;
   for (const wire::ServiceRow& row : services.rows) {
     const auto volumes =
         std::ranges::find(services.volumes, row.record.name, &ServiceVolumes::service);
@@ -132,6 +135,21 @@ void add_service_evidence(const wire::ServiceRows& services, Evidence& seen) {
                                      .ready = ready,
                                      .wanted = row.record.instances,
                                      .message = deployment ? deployment->message : ""});
+  }
+}
+
+bool has_project(const SeenService& service) { return !project_of_name(service.name).empty(); }
+
+// The stopped copy of a project that runs in another cluster is no fault.
+void omit_migrated_services(const wire::MigrationRows& migrations, Evidence& seen) {
+  using enum MigrationState;
+  for (const wire::MigrationRow& row : migrations.rows) {
+    const MigrationInfo& info = row.record.info;
+    if (gate_of(row.record) != ProjectGate::fenced || info.state == stopping ||
+        info.state == released)
+      continue;
+    std::erase_if(seen.unready_services,
+                  [&](const SeenService& one) { return is_in_project(info.project, one.name); });
   }
 }
 
@@ -152,6 +170,10 @@ Op<void> examine_workloads(Call call, Evidence* seen) {
   const wire::GetServices query{.volumes = true};
   const auto services = co_await call.ask<wire::ServiceRows>(query);
   if (services) add_service_evidence(*services, *seen);  // Masters of earlier versions know none.
+  // Only masters that know projects understand the next request.
+  if (std::ranges::none_of(seen->unready_services, has_project)) co_return Result<void>();
+  const auto migrations = co_await call.ask<wire::MigrationRows>(wire::GetMigrations());
+  if (migrations) omit_migrated_services(*migrations, *seen);
   co_return Result<void>();
 }
 

@@ -40,6 +40,12 @@ void look_at_volumes(const Evidence& seen, std::vector<Finding>& findings) {
       if (!home.role.empty()) assigned.emplace(home.volume, home.agent);
     }
   }
+  for (const auto& [agent, progress] : seen.leaving_volumes) {
+    findings.push_back(
+        {.severity = FindingSeverity::advice,
+         .what = fmt::format("Agent {} is not empty yet: {}.", agent, progress),
+         .todo = {"Keep its machine until `cluster agents drain --wait` succeeds."}});
+  }
   Finding finding{.severity = FindingSeverity::advice};
   std::size_t count = 0;
   for (const VolumeHome& one : seen.unassigned_volumes) {

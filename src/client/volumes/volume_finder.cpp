@@ -95,7 +95,10 @@ Result<KnownVolumes> learn_volumes(const Call& call) {
 
 Result<VolumePlace> find_volume(const KnownVolumes& known, const std::string& agent,
                                 const std::string& name, bool prefers_home) {
-  const std::vector<VolumePlace> places = places_named(known, agent, name);
+  std::vector<VolumePlace> places = places_named(known, agent, name);
+  const auto is_left_over = [](const VolumePlace& one) { return one.row.is_stale && !one.user; };
+  if (prefers_home && !std::ranges::all_of(places, is_left_over))
+    std::erase_if(places, is_left_over);
   std::string agents;
   for (const VolumePlace& place : places) {
     if (place.user && prefers_home) return place;

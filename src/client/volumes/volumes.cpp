@@ -21,7 +21,7 @@ VolumeState volume_state_of(const wire::VolumeRow& row, const VolumeUser* user,
                             const AgentRecord& agent) {
   if (row.tasks > 0) return VolumeState::in_use;
   if (find_reserved(agent, row.name) != nullptr) return VolumeState::reserved;
-  if (user == nullptr) return VolumeState::unused;
+  if (user == nullptr) return row.is_stale ? VolumeState::left_over : VolumeState::unused;
   const bool may_be_newest = user->home.agent != agent.id.value() && !row.is_stale &&
                              user->home.generation != 0 && row.generation >= user->home.generation;
   if (may_be_newest || is_disputed(user->home)) return VolumeState::conflict;

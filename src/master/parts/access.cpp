@@ -11,6 +11,7 @@
 #include "registry/state/access_objects.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/task_volumes.hpp"
+#include "registry/state/volume_sets.hpp"
 #include "wire/spec_codec.hpp"
 
 namespace cluster::master {
@@ -89,6 +90,12 @@ bool copies_for_task(const ClusterState& state, const Caller& caller,
 bool copies_for_move(const ClusterState& state, const Caller& caller, const AgentId& asking,
                      const wire::AccessQuery& question) {
   if (!is_agent(caller)) return false;
+  const auto record =
+      registry::read_evacuation(state.documents().get(document_of_evacuation(asking)));
+  const auto is_its_target = [&](const VolumeSet& set) {
+    return set.reserves_room() && set.has(question.volume) && may_be_agent(caller, set.to);
+  };
+  if (record && std::ranges::any_of(record->sets, is_its_target)) return true;
   const auto owned = registry::find_owned_volume(state, question.volume);
   const VolumeMove* move = owned ? move_under_way(owned->volumes, owned->instance) : nullptr;
   return move != nullptr && move->from == asking.value() && !move->to.empty() &&

@@ -2,6 +2,8 @@
 
 #include "operator/queries/standing.hpp"
 #include "registry/state/access_objects.hpp"
+#include "registry/state/project_gate.hpp"
+#include "registry/state/volume_sets.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -19,11 +21,36 @@ std::vector<VolumeHome> unassigned_volumes(const master::LiveView& live) {
   return found;
 }
 
+// Describes one set of each evacuated agent, and prefers one with a problem.
+std::map<std::string, std::string> leaving_volumes(const View& view, bool may_name) {
+  std::map<std::string, std::string> found;
+  for (const auto& [id, agent] : view.state.agents) {
+    if (agent.service == AgentRecord::Service::active) continue;
+    const auto record =
+        registry::read_evacuation(view.state.documents.get(document_of_evacuation(id)));
+    if (!record) {
+      if (registry::moves_volume_sets(&agent)) found[id.value()] = "its volumes are not listed yet";
+      continue;
+    }
+    if (record->sets.empty() && registry::moves_volume_sets(&agent) &&
+        !view.live.volumes.contains(id))
+      found[id.value()] =
+          "its volumes are unknown; start or upgrade it, declare it gone, or drain with --force";
+    for (const VolumeSet& set : record->sets) {
+      if (found.contains(id.value()) && set.problem.empty()) continue;
+      found[id.value()] = may_name ? progress_of(set) : "volumes have yet to move";
+    }
+  }
+  return found;
+}
+
 }  // namespace
 
 wire::ServiceRows service_rows(const View& view, const wire::GetServices& request,
                                const registry::CallerRights& rights) {
   wire::ServiceRows response;
+  if (request.volumes && request.name.empty())
+    response.leaving = leaving_volumes(view, rights.allows(Right::agents, {}));
   if (request.volumes && request.name.empty() && rights.allows(Right::agents, {})) {
     response.unassigned = unassigned_volumes(view.live);
   }
@@ -39,6 +66,8 @@ wire::ServiceRows service_rows(const View& view, const wire::GetServices& reques
     auto record = parse_service_record(document.value.view());
     if (!record || !rights.allows(Right::view, registry::object_of(view.state, *record))) continue;
     wire::ServiceRow row{.record = *std::move(record), .revision = document.revision};
+    if (row.record.deployment && registry::is_fenced(view.state, *service))
+      row.record.deployment->message = registry::migration_notice(project_of_name(*service));
     row.standing = standing_of(view.state, row.record);
     row.restarts = registry::restarts_of(view.state, row.record);
     const auto counts = view.services.find(*service);

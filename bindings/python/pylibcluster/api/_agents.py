@@ -77,6 +77,8 @@ class DrainStatus:
     needed_outputs: str = ""
     #: The machine may be shut down.
     is_complete: bool = False
+    #: After `drain_agents`, it says which other volumes have yet to leave the agent, and why.
+    moving_volumes: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

@@ -53,6 +53,9 @@ static void describe(Type& type, const DrainStatus& plain) {
       "Outputs that later tasks have yet to copy: \"stage load of job sales-1f0c9a3b and 2 "
       "more\".");
   add(type, plain.is_complete, "is_complete", "The machine may be shut down.");
+  add(type, plain.moving_volumes, "moving_volumes",
+      "After `drain_agents`, it says which other volumes have yet to leave the agent, and "
+      "why.");
 }
 
 static void describe(Type& type, const StopAgentOptions& plain) {

@@ -80,5 +80,5 @@ static void describe(Type& type, const DrainAgentsOptions& plain) {
   add(type, plain.keep_volumes, "keep_volumes",
       "Drains each agent as `drain_agent` does, for machines that will return with their "
       "data.");
-  add(type, plain.force, "force", "Also drains agents with volumes that cannot move.");
+  add(type, plain.force, "force", "Leaves all volumes behind except those of ordered instances.");
 }
