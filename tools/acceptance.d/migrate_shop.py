@@ -30,8 +30,14 @@ DATABASE = "postgres://shop:secret@db:5432/shop"
 def add_schedule(shop: local_mesos.Operator, images: str) -> None:
     folder = pathlib.Path(shop.cluster.directory, "report")
     folder.mkdir()
-    (folder / "Dockerfile").write_text(f"FROM {images}:web\nENV ROLE=report\n")
-    image = shop.run("build", "report", str(folder)).strip()
+    # Buildah takes the path for an image's name, which the underscores of a temporary directory can make invalid.
+    link = pathlib.Path(tempfile.gettempdir(), f"cluster-images-{os.urandom(8).hex()}")
+    link.symlink_to(images.removeprefix("oci:"))
+    (folder / "Dockerfile").write_text(f"FROM oci:{link}:web\nENV ROLE=report\n")
+    try:
+        image = shop.run("build", "report", str(folder)).strip()
+    finally:
+        link.unlink()
     shop.run("secrets", "set", "books~url", given=DATABASE)
     shop.run("deploy", "--project", "books", "-", given=SCHEDULE.format(image=image))
 
