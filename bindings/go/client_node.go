@@ -78,8 +78,8 @@ func (c *Client) WaitForPool(ctx context.Context, name string) error {
 }
 
 // DrainAgents begins to drain all agents with an attribute ("cloud=a"), and keeps pools from adding
-// such agents. Instances run until they are replaced, and ordered services move with their volumes.
-// Fails if another service has a volume there. An interrupted call can be repeated.
+// such agents. Instances run until they are replaced, and volumes move with the tasks that use
+// them. An interrupted call can be repeated.
 func (c *Client) DrainAgents(
 	ctx context.Context,
 	attribute string,

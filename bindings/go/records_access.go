@@ -46,7 +46,8 @@ type NewToken struct {
 	Principal string `json:"principal"`
 	// The secret text. The masters store only its hash.
 	Token string `json:"token"`
-	// Clients of the ECS API use this as their access key id, and `token` as their secret key.
+	// Clients of the ECS API use this as their access key id, and `token` as their secret key. It is
+	// empty if the leading master has no secrets key.
 	AwsAccessKeyID string `json:"aws_access_key_id"`
 }
 

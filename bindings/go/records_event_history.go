@@ -30,7 +30,7 @@ type RecordedEvent struct {
 	// The cause in one word, as in `TaskInfo`: "memory_limit".
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
-	// Who asked for it, as in the audit trail. Empty: nobody did.
+	// Names the requester, as in the audit trail. Empty: there is none.
 	Actor     string `json:"actor"`
 	Project   string `json:"project"`
 	Service   string `json:"service"`

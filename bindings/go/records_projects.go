@@ -28,7 +28,7 @@ type ProjectInfo struct {
 	State ProjectState      `json:"state"`
 	// The counts include what the caller may view.
 	Services int `json:"services"`
-	// Those that have not ended, without versions of services.
+	// Counts unfinished jobs, except versions of services.
 	Jobs      int    `json:"jobs"`
 	Schedules int    `json:"schedules"`
 	Secrets   int    `json:"secrets"`

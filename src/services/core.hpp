@@ -153,7 +153,7 @@ class ServiceCore {
   // every_agent.cpp
   bool follow_agents(Round&);
 
-  // evacuation/members.cpp
+  // evacuation/set_members.cpp
   void on_evacuation(Time now);
   void keep_set_members(Round&);
   bool postpone_deployment(Round&);  // Returns true if the examination ends here.

@@ -156,12 +156,12 @@ class NodeCalls(Caller):
         timeout: Seconds | None = None,
     ) -> list[api.AgentInfo]:
         """Begins to drain all agents with an attribute ("cloud=a"), and keeps pools from adding
-        such agents. Instances run until they are replaced, and ordered services move with their
-        volumes. Fails if another service has a volume there. An interrupted call can be repeated.
+        such agents. Instances run until they are replaced, and volumes move with the tasks that use
+        them. An interrupted call can be repeated.
 
         `keep_volumes`: Drains each agent as `drain_agent` does, for machines that will return with
         their data.
-        `force`: Also drains agents with volumes that cannot move.
+        `force`: Leaves all volumes behind except those of ordered instances.
         """
         return await self._call(list[api.AgentInfo], "drain_agents", timeout, {
             "attribute": attribute,

@@ -39,7 +39,8 @@ class NewToken:
     principal: str = ""
     #: The secret text. The masters store only its hash.
     token: str = ""
-    #: Clients of the ECS API use this as their access key id, and `token` as their secret key.
+    #: Clients of the ECS API use this as their access key id, and `token` as their secret key. It
+    #: is empty if the leading master has no secrets key.
     aws_access_key_id: str = ""
 
 

@@ -31,7 +31,7 @@ class RecordedEvent:
     #: The cause in one word, as in `TaskInfo`: "memory_limit".
     reason: str = ""
     message: str = ""
-    #: Who asked for it, as in the audit trail. Empty: nobody did.
+    #: Names the requester, as in the audit trail. Empty: there is none.
     actor: str = ""
     project: str = ""
     service: str = ""

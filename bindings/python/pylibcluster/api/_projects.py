@@ -31,7 +31,7 @@ class ProjectInfo:
     state: ProjectState = ProjectState.ACTIVE
     #: The counts include what the caller may view.
     services: int = 0
-    #: Those that have not ended, without versions of services.
+    #: Counts unfinished jobs, except versions of services.
     jobs: int = 0
     schedules: int = 0
     secrets: int = 0

@@ -35,7 +35,7 @@ static void describe(Type& type, const NewToken& plain) {
   add(type, plain.token, "token", "The secret text. The masters store only its hash.");
   add(type, plain.aws_access_key_id, "aws_access_key_id",
       "Clients of the ECS API use this as their access key id, and `token` as their secret "
-      "key.");
+      "key. It is empty if the leading master has no secrets key.");
 }
 
 static void describe(Type& type, const TokenOptions& plain) {

@@ -19,7 +19,8 @@ static void describe(Type& type, const RecordedEvent& plain) {
   add(type, plain.severity, "severity", "");
   add(type, plain.reason, "reason", "The cause in one word, as in `TaskInfo`: \"memory_limit\".");
   add(type, plain.message, "message", "");
-  add(type, plain.actor, "actor", "Who asked for it, as in the audit trail. Empty: nobody did.");
+  add(type, plain.actor, "actor",
+      "Names the requester, as in the audit trail. Empty: there is none.");
   add(type, plain.project, "project", "");
   add(type, plain.service, "service", "");
   add(type, plain.version, "version", "");

@@ -75,9 +75,8 @@ static void add_node_calls(std::vector<Method>& table) {
 
   method = &add_method(table, "drain_agents", subject,
       "Begins to drain all agents with an attribute (\"cloud=a\"), and keeps pools from adding "
-      "such agents. Instances run until they are replaced, and ordered services move with "
-      "their volumes. Fails if another service has a volume there. An interrupted call can be"
-      " repeated.");
+      "such agents. Instances run until they are replaced, and volumes move with the tasks "
+      "that use them. An interrupted call can be repeated.");
   add_parameter<std::string>(*method, "attribute");
   add_parameter<DrainAgentsOptions>(*method);
   method->result = &type_of<std::vector<AgentInfo>>();

@@ -25,7 +25,7 @@ static void describe(Type& type, const ProjectInfo& plain) {
   add(type, plain.notes, "notes", "The cluster only stores them.");
   add(type, plain.state, "state", "");
   add(type, plain.services, "services", "The counts include what the caller may view.");
-  add(type, plain.jobs, "jobs", "Those that have not ended, without versions of services.");
+  add(type, plain.jobs, "jobs", "Counts unfinished jobs, except versions of services.");
   add(type, plain.schedules, "schedules", "");
   add(type, plain.secrets, "secrets", "");
   add(type, plain.revision, "revision", "");
