@@ -46,7 +46,10 @@ def until(condition, seconds, what):
 def alive(pid):
     try:
         with open(f"/proc/{pid}/stat", encoding="utf-8", errors="replace") as file:
-            return file.read().rsplit(")", 1)[1].split()[0] not in "ZX"
+            fields = file.read().rsplit(")", 1)[1].split()
+        # The main thread can be a zombie while other threads still hold the process's sockets.
+        state, threads = fields[0], int(fields[17])
+        return state not in "ZX" or threads > 1
     except OSError:
         return False
 
