@@ -49,15 +49,15 @@ struct EvacuationWorld : ServiceWorld {
     if (!group.empty()) join_colocation_group(settings, group);
     return qualified(std::move(made), project).value();
   }
-  void start(JobSpec spec, ServiceSettings settings = {}) {
-    REQUIRE(deploy(std::move(spec), std::move(settings)) == "");
+  void start(const JobSpec& spec, const ServiceSettings& settings = {}) {
+    REQUIRE(deploy(spec, settings) == "");
     pass(30);
   }
   void start_batch(JobSpec spec) {
     spec.id = JobId(spec.name);
     spec.kind = JobKind::batch;
     spec.stages.front().attempts_max = 100;
-    REQUIRE(master::result_of(apply(SubmitJob{std::move(spec), wall})));
+    REQUIRE(master::result_of(apply(SubmitJob{spec, wall})));
     pass(5);
   }
   void evacuate(const std::string& agent, const char* how = evacuated_by_operator) {
