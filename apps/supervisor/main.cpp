@@ -16,6 +16,7 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
 #include <string>
 #include <string_view>
 
@@ -46,7 +47,12 @@ int wait_for_answer(int pipe) {
 
 int main(int argc, char** argv) {
   reset_dispositions();
-  if (argc > 2 && std::string_view(argv[1]) == "exec") return run_in_task(argc - 2, argv + 2);
+  if (argc > 2 && std::string_view(argv[1]) == "exec") {
+    const int code = run_in_task(argc - 2, argv + 2);
+    // This skips LeakSanitizer's check, which hangs once children start in another PID namespace.
+    std::fflush(nullptr);
+    std::_Exit(code);
+  }
   // Signals to a supervisor stay pending until it reads them.
   sigset_t all;
   ::sigfillset(&all);
