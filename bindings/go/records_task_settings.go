@@ -113,6 +113,8 @@ type NetworkSettings struct {
 	Segments []string `json:"segments"`
 	// For the mode `cluster`: it cannot connect to addresses outside.
 	Internal bool `json:"internal"`
+	// Further options for /etc/resolv.conf: "ndots:2".
+	DNSOptions []string `json:"dns_options"`
 }
 
 type VolumeKind string
@@ -164,6 +166,17 @@ type VolumeMount struct {
 	MapIDs bool `json:"map_ids"`
 	// For `host`: a missing source is created as a directory.
 	Create bool `json:"create"`
+	// Mounts only this file or directory of the volume. If it is missing when a container starts, it
+	// is created as a directory.
+	SubPath string `json:"sub_path"`
+	// For `tmpfs` and `sandbox`: the directory's permissions, in octal: "1777".
+	Mode string `json:"mode"`
+	// For `tmpfs`: the directory's owner, as "UID" or "UID:GID".
+	Owner string `json:"owner"`
+	// Only these containers get the mount; "." is the task's own command. Empty: all.
+	Containers []string `json:"containers"`
+	// For `persistent`: removing the project with its volumes does not delete it.
+	Keep bool `json:"keep"`
 }
 
 // A file that the agent puts into the sandbox before the task starts.
@@ -253,6 +266,8 @@ type SecretUse struct {
 	File string `json:"file"`
 	// The file's permissions, in octal: "0444". Empty: "0400".
 	Mode string `json:"mode"`
+	// As in `VolumeMount`.
+	Containers []string `json:"containers"`
 }
 
 // A configuration file that the agent makes from a template, and makes again when the instances of
@@ -266,6 +281,8 @@ type ConfigTemplate struct {
 	Source string `json:"source"`
 	// Follows a change of the file: "nothing", "restart" or "signal HUP". Nil: "nothing".
 	OnChange *string `json:"on_change"`
+	// As in `VolumeMount`.
+	Containers []string `json:"containers"`
 }
 
 type ContainerKind string
@@ -301,6 +318,14 @@ type TaskContainer struct {
 	ImageEntrypoint *bool `json:"image_entrypoint"`
 	// Its end is ignored: a sidecar is not restarted, and an init container may fail.
 	IgnoreExit bool `json:"ignore_exit"`
+	// True: the following five settings replace those of the task.
+	OwnPrivileges    bool     `json:"own_privileges"`
+	ReadOnly         bool     `json:"read_only"`
+	AddCapabilities  []string `json:"add_capabilities"`
+	DropCapabilities []string `json:"drop_capabilities"`
+	NewPrivileges    bool     `json:"new_privileges"`
+	// Nil: "default".
+	Seccomp *string `json:"seccomp"`
 }
 
 type PlacementOperator string
@@ -418,6 +443,39 @@ const (
 	BuiltinCommandPause BuiltinCommand = "pause"
 	// Prints the digest and the configuration of the image as JSON.
 	BuiltinCommandDescribeImage BuiltinCommand = "describe_image"
+)
+
+// Gives each task of a job its own host name.
+type HostnameSuffix string
+
+const (
+	HostnameSuffixNone HostnameSuffix = "none"
+	// "db-0", "db-1" ...
+	HostnameSuffixIndex HostnameSuffix = "index"
+	// Hexadecimal digits that are derived from the task's id.
+	HostnameSuffixTask HostnameSuffix = "task"
+)
+
+// Runs the HEALTHCHECK of the task's image. A task whose image has none counts as healthy.
+type ImageCheck struct {
+	Enabled bool `json:"enabled"`
+	// Empty: "readiness".
+	Purpose CheckPurpose `json:"purpose"`
+	// These replace the values of the image unless they are 0. `HealthCheck` describes them.
+	Grace         time.Duration `json:"grace"`
+	Interval      time.Duration `json:"interval"`
+	Timeout       time.Duration `json:"timeout"`
+	FailuresMax   int           `json:"failures_max"`
+	StartInterval time.Duration `json:"start_interval"`
+}
+
+// Says after which exits an instance of a service runs again.
+type RestartCondition string
+
+const (
+	RestartConditionAlways    RestartCondition = "always"
+	RestartConditionOnFailure RestartCondition = "on_failure"
+	RestartConditionNever     RestartCondition = "never"
 )
 
 type TaskSettings struct {
@@ -538,4 +596,35 @@ type TaskSettings struct {
 	// The resources of the whole `colocate` group, including members that are deployed within the next
 	// 15 minutes: "cpus:6;mem:8GiB". Changing only this restarts no deployed service.
 	ColocateResources string `json:"colocate_resources"`
+	// True: PID 1 of a pid namespace is an init process, which reaps orphans. False: the command is.
+	// Nil: true.
+	Init *bool `json:"init"`
+	// For images: /sys and /sys/fs/cgroup show the task instead of the machine, /.dockerenv and
+	// /etc/mtab exist, and the image's root may write /etc/hosts and /etc/resolv.conf.
+	OwnSystemFiles bool `json:"own_system_files"`
+	// For images on an agent that runs as root: the task has no user namespace, so its capabilities
+	// apply to the machine's network and devices.
+	HostUsers bool `json:"host_users"`
+	// It is appended to `hostname`. Empty: "none".
+	HostnameSuffix HostnameSuffix `json:"hostname_suffix"`
+	Domainname     string         `json:"domainname"`
+	// Supplementary groups, by name or id.
+	Groups []string `json:"groups"`
+	// Kernel parameters of the task's own namespaces: "net.core.somaxconn".
+	Sysctls map[string]string `json:"sysctls"`
+	// The id of a group that owns the task's writable volumes, like `fsGroup` in Kubernetes.
+	VolumeGroup string `json:"volume_group"`
+	// With `cpu_burst`: the most processors that the task may use; 0: all.
+	CPUsMax float64 `json:"cpus_max"`
+	// Each VOLUME of the image without a mount is a persistent volume.
+	ImageVolumes bool       `json:"image_volumes"`
+	ImageCheck   ImageCheck `json:"image_check"`
+	// For services: files outside volumes survive restarts of an instance, until the service changes.
+	KeepFiles bool `json:"keep_files"`
+	// For services. Empty: "always".
+	RestartWhen RestartCondition `json:"restart_when"`
+	// For services: the most restarts of an instance; 0: no limit.
+	RestartLimit int `json:"restart_limit"`
+	// A reader will attach to the output from its start. The task is slowed rather than losing any.
+	AwaitReader bool `json:"await_reader"`
 }

@@ -88,6 +88,7 @@ struct NetworkSettings {
   // Empty: the segment "default".
   std::vector<std::string> segments{};
   bool internal = false;  // For the mode `cluster`: it cannot connect to addresses outside.
+  std::vector<std::string> dns_options{};  // Further options for /etc/resolv.conf: "ndots:2".
   friend bool operator==(const NetworkSettings&, const NetworkSettings&) = default;
 };
 
@@ -127,6 +128,14 @@ struct VolumeMount {
   // For `host`: files have the same owners in the task's image as on the machine, as in Docker.
   bool map_ids = false;
   bool create = false;  // For `host`: a missing source is created as a directory.
+  // Mounts only this file or directory of the volume. If it is missing when a container starts, it
+  // is created as a directory.
+  std::string sub_path{};
+  std::string mode{};   // For `tmpfs` and `sandbox`: the directory's permissions, in octal: "1777".
+  std::string owner{};  // For `tmpfs`: the directory's owner, as "UID" or "UID:GID".
+  // Only these containers get the mount; "." is the task's own command. Empty: all.
+  std::vector<std::string> containers{};
+  bool keep = false;  // For `persistent`: removing the project with its volumes does not delete it.
   friend bool operator==(const VolumeMount&, const VolumeMount&) = default;
 };
 
@@ -169,6 +178,29 @@ struct HealthCheck {
   friend bool operator==(const HealthCheck&, const HealthCheck&) = default;
 };
 
+// Runs the HEALTHCHECK of the task's image. A task whose image has none counts as healthy.
+struct ImageCheck {
+  bool enabled = false;
+  CheckPurpose purpose = CheckPurpose::readiness;
+  // These replace the values of the image unless they are 0. `HealthCheck` describes them.
+  Duration grace{};
+  Duration interval{};
+  Duration timeout{};
+  std::uint32_t failures_max = 0;
+  Duration start_interval{};
+  friend bool operator==(const ImageCheck&, const ImageCheck&) = default;
+};
+
+// Says after which exits an instance of a service runs again.
+enum class RestartCondition : std::uint8_t { always = 0, on_failure = 1, never = 2 };
+
+// Gives each task of a job its own host name.
+enum class HostnameSuffix : std::uint8_t {
+  none = 0,
+  index = 1,  // "db-0", "db-1" ...
+  task = 2,   // Hexadecimal digits that are derived from the task's id.
+};
+
 // Restarts in place: the agent starts the command again in the same sandbox, and the task stays the
 // same for its framework.
 struct RestartPolicy {
@@ -186,6 +218,7 @@ struct SecretUse {
   std::string variable{};  // The environment variable that gets the value; empty: none.
   std::string file{};      // The path at which the task finds the value; empty: none.
   std::string mode{};      // The file's permissions, in octal: "0444". Empty: "0400".
+  std::vector<std::string> containers{};  // As in `VolumeMount`.
 
   friend bool operator==(const SecretUse&, const SecretUse&) = default;
 };
@@ -198,6 +231,7 @@ struct ConfigTemplate {
   std::string source{};  // ... the path of a file with it below the task's sandbox.
   // Follows a change of the file: "nothing", "restart" or "signal HUP".
   std::string on_change = "nothing";
+  std::vector<std::string> containers{};  // As in `VolumeMount`.
 
   friend bool operator==(const ConfigTemplate&, const ConfigTemplate&) = default;
 };
@@ -222,6 +256,13 @@ struct TaskContainer {
   bool image_entrypoint = true;  // False: runs the command without the image's entrypoint.
   // Its end is ignored: a sidecar is not restarted, and an init container may fail.
   bool ignore_exit = false;
+  // True: the following five settings replace those of the task.
+  bool own_privileges = false;
+  bool read_only = false;
+  std::vector<std::string> add_capabilities{};
+  std::vector<std::string> drop_capabilities{};
+  bool new_privileges = false;
+  std::string seccomp = "default";
 
   friend bool operator==(const TaskContainer&, const TaskContainer&) = default;
 };
@@ -422,6 +463,30 @@ struct TaskSettings {
   // The resources of the whole `colocate` group, including members that are deployed within the
   // next 15 minutes: "cpus:6;mem:8GiB". Changing only this restarts no deployed service.
   std::string colocate_resources{};
+  // True: PID 1 of a pid namespace is an init process, which reaps orphans. False: the command is.
+  bool init = true;
+  // For images: /sys and /sys/fs/cgroup show the task instead of the machine, /.dockerenv and
+  // /etc/mtab exist, and the image's root may write /etc/hosts and /etc/resolv.conf.
+  bool own_system_files = false;
+  // For images on an agent that runs as root: the task has no user namespace, so its capabilities
+  // apply to the machine's network and devices.
+  bool host_users = false;
+  HostnameSuffix hostname_suffix = HostnameSuffix::none;  // It is appended to `hostname`.
+  std::string domainname{};
+  std::vector<std::string> groups{};  // Supplementary groups, by name or id.
+  // Kernel parameters of the task's own namespaces: "net.core.somaxconn".
+  std::map<std::string, std::string> sysctls{};
+  // The id of a group that owns the task's writable volumes, like `fsGroup` in Kubernetes.
+  std::string volume_group{};
+  double cpus_max = 0;  // With `cpu_burst`: the most processors that the task may use; 0: all.
+  bool image_volumes = false;  // Each VOLUME of the image without a mount is a persistent volume.
+  ImageCheck image_check{};
+  // For services: files outside volumes survive restarts of an instance, until the service changes.
+  bool keep_files = false;
+  RestartCondition restart_when = RestartCondition::always;  // For services.
+  std::uint32_t restart_limit = 0;  // For services: the most restarts of an instance; 0: no limit.
+  // A reader will attach to the output from its start. The task is slowed rather than losing any.
+  bool await_reader = false;
 
   friend bool operator==(const TaskSettings&, const TaskSettings&) = default;
 };

@@ -14,18 +14,21 @@ CLUSTER_FIELDS_OF(PublishedPort, address, port, target, protocol);
 CLUSTER_FIELDS_OF(ServiceAliasPort, port, target, protocol, name);
 CLUSTER_FIELDS_OF(ServiceAlias, name, ports, headless);
 CLUSTER_FIELDS_OF(NetworkSettings, mode, name, ports, dns, hosts, names, near, aliases, publish,
-                  search, route_unready, segments, internal);
+                  search, route_unready, segments, internal, dns_options);
 CLUSTER_FIELDS_OF(ExternalVolume, driver, parameters, id, snapshot, file_system, mount_options);
 CLUSTER_FIELDS_OF(VolumeMount, kind, source, target, read_only, size_max, shared, csi, map_ids,
-                  create);
+                  create, sub_path, mode, owner, containers, keep);
 CLUSTER_FIELDS_OF(Download, url, path, sha256, extract, keep_archive, executable, cache);
 CLUSTER_FIELDS_OF(HealthCheck, kind, purpose, command, port, port_index, path, delay, grace,
                   interval, timeout, failures_max, start_interval);
+CLUSTER_FIELDS_OF(ImageCheck, enabled, purpose, grace, interval, timeout, failures_max,
+                  start_interval);
 CLUSTER_FIELDS_OF(RestartPolicy, restarts_max, on_success, delay, delay_max);
-CLUSTER_FIELDS_OF(SecretUse, name, variable, file, mode);
-CLUSTER_FIELDS_OF(ConfigTemplate, path, text, source, on_change);
+CLUSTER_FIELDS_OF(SecretUse, name, variable, file, mode, containers);
+CLUSTER_FIELDS_OF(ConfigTemplate, path, text, source, on_change, containers);
 CLUSTER_FIELDS_OF(TaskContainer, name, kind, image, command, image_entrypoint, environment, user,
-                  directory, essential, checks, ignore_exit);
+                  directory, essential, checks, ignore_exit, own_privileges, read_only,
+                  add_capabilities, drop_capabilities, new_privileges, seccomp);
 CLUSTER_FIELDS_OF(PlacementRule, attribute, rule, value, weight);
 CLUSTER_FIELDS_OF(StageFiles, task, agent, path);
 CLUSTER_FIELDS_OF(StageResults, stage, variable, wrap);
@@ -41,7 +44,10 @@ CLUSTER_FIELDS_OF(TaskSettings, image, image_entrypoint, user, directory, hostna
                   priority, gang, ordered, outputs, files_from, when, run_if, array, inputs,
                   running_max, keep_going, retry_on, retry_delay, retry_delay_max, stage_time_max,
                   standard_input, allow_from, uploads, results_from, project, cpu_burst, colocate,
-                  builtin, at_most_once, colocate_resources);
+                  builtin, at_most_once, colocate_resources, init, own_system_files, host_users,
+                  hostname_suffix, domainname, groups, sysctls, volume_group, cpus_max,
+                  image_volumes, image_check, keep_files, restart_when, restart_limit,
+                  await_reader);
 
 template <>
 struct Words<LinuxNamespace> {
@@ -69,6 +75,14 @@ struct Words<StandardInput> {
 template <>
 struct Words<BuiltinCommand> {
   static constexpr std::array<std::string_view, 3> all{"none", "pause", "describe_image"};
+};
+template <>
+struct Words<RestartCondition> {
+  static constexpr std::array<std::string_view, 3> all{"always", "on_failure", "never"};
+};
+template <>
+struct Words<HostnameSuffix> {
+  static constexpr std::array<std::string_view, 3> all{"none", "index", "task"};
 };
 template <>
 struct Words<CheckKind> {

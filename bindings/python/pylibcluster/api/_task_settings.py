@@ -114,6 +114,8 @@ class NetworkSettings:
     segments: list[str] = field(default_factory=list)
     #: For the mode `cluster`: it cannot connect to addresses outside.
     internal: bool = False
+    #: Further options for /etc/resolv.conf: "ndots:2".
+    dns_options: list[str] = field(default_factory=list)
 
 
 class VolumeKind(OpenEnum):
@@ -164,6 +166,17 @@ class VolumeMount:
     map_ids: bool = False
     #: For `host`: a missing source is created as a directory.
     create: bool = False
+    #: Mounts only this file or directory of the volume. If it is missing when a container starts,
+    #: it is created as a directory.
+    sub_path: str = ""
+    #: For `tmpfs` and `sandbox`: the directory's permissions, in octal: "1777".
+    mode: str = ""
+    #: For `tmpfs`: the directory's owner, as "UID" or "UID:GID".
+    owner: str = ""
+    #: Only these containers get the mount; "." is the task's own command. Empty: all.
+    containers: list[str] = field(default_factory=list)
+    #: For `persistent`: removing the project with its volumes does not delete it.
+    keep: bool = False
 
 
 @dataclass(slots=True, kw_only=True)
@@ -250,6 +263,8 @@ class SecretUse:
     file: str = ""
     #: The file's permissions, in octal: "0444". Empty: "0400".
     mode: str = ""
+    #: As in `VolumeMount`.
+    containers: list[str] = field(default_factory=list)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -265,6 +280,8 @@ class ConfigTemplate:
     source: str = ""
     #: Follows a change of the file: "nothing", "restart" or "signal HUP".
     on_change: str = "nothing"
+    #: As in `VolumeMount`.
+    containers: list[str] = field(default_factory=list)
 
 
 class ContainerKind(OpenEnum):
@@ -299,6 +316,13 @@ class TaskContainer:
     image_entrypoint: bool = True
     #: Its end is ignored: a sidecar is not restarted, and an init container may fail.
     ignore_exit: bool = False
+    #: True: the following five settings replace those of the task.
+    own_privileges: bool = False
+    read_only: bool = False
+    add_capabilities: list[str] = field(default_factory=list)
+    drop_capabilities: list[str] = field(default_factory=list)
+    new_privileges: bool = False
+    seccomp: str = "default"
 
 
 class PlacementOperator(OpenEnum):
@@ -412,6 +436,35 @@ class BuiltinCommand(OpenEnum):
     PAUSE = "pause"
     #: Prints the digest and the configuration of the image as JSON.
     DESCRIBE_IMAGE = "describe_image"
+
+
+class HostnameSuffix(OpenEnum):
+    """Gives each task of a job its own host name."""
+    NONE = "none"
+    #: "db-0", "db-1" ...
+    INDEX = "index"
+    #: Hexadecimal digits that are derived from the task's id.
+    TASK = "task"
+
+
+@dataclass(slots=True, kw_only=True)
+class ImageCheck:
+    """Runs the HEALTHCHECK of the task's image. A task whose image has none counts as healthy."""
+    enabled: bool = False
+    purpose: CheckPurpose = CheckPurpose.READINESS
+    #: These replace the values of the image unless they are 0. `HealthCheck` describes them.
+    grace: Seconds = 0
+    interval: Seconds = 0
+    timeout: Seconds = 0
+    failures_max: int = 0
+    start_interval: Seconds = 0
+
+
+class RestartCondition(OpenEnum):
+    """Says after which exits an instance of a service runs again."""
+    ALWAYS = "always"
+    ON_FAILURE = "on_failure"
+    NEVER = "never"
 
 
 @dataclass(slots=True, kw_only=True)
@@ -532,3 +585,35 @@ class TaskSettings:
     #: The resources of the whole `colocate` group, including members that are deployed within the
     #: next 15 minutes: "cpus:6;mem:8GiB". Changing only this restarts no deployed service.
     colocate_resources: str = ""
+    #: True: PID 1 of a pid namespace is an init process, which reaps orphans. False: the command
+    #: is.
+    init: bool = True
+    #: For images: /sys and /sys/fs/cgroup show the task instead of the machine, /.dockerenv and
+    #: /etc/mtab exist, and the image's root may write /etc/hosts and /etc/resolv.conf.
+    own_system_files: bool = False
+    #: For images on an agent that runs as root: the task has no user namespace, so its capabilities
+    #: apply to the machine's network and devices.
+    host_users: bool = False
+    #: It is appended to `hostname`.
+    hostname_suffix: HostnameSuffix = HostnameSuffix.NONE
+    domainname: str = ""
+    #: Supplementary groups, by name or id.
+    groups: list[str] = field(default_factory=list)
+    #: Kernel parameters of the task's own namespaces: "net.core.somaxconn".
+    sysctls: dict[str, str] = field(default_factory=dict)
+    #: The id of a group that owns the task's writable volumes, like `fsGroup` in Kubernetes.
+    volume_group: str = ""
+    #: With `cpu_burst`: the most processors that the task may use; 0: all.
+    cpus_max: float = 0
+    #: Each VOLUME of the image without a mount is a persistent volume.
+    image_volumes: bool = False
+    image_check: ImageCheck = field(default_factory=ImageCheck)
+    #: For services: files outside volumes survive restarts of an instance, until the service
+    #: changes.
+    keep_files: bool = False
+    #: For services.
+    restart_when: RestartCondition = RestartCondition.ALWAYS
+    #: For services: the most restarts of an instance; 0: no limit.
+    restart_limit: int = 0
+    #: A reader will attach to the output from its start. The task is slowed rather than losing any.
+    await_reader: bool = False

@@ -94,6 +94,7 @@ static void describe(Type& type, const NetworkSettings& plain) {
       "these. Empty: the segment \"default\".");
   add(type, plain.internal, "internal",
       "For the mode `cluster`: it cannot connect to addresses outside.");
+  add(type, plain.dns_options, "dns_options", "Further options for /etc/resolv.conf: \"ndots:2\".");
 }
 
 static void describe(Type& type, const VolumeKind&) {
@@ -139,6 +140,16 @@ static void describe(Type& type, const VolumeMount& plain) {
       "For `host`: files have the same owners in the task's image as on the machine, as in "
       "Docker.");
   add(type, plain.create, "create", "For `host`: a missing source is created as a directory.");
+  add(type, plain.sub_path, "sub_path",
+      "Mounts only this file or directory of the volume. If it is missing when a container "
+      "starts, it is created as a directory.");
+  add(type, plain.mode, "mode",
+      "For `tmpfs` and `sandbox`: the directory's permissions, in octal: \"1777\".");
+  add(type, plain.owner, "owner", "For `tmpfs`: the directory's owner, as \"UID\" or \"UID:GID\".");
+  add(type, plain.containers, "containers",
+      "Only these containers get the mount; \".\" is the task's own command. Empty: all.");
+  add(type, plain.keep, "keep",
+      "For `persistent`: removing the project with its volumes does not delete it.");
 }
 
 static void describe(Type& type, const Download& plain) {
@@ -207,6 +218,7 @@ static void describe(Type& type, const SecretUse& plain) {
       "The environment variable that gets the value; empty: none.");
   add(type, plain.file, "file", "The path at which the task finds the value; empty: none.");
   add(type, plain.mode, "mode", "The file's permissions, in octal: \"0444\". Empty: \"0400\".");
+  add(type, plain.containers, "containers", "As in `VolumeMount`.");
 }
 
 static void describe(Type& type, const ConfigTemplate& plain) {
@@ -218,6 +230,7 @@ static void describe(Type& type, const ConfigTemplate& plain) {
   add(type, plain.source, "source", "... the path of a file with it below the task's sandbox.");
   add(type, plain.on_change, "on_change",
       "Follows a change of the file: \"nothing\", \"restart\" or \"signal HUP\".");
+  add(type, plain.containers, "containers", "As in `VolumeMount`.");
 }
 
 static void describe(Type& type, const ContainerKind&) {
@@ -246,6 +259,13 @@ static void describe(Type& type, const TaskContainer& plain) {
       "False: runs the command without the image's entrypoint.");
   add(type, plain.ignore_exit, "ignore_exit",
       "Its end is ignored: a sidecar is not restarted, and an init container may fail.");
+  add(type, plain.own_privileges, "own_privileges",
+      "True: the following five settings replace those of the task.");
+  add(type, plain.read_only, "read_only", "");
+  add(type, plain.add_capabilities, "add_capabilities", "");
+  add(type, plain.drop_capabilities, "drop_capabilities", "");
+  add(type, plain.new_privileges, "new_privileges", "");
+  add(type, plain.seccomp, "seccomp", "");
 }
 
 static void describe(Type& type, const PlacementOperator&) {
@@ -353,6 +373,33 @@ static void describe(Type& type, const BuiltinCommand&) {
       "Replaces the command of a task with an image, and needs no program in that image. "
       "`pause`: Waits until the task is stopped, for example so that files can be copied. "
       "`describe_image`: Prints the digest and the configuration of the image as JSON.");
+}
+
+static void describe(Type& type, const HostnameSuffix&) {
+  static constexpr std::string_view words[] = {"none", "index", "task"};
+  set_enum(type, words, "HostnameSuffix",
+      "Gives each task of a job its own host name. `index`: \"db-0\", \"db-1\" ... `task`: "
+      "Hexadecimal digits that are derived from the task's id.");
+}
+
+static void describe(Type& type, const ImageCheck& plain) {
+  set_record(type, "ImageCheck",
+      "Runs the HEALTHCHECK of the task's image. A task whose image has none counts as "
+      "healthy.");
+  add(type, plain.enabled, "enabled", "");
+  add(type, plain.purpose, "purpose", "");
+  add(type, plain.grace, "grace",
+      "These replace the values of the image unless they are 0. `HealthCheck` describes them.");
+  add(type, plain.interval, "interval", "");
+  add(type, plain.timeout, "timeout", "");
+  add(type, plain.failures_max, "failures_max", "");
+  add(type, plain.start_interval, "start_interval", "");
+}
+
+static void describe(Type& type, const RestartCondition&) {
+  static constexpr std::string_view words[] = {"always", "on_failure", "never"};
+  set_enum(type, words, "RestartCondition",
+      "Says after which exits an instance of a service runs again.");
 }
 
 static void describe(Type& type, const TaskSettings& plain) {
@@ -465,4 +512,34 @@ static void describe(Type& type, const TaskSettings& plain) {
       "The resources of the whole `colocate` group, including members that are deployed "
       "within the next 15 minutes: \"cpus:6;mem:8GiB\". Changing only this restarts no deployed"
       " service.");
+  add(type, plain.init, "init",
+      "True: PID 1 of a pid namespace is an init process, which reaps orphans. False: the "
+      "command is.");
+  add(type, plain.own_system_files, "own_system_files",
+      "For images: /sys and /sys/fs/cgroup show the task instead of the machine, /.dockerenv "
+      "and /etc/mtab exist, and the image's root may write /etc/hosts and /etc/resolv.conf.");
+  add(type, plain.host_users, "host_users",
+      "For images on an agent that runs as root: the task has no user namespace, so its "
+      "capabilities apply to the machine's network and devices.");
+  add(type, plain.hostname_suffix, "hostname_suffix", "It is appended to `hostname`.");
+  add(type, plain.domainname, "domainname", "");
+  add(type, plain.groups, "groups", "Supplementary groups, by name or id.");
+  add(type, plain.sysctls, "sysctls",
+      "Kernel parameters of the task's own namespaces: \"net.core.somaxconn\".");
+  add(type, plain.volume_group, "volume_group",
+      "The id of a group that owns the task's writable volumes, like `fsGroup` in Kubernetes.");
+  add(type, plain.cpus_max, "cpus_max",
+      "With `cpu_burst`: the most processors that the task may use; 0: all.");
+  add(type, plain.image_volumes, "image_volumes",
+      "Each VOLUME of the image without a mount is a persistent volume.");
+  add(type, plain.image_check, "image_check", "");
+  add(type, plain.keep_files, "keep_files",
+      "For services: files outside volumes survive restarts of an instance, until the service"
+      " changes.");
+  add(type, plain.restart_when, "restart_when", "For services.");
+  add(type, plain.restart_limit, "restart_limit",
+      "For services: the most restarts of an instance; 0: no limit.");
+  add(type, plain.await_reader, "await_reader",
+      "A reader will attach to the output from its start. The task is slowed rather than "
+      "losing any.");
 }
