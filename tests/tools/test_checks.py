@@ -100,6 +100,7 @@ class NewFiles(Tree):
     def setUp(self):
         super().setUp()
         shutil.copy(os.path.join(ROOT, ".clang-tidy"), self.root)
+        self.enterContext(mock.patch.dict(os.environ, XDG_CACHE_HOME=os.path.join(self.root, "build/cache")))
         self.put(".gitignore", "build\n")
         self.put("src/old.hpp", self.FAULT)
         self.put("tools/old.py", "number: int = 'one'\n")
@@ -136,6 +137,9 @@ class NewFiles(Tree):
         self.expect(tidy.check(self.root, "build"))
         with mock.patch.object(tidy, "problems_of", return_value=["checked"]):
             self.expect(tidy.check(self.root, "build"))
+            clone = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "clone")
+            shutil.copytree(self.root, clone)
+            self.expect(tidy.check(clone, "build"))
             self.put(".clang-tidy", "Checks: 'bugprone-*'\nWarningsAsErrors: '*'\n")
             self.expect(tidy.check(self.root, "build"), "checked")
         self.expect(tidy.check(self.root, "build"))

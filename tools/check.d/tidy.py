@@ -3,7 +3,8 @@
 
 Each file is checked with the definitions and include paths of the nearest source of the build. Files that a unity
 build compiles together are checked together, because parsing their includes takes most of the time. A file that has
-passed is checked again when it, .clang-tidy or the version of clang-tidy changes.
+passed is checked again when it, .clang-tidy or the version of clang-tidy changes. The results are kept in the user's
+cache directory, so a fresh clone has them too.
 """
 import concurrent.futures
 import hashlib
@@ -46,19 +47,20 @@ def flags_of(command: str) -> list[str]:
             if word.startswith(("-D", "-I", "-isystem", "-std=")) or previous == "-isystem"]
 
 
-def problems_of(program: str, command: str, stamps: dict[pathlib.Path, pathlib.Path]) -> list[str]:
+def problems_of(program: str, config: pathlib.Path, command: str,
+                stamps: dict[pathlib.Path, pathlib.Path]) -> list[str]:
     """Checks the files as one translation unit, and touches their stamps if they pass."""
     path, *others = stamps
     shown = "^(" + "|".join(re.escape(str(file)) for file in stamps) + ")$"
-    unit = stamps[path].with_suffix(".cpp")
+    unit = stamps[path].with_suffix(f".{os.getpid()}.cpp")
     unit.write_text("".join(f'#include "{file}"  // NOLINT\n' for file in stamps))
-    done = subprocess.run([program, "--quiet", f"--header-filter={shown}", str(unit), "--", "-w", *flags_of(command)],
-                          capture_output=True, text=True, check=False)
+    done = subprocess.run([program, "--quiet", f"--config-file={config}", f"--header-filter={shown}", str(unit), "--",
+                           "-w", *flags_of(command)], capture_output=True, text=True, check=False)
     unit.unlink()
     errors = [line for line in done.stdout.splitlines() if ": error: " in line]
     own = [line for line in errors if not FOREIGN_ERROR.match(line)]
     if others and any("clang-diagnostic-error" in line for line in own):  # They do not compile together.
-        return [line for file, stamp in stamps.items() for line in problems_of(program, command, {file: stamp})]
+        return [line for file, stamp in stamps.items() for line in problems_of(program, config, command, {file: stamp})]
     if missing := re.search(r"'[^']+' file not found", done.stdout):  # Not generated yet, or not installed.
         tree.skip(f"{path}: {missing[0]}")
         return []
@@ -80,15 +82,16 @@ def check(root: str, build: str) -> list[str]:
         return []
     commands = commands_by_source(database)
     settings = subprocess.check_output([PROGRAM, "--version"]) + (top / ".clang-tidy").read_bytes()
-    cache = top / "build/check/tidy"
+    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "libcluster/tidy"
     cache.mkdir(parents=True, exist_ok=True)
     groups: dict[str, dict[pathlib.Path, pathlib.Path]] = {}
     for path in paths:
-        stamp = cache / hashlib.sha256(settings + bytes(path) + path.read_bytes()).hexdigest()
+        stamp = cache / hashlib.sha256(settings + bytes(path.relative_to(top)) + path.read_bytes()).hexdigest()
         if not stamp.exists():
             groups.setdefault(nearest_command(path, commands), {})[path] = stamp
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        results = [pool.submit(problems_of, PROGRAM, command, stamps) for command, stamps in groups.items()]
+        results = [pool.submit(problems_of, PROGRAM, top / ".clang-tidy", command, stamps)
+                   for command, stamps in groups.items()]
     return [problem for result in results for problem in result.result()]
 
 
