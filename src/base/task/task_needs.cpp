@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <type_traits>
 
 #include "base/task/external_volumes.hpp"
 #include "base/task/task_settings_fields.hpp"
@@ -54,6 +55,34 @@ const std::vector<ShapeMember>& all_settings() { return shape_of<TaskSettings>()
 bool is_setting(std::string_view name) {
   return std::ranges::find(all_settings(), name, &ShapeMember::key) != all_settings().end();
 }
+
+// True if an entry of the list has a value for the member.
+template <auto list, auto member>
+bool is_set_in_any(const TaskSettings& settings) {
+  return std::ranges::any_of(settings.*list, [](const auto& entry) {
+    return entry.*member != std::remove_cvref_t<decltype(entry.*member)>();
+  });
+}
+
+// A key inside a setting that earlier agents know without this key.
+struct InnerNeed {
+  const char* name;
+  bool (*applies)(const TaskSettings&);
+};
+
+constexpr InnerNeed inner_needs[] = {
+    {"containers.own_privileges",
+     is_set_in_any<&TaskSettings::containers, &TaskContainer::own_privileges>},
+    {"network.dns_options",
+     [](const TaskSettings& settings) { return !settings.network.dns_options.empty(); }},
+    {"secrets.containers", is_set_in_any<&TaskSettings::secrets, &SecretUse::containers>},
+    {"templates.containers", is_set_in_any<&TaskSettings::templates, &ConfigTemplate::containers>},
+    {"volumes.containers", is_set_in_any<&TaskSettings::volumes, &VolumeMount::containers>},
+    {"volumes.keep", is_set_in_any<&TaskSettings::volumes, &VolumeMount::keep>},
+    {"volumes.mode", is_set_in_any<&TaskSettings::volumes, &VolumeMount::mode>},
+    {"volumes.owner", is_set_in_any<&TaskSettings::volumes, &VolumeMount::owner>},
+    {"volumes.sub_path", is_set_in_any<&TaskSettings::volumes, &VolumeMount::sub_path>},
+};
 
 }  // namespace
 
@@ -121,6 +150,9 @@ std::vector<std::string> needs_of(const TaskSettings& settings) {
     if (!secret.mode.empty()) needs.insert(need_of_secret_modes);
     if (!secret.file.empty()) needs.insert(need_of_secret_files);
   }
+  for (const InnerNeed& need : inner_needs) {
+    if (need.applies(settings)) needs.insert(need.name);
+  }
   // A known setting with an unknown content must not pass for the setting that agents know.
   for (const auto& [name, value] : settings.newer) {
     needs.insert(is_setting(name) ? "newer " + name : name);
@@ -153,6 +185,7 @@ const std::vector<std::string>& all_needs() {
     for (const ShapeMember& setting : all_settings()) {
       if (const auto need = need_of_setting(setting.key()); !need.empty()) needs.emplace(need);
     }
+    for (const InnerNeed& need : inner_needs) needs.insert(need.name);
     for (auto name : Words<LinuxNamespace>::all) needs.insert("isolate." + std::string(name));
     for (auto name : Words<NetworkMode>::all) needs.insert("network." + std::string(name));
     return std::vector<std::string>(needs.begin(), needs.end());

@@ -167,6 +167,8 @@ TEST_CASE("what earlier agents would refuse needs a newer agent", "[settings]") 
         std::vector<std::string>{"volumes", "volumes.shared"});
   CHECK(needs_of(parsed_settings(R"({"volumes":["v:/v:10GiB"]})")) ==
         std::vector<std::string>{"volumes", "volumes.size_max"});
+  CHECK(needs_of({.volumes = {{}, {.sub_path = "a", .keep = true}}}) ==
+        std::vector<std::string>{"volumes", "volumes.keep", "volumes.sub_path"});
 }
 
 TEST_CASE("an agent without a feature says why", "[settings]") {
