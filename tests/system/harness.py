@@ -156,11 +156,11 @@ class Cluster:
             root = json.load(file)
         return {daemon["name"]: daemon for daemon in root["masters"] + root["agents"]}
 
-    def start(self, name, *more_arguments):
+    def start(self, name, *more_arguments, **options):
         """Restarts one daemon as a child of this process."""
         with open(f"{self.directory}/log/{name}.log", "ab") as log:
             return subprocess.Popen([PROGRAM, *self.daemons()[name]["arguments"], *more_arguments],
-                                    stdout=log, stderr=log, start_new_session=True)
+                                    stdout=log, stderr=log, start_new_session=True, **options)
 
     def kill(self, name):
         """Kills a daemon. Its ports stay reserved for `start`, by the claims that `cluster up` respects (see
