@@ -167,13 +167,14 @@ type VolumeMount struct {
 	// For `host`: a missing source is created as a directory.
 	Create bool `json:"create"`
 	// Mounts only this file or directory of the volume. If it is missing when a container starts, it
-	// is created as a directory.
+	// is created as a directory. Not for `host`.
 	SubPath string `json:"sub_path"`
 	// For `tmpfs` and `sandbox`: the directory's permissions, in octal: "1777".
 	Mode string `json:"mode"`
 	// For `tmpfs`: the directory's owner, as "UID" or "UID:GID".
 	Owner string `json:"owner"`
-	// Only these containers get the mount; "." is the task's own command. Empty: all.
+	// Only these containers get the mount; "." is the task's own command. Empty: all. With this, a
+	// `tmpfs` may have a name in `source`; mounts with one name show the same files.
 	Containers []string `json:"containers"`
 	// For `persistent`: removing the project with its volumes does not delete it.
 	Keep bool `json:"keep"`
@@ -318,7 +319,8 @@ type TaskContainer struct {
 	ImageEntrypoint *bool `json:"image_entrypoint"`
 	// Its end is ignored: a sidecar is not restarted, and an init container may fail.
 	IgnoreExit bool `json:"ignore_exit"`
-	// True: the following five settings replace those of the task.
+	// True: the following five settings replace those of the task, and an empty `user` means the user
+	// of the image.
 	OwnPrivileges    bool     `json:"own_privileges"`
 	ReadOnly         bool     `json:"read_only"`
 	AddCapabilities  []string `json:"add_capabilities"`
@@ -326,6 +328,8 @@ type TaskContainer struct {
 	NewPrivileges    bool     `json:"new_privileges"`
 	// Nil: "default".
 	Seccomp *string `json:"seccomp"`
+	// True: it does not inherit the task's `env`.
+	OwnEnvironment bool `json:"own_environment"`
 }
 
 type PlacementOperator string

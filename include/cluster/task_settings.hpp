@@ -129,11 +129,12 @@ struct VolumeMount {
   bool map_ids = false;
   bool create = false;  // For `host`: a missing source is created as a directory.
   // Mounts only this file or directory of the volume. If it is missing when a container starts, it
-  // is created as a directory.
+  // is created as a directory. Not for `host`.
   std::string sub_path{};
   std::string mode{};   // For `tmpfs` and `sandbox`: the directory's permissions, in octal: "1777".
   std::string owner{};  // For `tmpfs`: the directory's owner, as "UID" or "UID:GID".
   // Only these containers get the mount; "." is the task's own command. Empty: all.
+  // With this, a `tmpfs` may have a name in `source`; mounts with one name show the same files.
   std::vector<std::string> containers{};
   bool keep = false;  // For `persistent`: removing the project with its volumes does not delete it.
   friend bool operator==(const VolumeMount&, const VolumeMount&) = default;
@@ -256,13 +257,15 @@ struct TaskContainer {
   bool image_entrypoint = true;  // False: runs the command without the image's entrypoint.
   // Its end is ignored: a sidecar is not restarted, and an init container may fail.
   bool ignore_exit = false;
-  // True: the following five settings replace those of the task.
+  // True: the following five settings replace those of the task, and an empty `user` means the
+  // user of the image.
   bool own_privileges = false;
   bool read_only = false;
   std::vector<std::string> add_capabilities{};
   std::vector<std::string> drop_capabilities{};
   bool new_privileges = false;
   std::string seccomp = "default";
+  bool own_environment = false;  // True: it does not inherit the task's `env`.
 
   friend bool operator==(const TaskContainer&, const TaskContainer&) = default;
 };

@@ -28,7 +28,7 @@ CLUSTER_FIELDS_OF(SecretUse, name, variable, file, mode, containers);
 CLUSTER_FIELDS_OF(ConfigTemplate, path, text, source, on_change, containers);
 CLUSTER_FIELDS_OF(TaskContainer, name, kind, image, command, image_entrypoint, environment, user,
                   directory, essential, checks, ignore_exit, own_privileges, read_only,
-                  add_capabilities, drop_capabilities, new_privileges, seccomp);
+                  add_capabilities, drop_capabilities, new_privileges, seccomp, own_environment);
 CLUSTER_FIELDS_OF(PlacementRule, attribute, rule, value, weight);
 CLUSTER_FIELDS_OF(StageFiles, task, agent, path);
 CLUSTER_FIELDS_OF(StageResults, stage, variable, wrap);

@@ -167,13 +167,14 @@ class VolumeMount:
     #: For `host`: a missing source is created as a directory.
     create: bool = False
     #: Mounts only this file or directory of the volume. If it is missing when a container starts,
-    #: it is created as a directory.
+    #: it is created as a directory. Not for `host`.
     sub_path: str = ""
     #: For `tmpfs` and `sandbox`: the directory's permissions, in octal: "1777".
     mode: str = ""
     #: For `tmpfs`: the directory's owner, as "UID" or "UID:GID".
     owner: str = ""
-    #: Only these containers get the mount; "." is the task's own command. Empty: all.
+    #: Only these containers get the mount; "." is the task's own command. Empty: all. With this, a
+    #: `tmpfs` may have a name in `source`; mounts with one name show the same files.
     containers: list[str] = field(default_factory=list)
     #: For `persistent`: removing the project with its volumes does not delete it.
     keep: bool = False
@@ -316,13 +317,16 @@ class TaskContainer:
     image_entrypoint: bool = True
     #: Its end is ignored: a sidecar is not restarted, and an init container may fail.
     ignore_exit: bool = False
-    #: True: the following five settings replace those of the task.
+    #: True: the following five settings replace those of the task, and an empty `user` means the
+    #: user of the image.
     own_privileges: bool = False
     read_only: bool = False
     add_capabilities: list[str] = field(default_factory=list)
     drop_capabilities: list[str] = field(default_factory=list)
     new_privileges: bool = False
     seccomp: str = "default"
+    #: True: it does not inherit the task's `env`.
+    own_environment: bool = False
 
 
 class PlacementOperator(OpenEnum):

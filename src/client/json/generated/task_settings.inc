@@ -142,12 +142,13 @@ static void describe(Type& type, const VolumeMount& plain) {
   add(type, plain.create, "create", "For `host`: a missing source is created as a directory.");
   add(type, plain.sub_path, "sub_path",
       "Mounts only this file or directory of the volume. If it is missing when a container "
-      "starts, it is created as a directory.");
+      "starts, it is created as a directory. Not for `host`.");
   add(type, plain.mode, "mode",
       "For `tmpfs` and `sandbox`: the directory's permissions, in octal: \"1777\".");
   add(type, plain.owner, "owner", "For `tmpfs`: the directory's owner, as \"UID\" or \"UID:GID\".");
   add(type, plain.containers, "containers",
-      "Only these containers get the mount; \".\" is the task's own command. Empty: all.");
+      "Only these containers get the mount; \".\" is the task's own command. Empty: all. With "
+      "this, a `tmpfs` may have a name in `source`; mounts with one name show the same files.");
   add(type, plain.keep, "keep",
       "For `persistent`: removing the project with its volumes does not delete it.");
 }
@@ -260,12 +261,15 @@ static void describe(Type& type, const TaskContainer& plain) {
   add(type, plain.ignore_exit, "ignore_exit",
       "Its end is ignored: a sidecar is not restarted, and an init container may fail.");
   add(type, plain.own_privileges, "own_privileges",
-      "True: the following five settings replace those of the task.");
+      "True: the following five settings replace those of the task, and an empty `user` means"
+      " the user of the image.");
   add(type, plain.read_only, "read_only", "");
   add(type, plain.add_capabilities, "add_capabilities", "");
   add(type, plain.drop_capabilities, "drop_capabilities", "");
   add(type, plain.new_privileges, "new_privileges", "");
   add(type, plain.seccomp, "seccomp", "");
+  add(type, plain.own_environment, "own_environment",
+      "True: it does not inherit the task's `env`.");
 }
 
 static void describe(Type& type, const PlacementOperator&) {
