@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "container/container_path.hpp"
+#include "container/volume_contents.hpp"
 
 using cluster::agentlib::LinkPlan;
 using cluster::agentlib::MountPlan;
@@ -29,6 +30,9 @@ bool restrict_tree(int tree, std::uint64_t attributes) {
   change.attr_set = attributes;
   return ::mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &change, sizeof change) == 0;
 }
+
+// Such a file system becomes read-only after it has got the places of the mounts within it.
+bool is_sealed_later(const MountPlan& mount) { return mount.type == "tmpfs" && mount.read_only; }
 
 }  // namespace
 
@@ -96,15 +100,61 @@ int ContainerRoot::open_in_sandbox(const std::string& path) const {
   return static_cast<int>(file);
 }
 
+// Returns a mount, or the volume's directory if only a part of it is wanted.
 int ContainerRoot::open_source(const MountPlan& mount) const {
-  int tree = -1;
-  if (mount.source.starts_with(order_.sandbox + "/")) {
-    const int file = open_in_sandbox(mount.source);
-    if (file >= 0) tree = ::open_tree(file, "", clone_tree | AT_EMPTY_PATH);
-  } else {
-    tree = ::open_tree(AT_FDCWD, mount.source.c_str(), clone_tree | AT_SYMLINK_NOFOLLOW);
+  // Without OPEN_TREE_CLONE, this is like O_PATH, but also triggers automounts.
+  const int source =
+      mount.source.starts_with(order_.sandbox + "/")
+          ? open_in_sandbox(mount.source)
+          : ::open_tree(AT_FDCWD, mount.source.c_str(), OPEN_TREE_CLOEXEC | AT_SYMLINK_NOFOLLOW);
+  if (source < 0 && errno == ENOENT && mount.is_optional) return -1;
+  if (source < 0) report_.fail(LaunchStep::container, "take " + mount.source + " from the machine");
+  return mount.sub_path.empty() ? clone_source(source, mount) : source;
+}
+
+// Takes the steps that need the ids of the container.
+int ContainerRoot::complete_tree(int opened, const MountPlan& mount) const {
+  if (mount.type != "bind") {
+    MountPlan made = mount;
+    if (is_sealed_later(mount)) made.read_only = false;
+    opened = make_file_system(made, report_);
   }
-  if (tree < 0 && errno == ENOENT && mount.is_optional) return -1;
+  if (mount.group) share_with_group(opened, *mount.group);
+  if (mount.sub_path.empty()) return opened;
+  const int part = open_sub_path(opened, mount.sub_path);
+  if (part < 0) {
+    report_.fail(LaunchStep::setting,
+                 "mount the sub_path " + mount.sub_path +
+                     (errno == EXDEV ? ", which leads out of its volume" : ""));
+  }
+  ::close(opened);
+  return clone_source(part, mount);
+}
+
+void ContainerRoot::attach_mounts() const {
+  std::vector<int> to_seal;
+  for (std::size_t i = 0; i < trees_.size(); ++i) {
+    if (trees_[i] < 0) continue;
+    if (is_sealed_later(plan_.mounts[i])) to_seal.push_back(::dup(trees_[i]));
+    attach(trees_[i], plan_.mounts[i].target);
+  }
+  for (std::size_t i = 0; i < secrets_.size(); ++i) {
+    if (secrets_[i] >= 0) attach(secrets_[i], order_.secrets[i].file);
+  }
+  for (const int tree : to_seal) {
+    mount_attr change{};
+    change.attr_set = MOUNT_ATTR_RDONLY;
+    if (::mount_setattr(tree, "", AT_EMPTY_PATH, &change, sizeof change) != 0) {
+      report_.fail(LaunchStep::container, "make a tmpfs read-only");
+    }
+    ::close(tree);
+  }
+}
+
+// Closes `source`.
+int ContainerRoot::clone_source(int source, const MountPlan& mount) const {
+  const int tree = ::open_tree(source, "", clone_tree | AT_EMPTY_PATH);
+  ::close(source);
   const std::uint64_t attributes = MOUNT_ATTR_NOSUID | (mount.read_only ? MOUNT_ATTR_RDONLY : 0) |
                                    (mount.has_devices ? 0 : MOUNT_ATTR_NODEV);
   if (tree < 0 || !restrict_tree(tree, attributes)) {
@@ -116,7 +166,7 @@ int ContainerRoot::open_source(const MountPlan& mount) const {
 void ContainerRoot::enter() {
   // The kernel allows a new /proc in a user namespace only while the machine's is visible.
   for (std::size_t i = 0; i < trees_.size(); ++i) {
-    if (plan_.mounts[i].type != "bind") trees_[i] = make_file_system(plan_.mounts[i], report_);
+    trees_[i] = complete_tree(trees_[i], plan_.mounts[i]);
   }
   make_secrets();
   if (!plan_.layers.empty()) {
@@ -128,12 +178,7 @@ void ContainerRoot::enter() {
     }
   }
   for (const std::string& path : plan_.volumes) make_volume(path);
-  for (std::size_t i = 0; i < trees_.size(); ++i) {
-    if (trees_[i] >= 0) attach(trees_[i], plan_.mounts[i].target);
-  }
-  for (std::size_t i = 0; i < secrets_.size(); ++i) {
-    if (secrets_[i] >= 0) attach(secrets_[i], order_.secrets[i].file);
-  }
+  attach_mounts();
   for (const LinkPlan& link : plan_.links) {
     if (::symlink(link.leads_to.c_str(), link.target.c_str()) != 0 && errno != EEXIST) {
       report_.fail(LaunchStep::container, "make the link " + link.target);

@@ -27,6 +27,9 @@ class ContainerRoot {
 
  private:
   int open_source(const cluster::agentlib::MountPlan& mount) const;
+  int clone_source(int source, const cluster::agentlib::MountPlan& mount) const;
+  int complete_tree(int opened, const cluster::agentlib::MountPlan& mount) const;
+  void attach_mounts() const;
   int open_directory(const std::string& path) const;
   int open_in_sandbox(const std::string& path) const;
   void mount_root() const;

@@ -18,7 +18,7 @@ using namespace cluster::agentlib;
 
 bool SharedSpaces::make(const LaunchOrder& order, const std::string& run_directory,
                         std::string& problem) {
-  if (order.containers.empty() || !order.container) return true;
+  if ((order.containers.empty() && order.shared_memory.empty()) || !order.container) return true;
   plan_ = &*order.container;
   unsigned long flags = plan_->namespaces & CLONE_NEWNET;
   if (!order.shared_memory.empty()) flags |= CLONE_NEWNS;
