@@ -178,6 +178,8 @@ type VolumeMount struct {
 	Containers []string `json:"containers"`
 	// For `persistent`: removing the project with its volumes does not delete it.
 	Keep bool `json:"keep"`
+	// For `tmpfs`: its files cannot be executed.
+	NoExec bool `json:"no_exec"`
 }
 
 // A file that the agent puts into the sandbox before the task starts.

@@ -137,6 +137,7 @@ struct VolumeMount {
   // With this, a `tmpfs` may have a name in `source`; mounts with one name show the same files.
   std::vector<std::string> containers{};
   bool keep = false;  // For `persistent`: removing the project with its volumes does not delete it.
+  bool no_exec = false;  // For `tmpfs`: its files cannot be executed.
   friend bool operator==(const VolumeMount&, const VolumeMount&) = default;
 };
 

@@ -80,6 +80,7 @@ constexpr InnerNeed inner_needs[] = {
     {"volumes.containers", is_set_in_any<&TaskSettings::volumes, &VolumeMount::containers>},
     {"volumes.keep", is_set_in_any<&TaskSettings::volumes, &VolumeMount::keep>},
     {"volumes.mode", is_set_in_any<&TaskSettings::volumes, &VolumeMount::mode>},
+    {"volumes.no_exec", is_set_in_any<&TaskSettings::volumes, &VolumeMount::no_exec>},
     {"volumes.owner", is_set_in_any<&TaskSettings::volumes, &VolumeMount::owner>},
     {"volumes.sub_path", is_set_in_any<&TaskSettings::volumes, &VolumeMount::sub_path>},
 };

@@ -178,6 +178,8 @@ class VolumeMount:
     containers: list[str] = field(default_factory=list)
     #: For `persistent`: removing the project with its volumes does not delete it.
     keep: bool = False
+    #: For `tmpfs`: its files cannot be executed.
+    no_exec: bool = False
 
 
 @dataclass(slots=True, kw_only=True)

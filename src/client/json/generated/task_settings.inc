@@ -151,6 +151,7 @@ static void describe(Type& type, const VolumeMount& plain) {
       "this, a `tmpfs` may have a name in `source`; mounts with one name show the same files.");
   add(type, plain.keep, "keep",
       "For `persistent`: removing the project with its volumes does not delete it.");
+  add(type, plain.no_exec, "no_exec", "For `tmpfs`: its files cannot be executed.");
 }
 
 static void describe(Type& type, const Download& plain) {
