@@ -1,4 +1,5 @@
 # The APIs of other systems. CLUSTER_ADAPTERS=OFF leaves this folder out.
+add_subdirectory(container)
 add_subdirectory(mesos)
 add_subdirectory(operator_api)
 add_subdirectory(scheduler_api)

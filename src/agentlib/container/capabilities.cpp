@@ -7,55 +7,14 @@
 #include <string_view>
 
 #include "agentlib/files/whole_file.hpp"
+#include "base/task/capability_names.hpp"
 #include "base/text/lower_case.hpp"
 
 namespace cluster::agentlib {
 
 namespace {
 
-// The position in this list is the capability's number.
-constexpr std::string_view names_by_number[] = {"CHOWN",
-                                                "DAC_OVERRIDE",
-                                                "DAC_READ_SEARCH",
-                                                "FOWNER",
-                                                "FSETID",
-                                                "KILL",
-                                                "SETGID",
-                                                "SETUID",
-                                                "SETPCAP",
-                                                "LINUX_IMMUTABLE",
-                                                "NET_BIND_SERVICE",
-                                                "NET_BROADCAST",
-                                                "NET_ADMIN",
-                                                "NET_RAW",
-                                                "IPC_LOCK",
-                                                "IPC_OWNER",
-                                                "SYS_MODULE",
-                                                "SYS_RAWIO",
-                                                "SYS_CHROOT",
-                                                "SYS_PTRACE",
-                                                "SYS_PACCT",
-                                                "SYS_ADMIN",
-                                                "SYS_BOOT",
-                                                "SYS_NICE",
-                                                "SYS_RESOURCE",
-                                                "SYS_TIME",
-                                                "SYS_TTY_CONFIG",
-                                                "MKNOD",
-                                                "LEASE",
-                                                "AUDIT_WRITE",
-                                                "AUDIT_CONTROL",
-                                                "SETFCAP",
-                                                "MAC_OVERRIDE",
-                                                "MAC_ADMIN",
-                                                "SYSLOG",
-                                                "WAKE_ALARM",
-                                                "BLOCK_SUSPEND",
-                                                "AUDIT_READ",
-                                                "PERFMON",
-                                                "BPF",
-                                                "CHECKPOINT_RESTORE"};
-static_assert(std::size(names_by_number) == CAP_CHECKPOINT_RESTORE + 1);
+static_assert(std::size(capability_names) == CAP_CHECKPOINT_RESTORE + 1);
 
 constexpr std::uint64_t bit(int capability) { return std::uint64_t{1} << capability; }
 
@@ -73,11 +32,11 @@ Result<std::uint64_t> parse_capabilities(const std::vector<std::string>& names) 
   for (const std::string& given : names) {
     std::string name = upper_case(given);
     if (name.starts_with("CAP_")) name.erase(0, 4);
-    const auto* found = std::find(std::begin(names_by_number), std::end(names_by_number), name);
+    const auto* found = std::ranges::find(capability_names, name);
     if (name == "ALL") {
-      all |= bit(std::size(names_by_number)) - 1;
-    } else if (found != std::end(names_by_number)) {
-      all |= bit(static_cast<int>(found - names_by_number));
+      all |= bit(std::size(capability_names)) - 1;
+    } else if (found != std::end(capability_names)) {
+      all |= bit(static_cast<int>(found - capability_names.begin()));
     } else {
       return Error{Errc::invalid_argument,
                    "there is no capability '" + given + "'; capabilities(7) lists them"};
