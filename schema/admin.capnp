@@ -32,6 +32,7 @@ struct ReadTaskLog {
   withTimes @8 :Bool;
   onlyNew @9 :Bool;
   container @10 :Text;            # Empty: the task's own command.
+  reader @11 :UInt64;             # Not 0: the task waits for this reader.
 }
 
 struct ListFiles {
@@ -261,6 +262,8 @@ struct VolumeRow {
   role @8 :Text;
   generation @9 :UInt64;
   isStale @10 :Bool;
+  creator @11 :Text;
+  createdAt @12 :Int64;           # Milliseconds since 1970.
 }
 
 struct ChangeVolume {

@@ -33,6 +33,8 @@ type LogEvent struct {
 	// When `data` was written, to 0.1 s. 0: it is not known.
 	At      time.Time `json:"at"`
 	Message string    `json:"message"`
+	// The warning reports missing output.
+	IsGap bool `json:"is_gap"`
 }
 
 type LogsOptions struct {
@@ -59,4 +61,7 @@ type LogsOptions struct {
 	// How long an agent may fail to respond. With `follow`, the agent of a running task gets two
 	// minutes more, so that it can restart. Nil: 10 s.
 	AgentTimeout *time.Duration `json:"agent_timeout"`
+	// A gap makes the stream fail at its end. With `follow` and the right "kill", tasks wait for this
+	// reader instead of dropping output that it has not read; see also `TaskSettings::await_reader`.
+	Lossless bool `json:"lossless"`
 }

@@ -51,6 +51,10 @@ type VolumeInfo struct {
 	IsStale bool `json:"is_stale"`
 	// The volume on the same agent whose name this one extends.
 	SnapshotOf string `json:"snapshot_of"`
+	// The service or job whose task created it. Empty: it is not known.
+	Creator string `json:"creator"`
+	// 0: it is not known.
+	CreatedAt time.Time `json:"created_at"`
 }
 
 type VolumeList struct {

@@ -11,6 +11,10 @@
 #include "cluster/allocator.hpp"
 #include "jobs/stage_agents.hpp"
 
+namespace cluster::master {
+class VolumeReports;
+}
+
 namespace cluster::jobs {
 
 // The features that agents have reported.
@@ -29,6 +33,7 @@ struct Market {
   std::function<AgentFacts(const AgentId&)> facts_of;
   // False: the round has taken long, and the rest can wait for the next one.
   std::function<bool()> has_time = [] { return true; };
+  const master::VolumeReports* volumes = nullptr;  // Null: no agent has reported any.
 };
 
 class Rooms {

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "base/check.hpp"
-
 namespace cluster::master {
 
 void VolumeReports::set(const AgentId& agent, std::string_view json) {
@@ -15,23 +13,23 @@ void VolumeReports::set(const AgentId& agent, std::string_view json) {
   if (json.empty()) return;
   auto report = parse_volume_report(json);
   if (!report) return;
+  if (const auto earlier = latest_.extract(agent)) {
+    for (const auto& [name, copy] : earlier.mapped()->copies) {
+      std::set<AgentId>& holders = holders_[name];
+      holders.erase(agent);
+      if (holders.empty()) holders_.erase(name);
+    }
+  }
   for (const auto& [name, copy] : report->copies) {
     holders_[name].insert(agent);
     names.insert(name);
   }
   reports_[agent] = std::make_shared<const VolumeReport>(*std::move(report));
+  if (!reports_[agent]->copies.empty()) latest_[agent] = reports_[agent];
   if (observer_) observer_(agent, names);
 }
 
-void VolumeReports::remove(const AgentId& agent) {
-  const auto report = reports_.extract(agent);
-  if (!report) return;
-  for (const auto& [name, copy] : report.mapped()->copies) {
-    std::set<AgentId>& holders = holders_[name];
-    holders.erase(agent);
-    if (holders.empty()) holders_.erase(name);
-  }
-}
+void VolumeReports::remove(const AgentId& agent) { reports_.erase(agent); }
 
 const VolumeReport* VolumeReports::of(const AgentId& agent) const {
   const auto found = reports_.find(agent);
@@ -46,14 +44,18 @@ const VolumeCopy* VolumeReports::find(const AgentId& agent, const std::string& v
 }
 
 std::map<AgentId, const VolumeCopy*> VolumeReports::copies_of(const std::string& volume) const {
+  auto copies = known_copies_of(volume);
+  std::erase_if(copies, [this](const auto& one) { return !reports_.contains(one.first); });
+  return copies;
+}
+
+std::map<AgentId, const VolumeCopy*> VolumeReports::known_copies_of(
+    const std::string& volume) const {
   std::map<AgentId, const VolumeCopy*> copies;
   const auto holders = holders_.find(volume);
   if (holders == holders_.end()) return copies;
-  for (const AgentId& agent : holders->second) {
-    const VolumeCopy* copy = find(agent, volume);
-    CLUSTER_CHECK(copy != nullptr, "a holder has reported the volume", agent, volume);
-    copies.emplace(agent, copy);
-  }
+  for (const AgentId& agent : holders->second)
+    copies.emplace(agent, &latest_.at(agent)->copies.at(volume));
   return copies;
 }
 

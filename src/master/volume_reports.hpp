@@ -29,11 +29,14 @@ class VolumeReports {
   const VolumeReport* of(const AgentId&) const;
   const VolumeCopy* find(const AgentId&, const std::string& volume) const;
   std::map<AgentId, const VolumeCopy*> copies_of(const std::string& volume) const;
+  // The same, including the last reports of agents that are no longer connected.
+  std::map<AgentId, const VolumeCopy*> known_copies_of(const std::string& volume) const;
   const ByAgent& all() const { return reports_; }
 
  private:
   ByAgent reports_;
-  std::map<std::string, std::set<AgentId>> holders_;  // By volume.
+  ByAgent latest_;  // Also has disconnected agents, but none without volumes.
+  std::map<std::string, std::set<AgentId>> holders_;  // Indexes `latest_` by volume.
   Observer observer_;
 };
 

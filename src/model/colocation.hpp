@@ -16,6 +16,8 @@ inline constexpr const char* colocation_documents = "colocation/";  // The proje
 inline constexpr const char* application_group = "volumes";  // That of a Compose application.
 // A group whose name begins with this may lose its agent once all its jobs have ended.
 inline constexpr const char* temporary_group_prefix = "temporary.";
+// Such a temporary group prefers the agent that has most of the project's volumes.
+inline constexpr const char* volume_group_prefix = "temporary.volumes.";
 
 // Tasks that mount this volume run on its agent while that is in service, also without a group.
 struct FollowedVolume {

@@ -64,7 +64,11 @@ Result<VolumeAdmission> admit_claim(const std::string& name, const VolumeClaim& 
   }
   const bool is_reset = is_beginning && !is_chosen && !has_returned(claim, copy);
   const bool is_new = is_reset || (!copy.exists && claim.csi.driver.empty());
-  if (is_new) next = {.generation = next.generation, .role = claim.role, .created_at = claim.at};
+  if (is_new)
+    next = {.generation = next.generation,
+            .role = claim.role,
+            .created_at = claim.at,
+            .creator = claim.creator};
   if (is_chosen) {
     if (!claim.id.empty()) next.id = claim.id;
     next.superseded_by = 0;
@@ -96,7 +100,8 @@ void identify(VolumeIdentity& identity, const VolumeIdentity& next) {
   identity = {.id = next.id,
               .generation = next.generation,
               .role = next.role,
-              .created_at = next.created_at};
+              .created_at = next.created_at,
+              .creator = next.creator};
 }
 
 std::string volume_choice_advice(const std::string& name) {

@@ -42,7 +42,8 @@ struct VolumeIdentity {
   std::string role{};               // Empty: unassigned, so every role may use it.
   WallTime created_at{};            // By the leader's clock.
   std::string inode{};              // Identifies the directory in which the agent last saw files.
-  CLUSTER_FIELDS(id, generation, superseded_by, role, created_at, inode)
+  std::string creator{};  // The service or job whose task created it. Empty: it is not known.
+  CLUSTER_FIELDS(id, generation, superseded_by, role, created_at, inode, creator)
   friend bool operator==(const VolumeIdentity&, const VolumeIdentity&) = default;
 };
 
@@ -82,7 +83,8 @@ struct VolumeClaim {
   std::string owner{};       // The volume's role according to the masters.
   bool is_transfer = false;  // The service has changed its role from `owner`, and keeps the volume.
   CsiHandle csi{};
-  CLUSTER_FIELDS(role, at, id, generation, origin, owner, is_transfer, csi)
+  std::string creator{};  // The task's service or job.
+  CLUSTER_FIELDS(role, at, id, generation, origin, owner, is_transfer, csi, creator)
   friend bool operator==(const VolumeClaim&, const VolumeClaim&) = default;
 };
 struct VolumeClaims {

@@ -56,8 +56,11 @@ struct ReadTaskLog {
   bool with_times = false;
   bool only_new = false;    // Only what the task writes after the request.
   std::string container{};  // One of `TaskSettings::containers`. Empty: the task's own command.
+  // Not 0: the task keeps its output from `offset` on for the reader with this random id, and waits
+  // if necessary (agentlib/process/output_holds.hpp).
+  std::uint64_t reader = 0;
   CLUSTER_FIELDS(framework, task, standard_error, offset, size_max, wait, lines, since, with_times,
-                 only_new, container)
+                 only_new, container, reader)
   friend bool operator==(const ReadTaskLog&, const ReadTaskLog&) = default;
 };
 // Output from this offset on was written at or after this time.

@@ -39,8 +39,10 @@ struct VolumeRow {
   std::string role{};           // Empty: it is unassigned.
   std::uint64_t generation = 0;
   bool is_stale = false;  // Another agent has a newer generation.
+  std::string creator{};  // The service or job whose task created it. Empty: it is not known.
+  WallTime created_at{};  // 0: it is not known.
   CLUSTER_FIELDS(name, bytes, used_at, tasks, bytes_max, driver, id, problem, role, generation,
-                 is_stale)
+                 is_stale, creator, created_at)
   friend bool operator==(const VolumeRow&, const VolumeRow&) = default;
 };
 struct VolumeRows {

@@ -33,8 +33,11 @@ struct LogsOptions {
   // How long an agent may fail to respond. With `follow`, the agent of a running task gets two
   // minutes more, so that it can restart.
   Duration agent_timeout = std::chrono::seconds(10);
+  // A gap makes the stream fail at its end. With `follow` and the right "kill", tasks wait for this
+  // reader instead of dropping output that it has not read; see also `TaskSettings::await_reader`.
+  bool lossless = false;
   CLUSTER_FIELDS(follow, standard_output, standard_error, tail, since, timestamps, all_attempts,
-                 stage, container, agent_timeout)
+                 stage, container, agent_timeout, lossless)
 };
 
 enum class LogEventKind : std::uint8_t {
@@ -58,7 +61,8 @@ struct LogEvent {
   Bytes data{};   // Empty for all kinds but `output`.
   WallTime at{};  // When `data` was written, to 0.1 s. 0: it is not known.
   std::string message{};
-  CLUSTER_FIELDS(kind, task, index, standard_error, data, at, message)
+  bool is_gap = false;  // The warning reports missing output.
+  CLUSTER_FIELDS(kind, task, index, standard_error, data, at, message, is_gap)
 };
 
 }  // namespace cluster

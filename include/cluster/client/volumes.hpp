@@ -49,8 +49,10 @@ struct VolumeInfo {
   std::uint64_t generation = 0;
   bool is_stale = false;      // Another agent has a newer generation.
   std::string snapshot_of{};  // The volume on the same agent whose name this one extends.
+  std::string creator{};      // The service or job whose task created it. Empty: it is not known.
+  WallTime created_at{};      // 0: it is not known.
   CLUSTER_FIELDS(name, agent, hostname, service, instance, state, bytes, bytes_max, used_at, tasks,
-                 driver, id, problem, role, generation, is_stale, snapshot_of)
+                 driver, id, problem, role, generation, is_stale, snapshot_of, creator, created_at)
 };
 
 struct VolumeList {

@@ -63,6 +63,8 @@ void add_identity(const std::string& directory, wire::VolumeRow& row) {
   row.role = identity->role;
   row.generation = identity->generation;
   row.is_stale = identity->superseded_by != 0;
+  row.creator = identity->creator;
+  row.created_at = identity->created_at;
 }
 
 Result<void> remove_volume(const std::string& directory, const std::string& name) {

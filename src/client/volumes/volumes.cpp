@@ -46,7 +46,9 @@ VolumeInfo volume_info_of(const wire::VolumeRow& row, const VolumeUser* user,
           .problem = row.problem,
           .role = row.role,
           .generation = row.generation,
-          .is_stale = row.is_stale};
+          .is_stale = row.is_stale,
+          .creator = row.creator,
+          .created_at = row.created_at};
 }
 
 // A snapshot is named after its volume: "db.0.data.before-upgrade".

@@ -82,6 +82,8 @@ Bytes spec_with_claims(const ClusterState& state, const VolumeReports& reports,
       add_reported_handle(reports, mount, claim);
     }
     claim.at = task.launched_at;
+    if (job != nullptr)
+      claim.creator = job->spec.service.empty() ? job->spec.id.value() : job->spec.service;
     claims.volumes[mount.source] = std::move(claim);
   }
   if (claims.volumes.empty()) return task.spec;

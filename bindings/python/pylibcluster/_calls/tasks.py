@@ -123,6 +123,7 @@ class TasksCalls(Caller):
         stage: str = "",
         container: str = "",
         agent_timeout: Seconds = 10,
+        lossless: bool = False,
         timeout: Seconds | None = None,
     ) -> Stream[api.LogEvent]:
         """Reads the output of a task, of all tasks of a job or service, or of a schedule's latest
@@ -141,6 +142,9 @@ class TasksCalls(Caller):
         `container`: One of the tasks' containers. Default: their own command.
         `agent_timeout`: How long an agent may fail to respond. With `follow`, the agent of a
         running task gets two minutes more, so that it can restart.
+        `lossless`: A gap makes the stream fail at its end. With `follow` and the right "kill",
+        tasks wait for this reader instead of dropping output that it has not read; see also
+        `TaskSettings::await_reader`.
         """
         return self._stream(api.LogEvent, "logs", timeout, {
             "name": name,
@@ -154,6 +158,7 @@ class TasksCalls(Caller):
             "stage": stage,
             "container": container,
             "agent_timeout": agent_timeout,
+            "lossless": lossless,
         })
 
     def search_logs(

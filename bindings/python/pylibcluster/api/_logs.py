@@ -33,3 +33,5 @@ class LogEvent:
     #: When `data` was written, to 0.1 s. 0: it is not known.
     at: datetime | None = None
     message: str = ""
+    #: The warning reports missing output.
+    is_gap: bool = False

@@ -52,6 +52,10 @@ class VolumeInfo:
     is_stale: bool = False
     #: The volume on the same agent whose name this one extends.
     snapshot_of: str = ""
+    #: The service or job whose task created it. Empty: it is not known.
+    creator: str = ""
+    #: 0: it is not known.
+    created_at: datetime | None = None
 
 
 @dataclass(slots=True, kw_only=True)

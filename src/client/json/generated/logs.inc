@@ -19,6 +19,7 @@ static void describe(Type& type, const LogEvent& plain) {
   add(type, plain.data, "data", "Empty for all kinds but `output`.");
   add(type, plain.at, "at", "When `data` was written, to 0.1 s. 0: it is not known.");
   add(type, plain.message, "message", "");
+  add(type, plain.is_gap, "is_gap", "The warning reports missing output.");
 }
 
 static void describe(Type& type, const LogsOptions& plain) {
@@ -41,4 +42,8 @@ static void describe(Type& type, const LogsOptions& plain) {
   add(type, plain.agent_timeout, "agent_timeout",
       "How long an agent may fail to respond. With `follow`, the agent of a running task gets"
       " two minutes more, so that it can restart.");
+  add(type, plain.lossless, "lossless",
+      "A gap makes the stream fail at its end. With `follow` and the right \"kill\", tasks wait"
+      " for this reader instead of dropping output that it has not read; see also "
+      "`TaskSettings::await_reader`.");
 }

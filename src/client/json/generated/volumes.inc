@@ -38,6 +38,9 @@ static void describe(Type& type, const VolumeInfo& plain) {
   add(type, plain.is_stale, "is_stale", "Another agent has a newer generation.");
   add(type, plain.snapshot_of, "snapshot_of",
       "The volume on the same agent whose name this one extends.");
+  add(type, plain.creator, "creator",
+      "The service or job whose task created it. Empty: it is not known.");
+  add(type, plain.created_at, "created_at", "0: it is not known.");
 }
 
 static void describe(Type& type, const VolumeList& plain) {
