@@ -30,6 +30,18 @@
 
 namespace cluster {
 
+// The HEALTHCHECK of an image. A value of 0 means Docker's default.
+struct ImageHealthCheck {
+  std::vector<std::string> test{};  // Begins with "CMD", "CMD-SHELL" or "NONE". Empty: no check.
+  Duration interval{};
+  Duration timeout{};
+  Duration start_period{};
+  Duration start_interval{};
+  std::uint32_t retries = 0;
+
+  friend bool operator==(const ImageHealthCheck&, const ImageHealthCheck&) = default;
+};
+
 // How an image's author wants its program to run, as in an OCI image configuration.
 struct ImageConfig {
   std::vector<std::string> entrypoint{};
@@ -40,6 +52,12 @@ struct ImageConfig {
   std::vector<std::string> volumes{};  // Paths whose contents should outlive the image's layers.
   std::string stop_signal{};           // "SIGQUIT", or a number. Empty: SIGTERM.
   std::vector<std::string> exposed_ports{};  // "5432/tcp"
+  ImageHealthCheck health_check{};
+  std::vector<std::string> shell{};  // Runs a "CMD-SHELL" check. Empty: /bin/sh -c.
+  std::map<std::string, std::string> labels{};
+  std::string created{};  // The time of the build, as in RFC 3339.
+  std::string author{};
+  std::string architecture{};  // "amd64"
 
   friend bool operator==(const ImageConfig&, const ImageConfig&) = default;
 };

@@ -46,6 +46,36 @@ bool read_texts(const Json& value, std::vector<std::string>& to) {
   return true;
 }
 
+constexpr std::pair<const char*, Duration ImageHealthCheck::*> image_check_times[] = {
+    {"Interval", &ImageHealthCheck::interval},
+    {"Timeout", &ImageHealthCheck::timeout},
+    {"StartPeriod", &ImageHealthCheck::start_period},
+    {"StartInterval", &ImageHealthCheck::start_interval}};
+
+// A malformed check counts as none, because most tasks do not use it.
+ImageHealthCheck decode_image_check(const Json& json) {
+  constexpr std::uint64_t nanoseconds_max = std::uint64_t{365} * 24 * 3600 * 1'000'000'000;
+  constexpr std::uint64_t retries_max = 1'000'000;
+  ImageHealthCheck check;
+  if (!read_texts(member(json, "Test"), check.test)) return {};
+  for (const auto& [name, time] : image_check_times) {
+    check.*time = std::chrono::duration_cast<Duration>(
+        std::chrono::nanoseconds(std::min(number_of(member(json, name)), nanoseconds_max)));
+  }
+  check.retries =
+      static_cast<std::uint32_t>(std::min(number_of(member(json, "Retries")), retries_max));
+  return check;
+}
+
+Json encode_image_check(const ImageHealthCheck& check) {
+  Json json = {{"Test", check.test}};
+  for (const auto& [name, time] : image_check_times) {
+    if (check.*time != Duration()) json[name] = std::chrono::nanoseconds(check.*time).count();
+  }
+  if (check.retries != 0) json["Retries"] = check.retries;
+  return json;
+}
+
 Error bad_image(const std::string& what) { return {Errc::corrupt, "the image's " + what}; }
 
 }  // namespace
@@ -84,7 +114,15 @@ Result<ImageConfig> decode_image_config(std::string_view json) {
   const Json& config = member(document, "config");
   ImageConfig image{.user = text_of(member(config, "User")),
                     .directory = text_of(member(config, "WorkingDir")),
-                    .stop_signal = text_of(member(config, "StopSignal"))};
+                    .stop_signal = text_of(member(config, "StopSignal")),
+                    .health_check = decode_image_check(member(config, "Healthcheck")),
+                    .created = text_of(member(document, "created")),
+                    .author = text_of(member(document, "author")),
+                    .architecture = text_of(member(document, "architecture"))};
+  if (!read_texts(member(config, "Shell"), image.shell)) image.shell.clear();
+  if (const Json& labels = member(config, "Labels"); labels.is_object()) {
+    for (const auto& [name, value] : labels.items()) image.labels[name] = text_of(value);
+  }
   std::vector<std::string> environment;
   if (!read_texts(member(config, "Entrypoint"), image.entrypoint) ||
       !read_texts(member(config, "Cmd"), image.command) ||
@@ -122,7 +160,15 @@ std::string encode_image_description(const Image& image) {
   for (const std::string& path : image.config.volumes) config["Volumes"][path] = Json::object();
   for (const std::string& port : image.config.exposed_ports)
     config["ExposedPorts"][port] = Json::object();
-  return printed(Json{{"digest", image.digest}, {"config", config}});
+  if (!image.config.health_check.test.empty())
+    config["Healthcheck"] = encode_image_check(image.config.health_check);
+  if (!image.config.shell.empty()) config["Shell"] = image.config.shell;
+  if (!image.config.labels.empty()) config["Labels"] = image.config.labels;
+  return printed(Json{{"digest", image.digest},
+                      {"config", config},
+                      {"created", image.config.created},
+                      {"author", image.config.author},
+                      {"architecture", image.config.architecture}});
 }
 
 std::string encode_skopeo_request(
