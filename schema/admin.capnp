@@ -537,6 +537,7 @@ struct Deploy {
   startGrace @5 :Int64;
   wantsVersion @6 :Bool;
   isForced @7 :Bool;
+  imageVolumes @8 :Text;
 }
 
 struct ImagePin {
@@ -549,6 +550,7 @@ struct ResolveImage {
   task @1 :Text;
   credentials @2 :Data;
   pulls @3 :Bool;
+  listsVolumes @4 :Bool;
 }
 
 struct Plan {

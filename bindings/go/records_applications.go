@@ -34,6 +34,10 @@ const (
 	DependencyConditionReady DependencyCondition = "ready"
 	// One of its tasks runs.
 	DependencyConditionStarted DependencyCondition = "started"
+	// Like `ready`, but the service fails as soon as an instance is unhealthy.
+	DependencyConditionHealthy DependencyCondition = "healthy"
+	// All its instances have exited with code 0.
+	DependencyConditionCompleted DependencyCondition = "completed"
 )
 
 type ApplicationDependency struct {
@@ -83,6 +87,6 @@ type ApplicationOptions struct {
 	RemoveOrphans bool `json:"remove_orphans"`
 	// Accepts a project of another `origin`.
 	Adopt bool `json:"adopt"`
-	// As for `Client::deploy`.
+	// As for `Client::deploy`. Jobs that suit no agent then wait for one.
 	Force bool `json:"force"`
 }

@@ -12,6 +12,10 @@ type VersionCount struct {
 	Wanted  int `json:"wanted"`
 	Running int `json:"running"`
 	Ready   int `json:"ready"`
+	// These have exited with code 0, and are not restarted.
+	Completed int `json:"completed"`
+	// These have failed, and are not restarted.
+	Failed int `json:"failed"`
 }
 
 type DeploymentState string

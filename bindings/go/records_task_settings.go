@@ -180,6 +180,8 @@ type VolumeMount struct {
 	Keep bool `json:"keep"`
 	// For `tmpfs`: its files cannot be executed.
 	NoExec bool `json:"no_exec"`
+	// For `persistent` in a service: instance 0 uses `source`, instance 1 "SOURCE-1", and so on.
+	PerInstance bool `json:"per_instance"`
 }
 
 // A file that the agent puts into the sandbox before the task starts.
@@ -622,7 +624,7 @@ type TaskSettings struct {
 	VolumeGroup string `json:"volume_group"`
 	// With `cpu_burst`: the most processors that the task may use; 0: all.
 	CPUsMax float64 `json:"cpus_max"`
-	// Each VOLUME of the image without a mount is a persistent volume.
+	// For services: each VOLUME of the image without a mount is a persistent volume of the instance.
 	ImageVolumes bool       `json:"image_volumes"`
 	ImageCheck   ImageCheck `json:"image_check"`
 	// For services: files outside volumes survive restarts of an instance, until the service changes.

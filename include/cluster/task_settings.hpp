@@ -138,6 +138,8 @@ struct VolumeMount {
   std::vector<std::string> containers{};
   bool keep = false;  // For `persistent`: removing the project with its volumes does not delete it.
   bool no_exec = false;  // For `tmpfs`: its files cannot be executed.
+  // For `persistent` in a service: instance 0 uses `source`, instance 1 "SOURCE-1", and so on.
+  bool per_instance = false;
   friend bool operator==(const VolumeMount&, const VolumeMount&) = default;
 };
 
@@ -483,7 +485,8 @@ struct TaskSettings {
   // The id of a group that owns the task's writable volumes, like `fsGroup` in Kubernetes.
   std::string volume_group{};
   double cpus_max = 0;  // With `cpu_burst`: the most processors that the task may use; 0: all.
-  bool image_volumes = false;  // Each VOLUME of the image without a mount is a persistent volume.
+  // For services: each VOLUME of the image without a mount is a persistent volume of the instance.
+  bool image_volumes = false;
   ImageCheck image_check{};
   // For services: files outside volumes survive restarts of an instance, until the service changes.
   bool keep_files = false;

@@ -117,10 +117,11 @@ struct NameRows {
 // Asks an agent for the digest that the name of an image means now. The response is ImageDigest.
 struct ResolveImage {
   std::string image;
-  std::string task{};   // Asks instead for the digest that this running task of a job uses.
-  Bytes credentials{};  // The value of `rules::registry_secret`; empty: there is none.
-  bool pulls = false;   // Pulls the image into the cache instead, and yields no digest.
-  CLUSTER_FIELDS(image, task, credentials, pulls)
+  std::string task{};          // Asks instead for the digest that this running task of a job uses.
+  Bytes credentials{};         // The value of `rules::registry_secret`; empty: there is none.
+  bool pulls = false;          // Pulls the image into the cache instead, and yields no digest.
+  bool lists_volumes = false;  // Yields its VOLUME paths instead: see `image_volumes_text`.
+  CLUSTER_FIELDS(image, task, credentials, pulls, lists_volumes)
   friend bool operator==(const ResolveImage&, const ResolveImage&) = default;
 };
 struct ImageDigest {

@@ -49,8 +49,11 @@ struct DeployRequest {
   Duration start_grace{};
   bool wants_version = false;  // For a service, the response is Deployed. Older masters send Done.
   bool is_forced = false;      // Instances may be stopped for a version that cannot fit.
+  // For `TaskSettings::image_volumes`: the `image_volumes_text` of the image, or any other text if
+  // its volumes are unknown. Empty: the leader looks them up.
+  std::string image_volumes{};
   CLUSTER_FIELDS(job, settings, schedule, images, image_problem, start_grace, wants_version,
-                 is_forced)
+                 is_forced, image_volumes)
   friend bool operator==(const DeployRequest&, const DeployRequest&) = default;
 };
 

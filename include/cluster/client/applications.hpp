@@ -19,8 +19,10 @@
 namespace cluster {
 
 enum class DependencyCondition : std::uint8_t {
-  ready = 0,    // A service has all its instances ready; a batch has succeeded.
-  started = 1,  // One of its tasks runs.
+  ready = 0,      // A service has all its instances ready; a batch has succeeded.
+  started = 1,    // One of its tasks runs.
+  healthy = 2,    // Like `ready`, but the service fails as soon as an instance is unhealthy.
+  completed = 3,  // All its instances have exited with code 0.
 };
 
 struct ApplicationDependency {
@@ -68,7 +70,7 @@ struct ApplicationOptions {
   // Removes the jobs that an earlier call has deployed and that the spec lacks. Default: a warning.
   bool remove_orphans = false;
   bool adopt = false;  // Accepts a project of another `origin`.
-  bool force = false;  // As for `Client::deploy`.
+  bool force = false;  // As for `Client::deploy`. Jobs that suit no agent then wait for one.
   CLUSTER_FIELDS(remove_orphans, adopt, force)
 };
 
@@ -93,7 +95,7 @@ struct ApplicationEvent {
 
 template <>
 struct Words<DependencyCondition> {
-  static constexpr std::array<std::string_view, 2> all{"ready", "started"};
+  static constexpr std::array<std::string_view, 4> all{"ready", "started", "healthy", "completed"};
 };
 template <>
 struct Words<ApplicationEventKind> {

@@ -81,7 +81,9 @@ struct VersionCount {
   std::uint32_t wanted = 0;
   std::uint32_t running = 0;
   std::uint32_t ready = 0;
-  CLUSTER_FIELDS(version, wanted, running, ready)
+  std::uint32_t completed = 0;  // These have exited with code 0, and are not restarted.
+  std::uint32_t failed = 0;     // These have failed, and are not restarted.
+  CLUSTER_FIELDS(version, wanted, running, ready, completed, failed)
   friend bool operator==(const VersionCount&, const VersionCount&) = default;
 };
 

@@ -76,7 +76,7 @@ class ServicesCalls(Caller):
         `remove_orphans`: Removes the jobs that an earlier call has deployed and that the spec
         lacks. Default: a warning.
         `adopt`: Accepts a project of another `origin`.
-        `force`: As for `Client::deploy`.
+        `force`: As for `Client::deploy`. Jobs that suit no agent then wait for one.
         """
         return self._stream(api.ApplicationEvent, "deploy_application", timeout, {
             "application": application,

@@ -37,6 +37,10 @@ class DependencyCondition(OpenEnum):
     READY = "ready"
     #: One of its tasks runs.
     STARTED = "started"
+    #: Like `ready`, but the service fails as soon as an instance is unhealthy.
+    HEALTHY = "healthy"
+    #: All its instances have exited with code 0.
+    COMPLETED = "completed"
 
 
 @dataclass(slots=True, kw_only=True)

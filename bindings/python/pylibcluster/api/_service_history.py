@@ -15,6 +15,10 @@ class VersionCount:
     wanted: int = 0
     running: int = 0
     ready: int = 0
+    #: These have exited with code 0, and are not restarted.
+    completed: int = 0
+    #: These have failed, and are not restarted.
+    failed: int = 0
 
 
 class DeploymentState(OpenEnum):

@@ -180,6 +180,8 @@ class VolumeMount:
     keep: bool = False
     #: For `tmpfs`: its files cannot be executed.
     no_exec: bool = False
+    #: For `persistent` in a service: instance 0 uses `source`, instance 1 "SOURCE-1", and so on.
+    per_instance: bool = False
 
 
 @dataclass(slots=True, kw_only=True)
@@ -611,7 +613,8 @@ class TaskSettings:
     volume_group: str = ""
     #: With `cpu_burst`: the most processors that the task may use; 0: all.
     cpus_max: float = 0
-    #: Each VOLUME of the image without a mount is a persistent volume.
+    #: For services: each VOLUME of the image without a mount is a persistent volume of the
+    #: instance.
     image_volumes: bool = False
     image_check: ImageCheck = field(default_factory=ImageCheck)
     #: For services: files outside volumes survive restarts of an instance, until the service

@@ -26,10 +26,11 @@ static void describe(Type& type, const ApplicationEvent& plain) {
 }
 
 static void describe(Type& type, const DependencyCondition&) {
-  static constexpr std::string_view words[] = {"ready", "started"};
+  static constexpr std::string_view words[] = {"ready", "started", "healthy", "completed"};
   set_enum(type, words, "DependencyCondition",
       "`ready`: A service has all its instances ready; a batch has succeeded. `started`: One "
-      "of its tasks runs.");
+      "of its tasks runs. `healthy`: Like `ready`, but the service fails as soon as an "
+      "instance is unhealthy. `completed`: All its instances have exited with code 0.");
 }
 
 static void describe(Type& type, const ApplicationDependency& plain) {
@@ -81,5 +82,6 @@ static void describe(Type& type, const ApplicationOptions& plain) {
       "Removes the jobs that an earlier call has deployed and that the spec lacks. Default: a"
       " warning.");
   add(type, plain.adopt, "adopt", "Accepts a project of another `origin`.");
-  add(type, plain.force, "force", "As for `Client::deploy`.");
+  add(type, plain.force, "force",
+      "As for `Client::deploy`. Jobs that suit no agent then wait for one.");
 }

@@ -6,6 +6,8 @@ static void describe(Type& type, const VersionCount& plain) {
   add(type, plain.wanted, "wanted", "");
   add(type, plain.running, "running", "");
   add(type, plain.ready, "ready", "");
+  add(type, plain.completed, "completed", "These have exited with code 0, and are not restarted.");
+  add(type, plain.failed, "failed", "These have failed, and are not restarted.");
 }
 
 static void describe(Type& type, const DeploymentState&) {

@@ -152,6 +152,9 @@ static void describe(Type& type, const VolumeMount& plain) {
   add(type, plain.keep, "keep",
       "For `persistent`: removing the project with its volumes does not delete it.");
   add(type, plain.no_exec, "no_exec", "For `tmpfs`: its files cannot be executed.");
+  add(type, plain.per_instance, "per_instance",
+      "For `persistent` in a service: instance 0 uses `source`, instance 1 \"SOURCE-1\", and so"
+      " on.");
 }
 
 static void describe(Type& type, const Download& plain) {
@@ -536,7 +539,8 @@ static void describe(Type& type, const TaskSettings& plain) {
   add(type, plain.cpus_max, "cpus_max",
       "With `cpu_burst`: the most processors that the task may use; 0: all.");
   add(type, plain.image_volumes, "image_volumes",
-      "Each VOLUME of the image without a mount is a persistent volume.");
+      "For services: each VOLUME of the image without a mount is a persistent volume of the "
+      "instance.");
   add(type, plain.image_check, "image_check", "");
   add(type, plain.keep_files, "keep_files",
       "For services: files outside volumes survive restarts of an instance, until the service"
