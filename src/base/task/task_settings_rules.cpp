@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/task/external_volumes.hpp"
+#include "base/task/process_model.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_needs.hpp"
@@ -72,6 +73,11 @@ std::string problem_of_values(const std::string& place, const Shape& shape, cons
 }
 
 constexpr std::string_view address_letters = "0123456789abcdefABCDEF.:";
+
+bool is_address_list(const std::string& text) {
+  return consists_of(text, std::string(address_letters) + ",") &&
+         ("," + text + ",").find(",,") == text.npos;
+}
 
 std::string problem_of_relative(const std::string& place, std::string_view path) {
   if (!path.empty() && !path.starts_with('/') && !has_step_up(path)) return {};
@@ -152,16 +158,6 @@ std::string problem_of_limits(const TaskSettings& settings) {
     return "cpuset is " + quoted_setting(settings.cpuset) +
            "; write the numbers of processors, as in \"0-3,8\"";
   }
-  for (const std::string& device : settings.devices) {
-    const std::size_t colon = device.find(':');
-    const bool is_device = device.starts_with("/dev/") && !has_step_up(device.substr(0, colon)) &&
-                           (colon == device.npos || (colon + 1 < device.size() &&
-                                                     consists_of(device.substr(colon + 1), "rwm")));
-    if (!is_device) {
-      return "devices has " + quoted_setting(device) +
-             "; write a path, and what is allowed: \"/dev/kvm\" or \"/dev/kvm:rw\"";
-    }
-  }
   if (settings.seccomp != "default" && settings.seccomp != "none") {
     return "seccomp is " + quoted_setting(settings.seccomp) + "; write \"default\" or \"none\"";
   }
@@ -211,7 +207,7 @@ std::string problem_of_network(const NetworkSettings& network) {
   }
   for (const auto& [name, address] : network.hosts) {
     if (rules::is_id(name) && address == host_gateway) continue;
-    if (!rules::is_id(name) || address.empty() || !consists_of(address, address_letters)) {
+    if (!rules::is_id(name) || !is_address_list(address)) {
       return "network.hosts has " + quoted_setting(name) + " = " + quoted_setting(address) +
              "; write a host name and its address: db = \"10.0.0.7\"";
     }
@@ -335,6 +331,7 @@ std::string problem_of(const TaskSettings& settings) {
   check([&] { return problem_of_capabilities("add_capabilities", settings.add_capabilities); });
   check([&] { return problem_of_capabilities("drop_capabilities", settings.drop_capabilities); });
   check([&] { return problem_of_limits(settings); });
+  check([&] { return problem_of_process_model(settings); });
   check([&] { return problem_of_network(settings.network); });
   check([&] { return rules::problem_of_service_names(settings.network); });
   check([&] { return problem_of_allow_from(settings); });

@@ -1,0 +1,21 @@
+// Rules for the settings that give a task Docker's process model (docs/containers.md).
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "cluster/task_settings.hpp"
+
+namespace cluster {
+
+// True if the task has an image and asks for devices or capabilities that have no effect in a user
+// namespace. The machine's network is not considered, because it is the default.
+bool needs_host_users(const TaskSettings& settings);
+
+// Returns why a task with these namespaces cannot set the kernel parameter; empty: it can.
+std::string problem_of_sysctl(std::string_view name, const TaskSettings& settings);
+
+// Returns what is wrong and what would be right, or an empty string.
+std::string problem_of_process_model(const TaskSettings& settings);
+
+}  // namespace cluster
