@@ -33,6 +33,8 @@ struct RegisterAgentRequest {
   version @16 :Text;
   certificate @17 :Spec.CertificateExpiry;
   network @18 :Registry.AgentNetwork;
+  # Replaces `network` without root. Earlier masters would take its addresses for cluster-wide ones.
+  localNetwork @19 :Registry.AgentNetwork;
 }
 
 struct AgentRegistered {

@@ -22,6 +22,9 @@ struct TaskNetworkOptions {
   // interface minus the encapsulation, and 1500 for `bridge`.
   std::uint32_t mtu = 0;
   std::string bridge_range = "10.87.0.0/16";  // Addresses of tasks with the mode `bridge`.
+  // Only without root: agents of one user and machine that name the same directory connect their
+  // tasks directly. Empty: a directory inside the agent's own.
+  std::string router_directory{};
 };
 
 }  // namespace cluster

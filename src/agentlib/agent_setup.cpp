@@ -90,6 +90,7 @@ AgentNetwork add_network_features(const AgentOptions& options, const AgentId& ag
   host.features.push_back(
       {"network.cluster", found.maps_ports ? why_no("network.bridge") : found.missing});
   host.features.push_back({need_of_task_address, found.missing});
+  host.features.push_back({need_of_internal_network, found.missing});
   return found.network;
 }
 

@@ -16,17 +16,18 @@ namespace {
 constexpr std::size_t listed_members_max = 1'024;
 constexpr std::size_t peers_size_max = 120u << 10;  // Linux allows 128 KiB for a variable.
 
-std::string address_of_member(const AgentRecord& agent, const TaskSpec& task) {
-  if (const auto own = address_of_task(task)) return task_address_text(own->address);
+// The port is 0 if the member has none. `is_connected`: all members reach each other's addresses.
+Endpoint endpoint_of_member(const GangMember& member, bool is_connected) {
+  const AgentRecord& agent = *member.agent;
+  const TaskSpec& task = *member.task;
+  const auto own = address_of_task(task);
+  if (own && (is_connected || !is_local_network(agent.network))) {
+    return {task_address_text(own->address), port_of({}, task.settings.network, task.resources)};
+  }
   const std::string& host = agent.endpoint.host;
-  return host.empty() || is_wildcard_host(host) ? agent.hostname : host;
-}
-
-// Returns 0 if the member has no port.
-std::uint16_t port_of_member(const TaskSpec& task) {
-  if (address_of_task(task)) return port_of({}, task.settings.network, task.resources);
   const std::vector<std::uint64_t> ports = mapped_ports(task.resources, task.settings.network, 1);
-  return static_cast<std::uint16_t>(ports.empty() ? 0 : ports.front());
+  return {host.empty() || is_wildcard_host(host) ? agent.hostname : host,
+          static_cast<std::uint16_t>(ports.empty() ? 0 : ports.front())};
 }
 
 }  // namespace
@@ -106,19 +107,23 @@ Resources with_gang_port(const StageSpec& stage, const Resources& need, const Re
 
 void add_gang_environment(const std::vector<GangMember>& members) {
   CLUSTER_CHECK(!members.empty(), "a gang has a member");
+  const bool is_connected = std::ranges::all_of(members, [&](const GangMember& member) {
+    return are_connected(member.agent->network, members.front().agent->network);
+  });
   std::string peers;
-  for (const auto& [agent, task] : members) {
+  for (const GangMember& member : members) {
     if (!peers.empty()) peers += ',';
-    peers += to_string(Endpoint{address_of_member(*agent, *task), port_of_member(*task)});
+    peers += to_string(endpoint_of_member(member, is_connected));
   }
   const bool is_listed = members.size() <= listed_members_max && peers.size() <= peers_size_max;
-  const std::uint16_t first_port = port_of_member(*members.front().task);
+  const Endpoint first = endpoint_of_member(members.front(), is_connected);
   for (std::size_t rank = 0; rank < members.size(); ++rank) {
     TaskSpec& task = *members[rank].task;
     CLUSTER_CHECK(task.job && task.job->index == rank, "members are ordered by rank", task.id);
     NetworkSettings& network = task.settings.network;
     const bool is_private = is_private_network(network.mode);
-    if (is_private && network.ports.empty() && port_of_member(task) != 0)
+    if (is_private && network.ports.empty() &&
+        endpoint_of_member(members[rank], is_connected).port != 0)
       network.ports.emplace_back();
     auto& environment = task.command.environment;
     if (is_listed) environment["CLUSTER_PEERS"] = peers;
@@ -126,9 +131,8 @@ void add_gang_environment(const std::vector<GangMember>& members) {
     environment.try_emplace("RANK", std::to_string(rank));
     environment.try_emplace("WORLD_SIZE", std::to_string(members.size()));
     environment.try_emplace("LOCAL_RANK", "0");  // Each task sees only its own GPUs.
-    environment.try_emplace("MASTER_ADDR",
-                            address_of_member(*members.front().agent, *members.front().task));
-    if (first_port != 0) environment.try_emplace("MASTER_PORT", std::to_string(first_port));
+    environment.try_emplace("MASTER_ADDR", first.host);
+    if (first.port != 0) environment.try_emplace("MASTER_PORT", std::to_string(first.port));
   }
 }
 

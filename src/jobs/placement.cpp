@@ -380,9 +380,11 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     }
     const Resources& offered = rooms_.find(agent->id)->free;
     const NetworkSettings& network = spec.settings.network;
+    const bool maps_ports =
+        network.mode == NetworkMode::cluster && (!address || is_local_network(agent->network));
     // Published ports are open on every machine, so tasks get them only as a last resort.
     std::optional<Resources> unpublished;
-    if (!network.ports.empty() || (network.mode == NetworkMode::cluster && !address)) {
+    if (!network.ports.empty() || maps_ports) {
       if (!round.published) round.published = all_published_ports(registry_);
       unpublished = offered - *round.published;
       if (!with_mapped_ports(spec.resources, network, *unpublished)) unpublished.reset();
@@ -391,9 +393,8 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     Resources need =
         network.ports.empty() ? spec.resources : *with_mapped_ports(spec.resources, network, free);
     if (is_batch_gang(record, stage.second)) need = with_gang_port(spec, need, free);
-    if (network.mode == NetworkMode::cluster && !address && record.spec.kind == JobKind::service) {
+    if (maps_ports && record.spec.kind == JobKind::service)
       need = with_spare_ports(spec.settings, spec.resources, free);
-    }
     // No framework comes first on an agent that is kept from offers.
     if (is_reserved) round.market.allocator.set_kept(agent->id, true);
     const bool is_refused =
@@ -432,7 +433,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
 bool JobCore::needs_address(const StageSpec& stage, const AgentRecord& agent) const {
   if (stage.settings.network.mode != NetworkMode::cluster) return false;
   const std::vector<AgentFeature>* features = rooms_.features_of(agent.id);
-  return agent.network.subnet != 0 ||
+  return agent.network.subnet != 0 || stage.settings.network.internal ||
          (features != nullptr && unmet_need({need_of_task_address}, *features).empty());
 }
 

@@ -29,6 +29,17 @@ struct AgentNetwork {
   friend bool operator==(const AgentNetwork&, const AgentNetwork&) = default;
 };
 
+// The site of an agent without root is this prefix and the id of its router. Its tasks' addresses
+// work only within that site, and all other clients use mapped ports.
+inline constexpr std::string_view local_site_prefix = "rootless-router:";
+inline bool is_local_network(const AgentNetwork& network) {
+  return network.site.starts_with(local_site_prefix);
+}
+// True if tasks of the two agents can use each other's addresses.
+inline bool are_connected(const AgentNetwork& one, const AgentNetwork& other) {
+  return one.site == other.site || (!is_local_network(one) && !is_local_network(other));
+}
+
 inline constexpr std::uint32_t subnet_bits_min = 16;
 inline constexpr std::uint32_t subnet_bits_max = 24;  // The first 24 bits are the agent's VXLAN id.
 inline constexpr std::uint32_t range_bits_min = 8;

@@ -46,7 +46,7 @@ std::vector<MeasuredInstance> ready_instances(const ClusterState& state,
                        .resources = *task->resources,
                        .port_names = ports,
                        .agent_id = task->agent});
-      const bool has_address = task->details->address != 0;
+      const bool has_address = task->details->address != 0 && !is_local_network(agent->network);
       if (has_address) found.back().address = task_address_text(task->details->address);
       const auto outside = mapped_ports(*task->resources, settings.network, ports.size());
       for (std::size_t i = 0; i < outside.size(); ++i) {

@@ -59,7 +59,10 @@ void write_message(agent::AgentMessage::Builder out, const RegisterAgentRequest&
   if (message.unreached_leader) write(body.initUnreachedLeader(), *message.unreached_leader);
   if (!message.version.empty()) body.setVersion(to_text(message.version));
   if (message.certificate) write_fields(body.initCertificate(), *message.certificate);
-  if (message.network != AgentNetwork()) write_fields(body.initNetwork(), message.network);
+  if (message.network != AgentNetwork()) {
+    write_fields(is_local_network(message.network) ? body.initLocalNetwork() : body.initNetwork(),
+                 message.network);
+  }
   body.setRemovesVolumes(message.removes_volumes);
   write_items([&](unsigned n) { return body.initReserved(n); }, message.reserved);
 }
@@ -184,6 +187,8 @@ RegisterAgentRequest read_register(Decoding& decoding, agent::RegisterAgentReque
   if (in.hasUnreachedLeader()) request.unreached_leader = read(decoding, in.getUnreachedLeader());
   request.version = from_text(in.getVersion());
   if (in.hasNetwork()) request.network = read_fields<AgentNetwork>(decoding, in.getNetwork());
+  if (in.hasLocalNetwork())
+    request.network = read_fields<AgentNetwork>(decoding, in.getLocalNetwork());
   request.certificate = read_certificate_expiry(decoding, in);
   request.tasks.reserve(in.getTasks().size());
   for (auto task : in.getTasks()) request.tasks.push_back(read_agent_task(decoding, task));

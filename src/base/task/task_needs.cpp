@@ -100,9 +100,9 @@ std::vector<std::string> needs_of(const TaskSettings& settings) {
   if (settings.network != plain.network) {
     needs.insert(need_of_value("network", settings.network.mode));
   }
-  if (settings.network.mode == NetworkMode::cluster &&
-      (needs.erase("allow_from") > 0 || settings.network.internal)) {
-    needs.insert(need_of_task_address);
+  if (settings.network.mode == NetworkMode::cluster) {
+    if (needs.erase("allow_from") > 0) needs.insert(need_of_task_address);
+    if (settings.network.internal) needs.insert(need_of_internal_network);
   }
   if (settings.standard_input >= StandardInput::open) needs.insert(need_of_open_input);
   if (settings.network.names) needs.insert(need_of_names);
@@ -179,6 +179,7 @@ const std::vector<std::string>& all_needs() {
                                 need_of_open_input,
                                 need_of_root_volumes,
                                 need_of_task_address,
+                                need_of_internal_network,
                                 need_of_start_intervals,
                                 need_of_service_ports,
                                 need_of_host_ports,
@@ -197,7 +198,10 @@ const std::vector<std::string>& all_needs() {
 std::string unmet_need(const std::vector<std::string>& needs,
                        const std::vector<AgentFeature>& features) {
   for (const std::string& need : needs) {
-    const auto found = std::ranges::find(features, need, &AgentFeature::name);
+    auto found = std::ranges::find(features, need, &AgentFeature::name);
+    if (found == features.end() && need == need_of_internal_network) {
+      found = std::ranges::find(features, need_of_task_address, &AgentFeature::name);
+    }
     if (found == features.end() && need.starts_with(need_of_driver(""))) {
       return "it has no CSI plug-in " + need.substr(need_of_driver("").size());
     }

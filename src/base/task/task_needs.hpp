@@ -14,6 +14,8 @@ namespace cluster {
 
 // The agent gives tasks with the mode `cluster` addresses, and enforces who may connect to them.
 inline constexpr const char* need_of_task_address = "network.address";
+// Every agent that has the former meets this need, also if it does not know it.
+inline constexpr const char* need_of_internal_network = "network.internal";
 
 inline constexpr const char* need_of_bind_options = "volumes.bind";  // `map_ids` and `create`.
 inline constexpr const char* need_of_built_images = "image.built";

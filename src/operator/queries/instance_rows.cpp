@@ -74,12 +74,14 @@ void add_details(wire::InstanceRow& row, const JobRecord& job, const AgentRecord
   row.zone = attribute("zone");
 }
 
-// For the mode `cluster`. With an address, clients connect to the task directly. Without one, they
+// For the mode `cluster`. With a cluster-wide address, clients connect directly. Without one, they
 // use the ports that its agent has mapped (base/task/extra_ports.hpp).
 void use_task_network(wire::InstanceRow& row, const TaskRecord& task, const TaskStatus& status,
-                      const NetworkSettings& network) {
+                      const NetworkSettings& network, const AgentRecord* agent) {
   const std::size_t declared = std::min(row.ports.size(), network.ports.size());
-  if (task.details->address != 0) {
+  if (agent != nullptr && is_local_network(agent->network)) {
+    row.local_address = task_address_text(task.details->address);
+  } else if (task.details->address != 0) {
     row.machine = std::exchange(row.address, task_address_text(task.details->address));
     for (std::size_t i = 0; i < declared; ++i) {
       if (network.ports[i].port != 0) row.ports[i].port = network.ports[i].port;
@@ -133,6 +135,7 @@ registry::Digest digest_of(const wire::InstanceRows& instances) {
     hash.add(row.service).add(std::uint64_t{row.version}).add(row.job).add(row.task);
     hash.add(row.agent).add(row.hostname).add(row.address).add(row.is_ready);
     if (!row.machine.empty()) hash.add(row.machine);
+    if (!row.local_address.empty()) hash.add(row.local_address);
     if (row.index) hash.add(std::uint64_t{*row.index});
     if (!row.network.empty()) {
       hash.add(row.group).add(row.network).add(row.is_near).add(row.rack).add(row.zone);
@@ -332,7 +335,7 @@ class Lister {
                                  .allow_from = settings.allow_from});
       if (has_details_) add_details(list_.rows.rows.back(), job, agent);
       if (settings.network.mode == NetworkMode::cluster) {
-        use_task_network(list_.rows.rows.back(), *record, status, settings.network);
+        use_task_network(list_.rows.rows.back(), *record, status, settings.network, agent);
       }
     }
     if (first == list_.rows.rows.size() && has_wanted_instances(job))
