@@ -53,7 +53,7 @@ int make_file_system(const MountPlan& mount, const LaunchReport& report) {
   }
   std::uint32_t attributes = MOUNT_ATTR_NOSUID;
   if (mount.type != "devpts") attributes |= MOUNT_ATTR_NODEV;
-  if (mount.type != "tmpfs") attributes |= MOUNT_ATTR_NOEXEC;
+  if (mount.type != "tmpfs" || mount.no_exec) attributes |= MOUNT_ATTR_NOEXEC;
   if (mount.read_only) attributes |= MOUNT_ATTR_RDONLY;
   int tree = -1;
   if (::fsconfig(system, FSCONFIG_CMD_CREATE, nullptr, nullptr, 0) == 0) {
@@ -156,6 +156,7 @@ int ContainerRoot::clone_source(int source, const MountPlan& mount) const {
   const int tree = ::open_tree(source, "", clone_tree | AT_EMPTY_PATH);
   ::close(source);
   const std::uint64_t attributes = MOUNT_ATTR_NOSUID | (mount.read_only ? MOUNT_ATTR_RDONLY : 0) |
+                                   (mount.no_exec ? MOUNT_ATTR_NOEXEC : 0) |
                                    (mount.has_devices ? 0 : MOUNT_ATTR_NODEV);
   if (tree < 0 || !restrict_tree(tree, attributes)) {
     report_.fail(LaunchStep::container, "take " + mount.source + " from the machine");

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/task/container_selection.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/task_ports.hpp"
@@ -79,7 +80,8 @@ void remove_double_targets(TaskSettings& settings, std::vector<std::string>& tol
   auto& volumes = settings.volumes;
   for (std::size_t i = 0; i < volumes.size(); ++i) {
     const auto is_same = [&](const VolumeMount& other) {
-      return other.target == volumes[i].target;
+      return other.target == volumes[i].target &&
+             selections_overlap(other.containers, volumes[i].containers);
     };
     const auto begin = volumes.begin() + static_cast<std::ptrdiff_t>(i) + 1;
     const auto rest = std::remove_if(begin, volumes.end(), is_same);

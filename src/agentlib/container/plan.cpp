@@ -66,6 +66,7 @@ void put_mount(std::string& out, const MountPlan& mount) {
   put_number(out, "mount.devices", mount.has_devices);
   put_number(out, "mount.optional", mount.is_optional);
   put_number(out, "mount.map_ids", mount.maps_ids);
+  put_number(out, "mount.no_exec", mount.no_exec);
   put_part(out, "mount.sub_path", mount.sub_path);
   if (mount.group) put_part(out, "mount.group", std::to_string(*mount.group));
 }
@@ -83,6 +84,7 @@ bool take_mount_field(std::vector<MountPlan>& mounts, std::string_view name,
   if (name == "mount.devices") mount.has_devices = true;
   if (name == "mount.optional") mount.is_optional = true;
   if (name == "mount.map_ids") mount.maps_ids = true;
+  if (name == "mount.no_exec") mount.no_exec = true;
   if (name == "mount.sub_path") mount.sub_path = value;
   if (name == "mount.group") return parse_number(value, mount.group.emplace());
   return true;

@@ -35,6 +35,7 @@ struct MountPlan {
   bool has_devices = false;  // Device files in `source` can be used.
   bool is_optional = false;  // Skipped if `source` does not exist.
   bool maps_ids = false;     // Its files have the same owners inside the user namespace as outside.
+  bool no_exec = false;
   std::string sub_path{};  // Only this part of `source` is mounted. It is created if it is missing.
   std::optional<std::uint32_t> group{};  // All of `source` is first shared with this group.
   friend bool operator==(const MountPlan&, const MountPlan&) = default;

@@ -59,37 +59,6 @@ bool uses_discovery(const TaskSettings& settings) {
          !network.hosts.empty() || !settings.templates.empty();
 }
 
-// Returns what the task would be if the container were its own command.
-TaskSpec spec_of(const TaskContainer& container, const TaskSpec& task) {
-  TaskSpec spec = task;
-  spec.command.argv = container.command;
-  spec.command.shell.clear();
-  for (const auto& [name, value] : container.environment) spec.command.environment[name] = value;
-  TaskSettings& settings = spec.settings;
-  settings.image_entrypoint = container.image_entrypoint;
-  settings.stop_signal.clear();  // It is that of the task's own command.
-  if (!container.image.empty()) settings.image = container.image;
-  if (!container.user.empty()) settings.user = container.user;
-  settings.directory = container.directory;
-  settings.containers.clear();
-  return spec;
-}
-
-LaunchOrder order_of(const TaskContainer& container, const LaunchOrder& task) {
-  LaunchOrder order{.sandbox = task.sandbox,
-                    .arguments = container.command,
-                    .environment = task.environment,
-                    .secrets = task.secrets};
-  if (order.arguments.empty()) order.arguments = {""};  // The image's command replaces it.
-  for (const auto& [name, value] : container.environment) {
-    const std::string begin = name + "=";
-    std::erase_if(order.environment,
-                  [&](const std::string& variable) { return variable.starts_with(begin); });
-    order.environment.push_back(begin + value);
-  }
-  return order;
-}
-
 std::vector<std::string> layers_of_task(const std::string& run, const LaunchOrder& order) {
   std::vector<std::string> layers;
   const auto add = [&](const std::optional<LaunchOrder>& one) {
@@ -249,10 +218,9 @@ Result<PreparedTask> TaskFiles::prepare(PrepareRequest request, const PrepareCal
         call.cancel);
     if (!made) return std::move(made).error();
   }
-  const Program own{.spec = request.spec, .run = request.run, .order = prepared.order};
-  if (auto done = prepare_program(own, request.run, prepared.images, call); !done) {
-    return std::move(done).error();
-  }
+  auto memory = prepare_shared_volumes(request.spec, request.sandbox, request.run);
+  if (!memory) return std::move(memory).error();
+  prepared.order.shared_memory = *std::move(memory);
   if (auto done = prepare_containers(request, prepared, call); !done) {
     return std::move(done).error();
   }
@@ -312,26 +280,31 @@ Result<void> TaskFiles::attach_volumes(const PrepareRequest& request,
 
 Result<void> TaskFiles::prepare_containers(const PrepareRequest& request, PreparedTask& prepared,
                                            const PrepareCall& call) {
+  const ContainerView main = view_of(nullptr, request.spec, prepared.order, request.run);
+  prepared.order = main.order;
+  const Program own{.view = main, .run = request.run, .order = prepared.order};
+  if (auto done = prepare_program(own, prepared.images, call); !done) return done;
   const std::vector<TaskContainer>& containers = request.spec.settings.containers;
   std::vector<LaunchOrder> orders;
   std::vector<LaunchOrder*> all{&prepared.order};
   orders.reserve(containers.size());
   for (const TaskContainer& container : containers) {
-    const TaskSpec spec = spec_of(container, request.spec);
-    LaunchOrder& order = orders.emplace_back(order_of(container, request.order));
+    const ContainerView view = view_of(&container, request.spec, request.order, request.run);
+    LaunchOrder& order = orders.emplace_back(view.order);
     all.push_back(&order);
     const std::string run = container_directory(request.run, container.name);
     std::error_code error;
     std::filesystem::create_directories(run, error);
     if (error) return system_error("create " + run, error.value());
-    const Program program{.spec = spec, .run = run, .order = order, .is_container = true};
-    if (auto done = prepare_program(program, request.run, prepared.images, call); !done) {
+    const Program program{.view = view, .run = run, .order = order, .is_container = true};
+    if (auto done = prepare_program(program, prepared.images, call); !done) {
       Error why = std::move(done).error();
       why.context = "container " + container.name + ": " + why.context;
       return why;
     }
   }
   share_ids(all);
+  settle_volume_owners(all);
   for (std::size_t i = 0; i < containers.size(); ++i) {
     const std::string run = container_directory(request.run, containers[i].name);
     if (const int code = write_file(run, order_file, encode(orders[i]), {})) {
@@ -339,21 +312,22 @@ Result<void> TaskFiles::prepare_containers(const PrepareRequest& request, Prepar
     }
   }
   const bool has_others =
-      std::any_of(containers.begin(), containers.end(),
-                  [](const TaskContainer& one) { return !one.image.empty() || !one.user.empty(); });
+      std::any_of(containers.begin(), containers.end(), [](const TaskContainer& one) {
+        return !one.image.empty() || !one.user.empty() || one.own_privileges;
+      });
   // Like /tmp: containers with other users can use the sandbox, too.
   if (has_others) ::chmod(request.sandbox.c_str(), 01777);
   return admit_task_users(std::filesystem::path(request.sandbox).parent_path().string(), all);
 }
 
-Result<void> TaskFiles::prepare_program(const Program& program, const std::string& run,
-                                        const Images& images, const PrepareCall& call) {
-  const TaskSettings& settings = program.spec.settings;
+Result<void> TaskFiles::prepare_program(const Program& program, const Images& images,
+                                        const PrepareCall& call) {
+  const TaskSettings& settings = program.view.spec.settings;
   std::optional<Image> root;
   if (!settings.image.empty()) root = images.at(settings.image);
   if (auto free = await_volumes(settings, call); !free) return free;
   LaunchOrder& order = program.order;
-  auto volumes = prepare_volumes(program.spec, order.sandbox, options_.volumes,
+  auto volumes = prepare_volumes(program.view.spec, order.sandbox, options_.volumes,
                                  root ? &*root : nullptr, call.cancel);
   if (!volumes) return std::move(volumes).error();
   if (root && !options_.has_overlay) {
@@ -361,17 +335,12 @@ Result<void> TaskFiles::prepare_program(const Program& program, const std::strin
                                         : copy_image_once(volumes->root, program.run, *root, call);
     if (!copied) return copied;
   }
-  auto shown = show_files(template_mounts(run, settings), program.spec, order.sandbox,
+  auto shown = show_files(program.view.templates, program.view.spec, order.sandbox,
                           options_.volumes, *volumes);
   if (!shown) return shown;
   if (root) add_mesos_sandbox(order, volumes->mounts);
-  if (!settings.containers.empty() || program.is_container) {
-    auto shared = share_memory(volumes->mounts, run);
-    if (!shared) return std::move(shared).error();
-    if (!program.is_container) order.shared_memory = *std::move(shared);
-  }
   if (auto done = prepare_secret_files(order, settings); !done) return done;
-  auto added = add_container(order, {.spec = program.spec,
+  auto added = add_container(order, {.spec = program.view.spec,
                                      .image = root ? &*root : nullptr,
                                      .sandbox = order.sandbox,
                                      .run = program.run,
@@ -382,6 +351,7 @@ Result<void> TaskFiles::prepare_program(const Program& program, const std::strin
                                      .network = options_.network,
                                      .root_volume = volumes->root});
   if (!added || !order.container) return added;
+  for (const std::string& path : program.view.hidden) order.container->masked.push_back(path);
   return give_volumes(*volumes, *order.container);
 }
 
@@ -400,7 +370,7 @@ Result<void> TaskFiles::await_volumes(const TaskSettings& settings, const Prepar
 }
 
 Result<void> TaskFiles::copy_image(const Program& program, Image& image, const PrepareCall& call) {
-  call.on_progress("copying the image " + program.spec.settings.image);
+  call.on_progress("copying the image " + program.view.spec.settings.image);
   const std::string copy = program.run + "/root";
   if (auto copied = copy_layers(image.layers, copy, call.cancel); !copied) return copied;
   image.layers = {copy};

@@ -21,6 +21,7 @@
 #include "agentlib/preparation/disk_watch.hpp"
 #include "agentlib/preparation/downloads.hpp"
 #include "agentlib/preparation/stage_copies.hpp"
+#include "agentlib/preparation/task_containers.hpp"
 #include "agentlib/preparation/volumes.hpp"
 #include "agentlib/process/launch_stages.hpp"
 #include "agentlib/process/run_files.hpp"
@@ -99,12 +100,12 @@ class TaskFiles {
   Result<void> await_volumes(const TaskSettings& settings, const PrepareCall& call) const;
   // Prepares the root and the volumes of the task's own command, or of one of its containers.
   struct Program {
-    const TaskSpec& spec;
+    const ContainerView& view;
     std::string run;  // The directory of its order.
     LaunchOrder& order;
     bool is_container = false;
   };
-  Result<void> prepare_program(const Program& program, const std::string& run, const Images& images,
+  Result<void> prepare_program(const Program& program, const Images& images,
                                const PrepareCall& call);
   Result<void> prepare_containers(const PrepareRequest& request, PreparedTask& prepared,
                                   const PrepareCall& call);

@@ -18,6 +18,7 @@
 #include "agentlib/files/layered_files.hpp"
 #include "agentlib/preparation/host_mounts.hpp"
 #include "agentlib/preparation/volume_health.hpp"
+#include "agentlib/process/record_fields.hpp"
 #include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/volume_inventory.hpp"
 #include "base/task/external_volumes.hpp"
@@ -131,13 +132,16 @@ class VolumePreparation {
  private:
   Result<void> add(const VolumeMount& volume) {
     MountPlan mount{.target = volume.target, .read_only = volume.read_only};
-    if (volume.kind == VolumeKind::tmpfs) {
+    mount.no_exec = volume.no_exec;
+    mount.sub_path = volume.sub_path;
+    if (std::uint32_t group = 0; volume.kind != VolumeKind::host && !volume.read_only &&
+                                 parse_number(task_.settings.volume_group, group))
+      mount.group = group;
+    if (volume.kind == VolumeKind::tmpfs && !volume.source.empty() && options_.has_mounts) {
+      mount.source = volume.source;
+    } else if (volume.kind == VolumeKind::tmpfs) {
       mount.type = "tmpfs";
-      mount.options = "mode=1777";
-      const auto memory = static_cast<std::uint64_t>(task_.resources.mem().in_thousandths() / 1000)
-                          << 20;
-      const std::uint64_t size = volume.size_max != 0 ? volume.size_max : memory / 2;
-      if (size != 0) mount.options += ",size=" + std::to_string(size);
+      mount.options = tmpfs_options(volume, task_);
     } else if (is_time_zone_mount(volume)) {
       mount.source = real_host_path(volume.source);
       mount.read_only = mount.is_optional = true;
@@ -219,7 +223,8 @@ class VolumePreparation {
     if (!claim) return claim.error();
     if (auto claimed = claim_local_volume(options_.directory, name, *claim); !claimed)
       return claimed.error();
-    auto path = find_persistent(name, volume.target);
+    // The image's files at the target do not belong at the top of a volume that is mounted in part.
+    auto path = find_persistent(name, volume.sub_path.empty() ? volume.target : "/");
     if (!path) return path;
     remember_volume(options_.directory, name);
     // An operator may have replaced the directory by a link to another disk.
@@ -387,19 +392,16 @@ Result<void> prepare_secret_files(LaunchOrder& order, const TaskSettings& settin
   return {};
 }
 
-Result<std::vector<MountPlan>> share_memory(std::vector<MountPlan>& volumes,
-                                            const std::string& run) {
-  std::vector<MountPlan> shared;
-  for (MountPlan& volume : volumes) {
-    if (volume.type != "tmpfs") continue;
-    const std::string place = run + "/volumes/" + std::to_string(shared.size());
-    std::error_code error;
-    std::filesystem::create_directories(place, error);
-    if (error) return system_error("create " + place, error.value());
-    shared.push_back({.target = place, .type = "tmpfs", .options = volume.options});
-    volume = {.target = volume.target, .source = place, .read_only = volume.read_only};
-  }
-  return shared;
+std::string tmpfs_options(const VolumeMount& volume, const TaskSpec& task) {
+  std::string options = "mode=" + (volume.mode.empty() ? "1777" : volume.mode);
+  const auto memory = static_cast<std::uint64_t>(task.resources.mem().in_thousandths() / 1000)
+                      << 20;
+  const std::uint64_t size = volume.size_max != 0 ? volume.size_max : memory / 2;
+  if (size != 0) options += ",size=" + std::to_string(size);
+  const std::size_t colon = volume.owner.find(':');
+  if (!volume.owner.empty()) options += ",uid=" + volume.owner.substr(0, colon);
+  if (colon != std::string::npos) options += ",gid=" + volume.owner.substr(colon + 1);
+  return options;
 }
 
 Result<void> give_volumes(const PreparedVolumes& volumes, const ContainerPlan& plan) {

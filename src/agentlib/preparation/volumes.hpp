@@ -38,7 +38,8 @@ struct PreparedVolumes {
 };
 
 // The task's external volumes must be attached. Another new persistent volume begins with the files
-// that `image` has at its target. Errors name the volume and say what to do.
+// that `image` has at its target. Errors name the volume and say what to do. The task has passed
+// `prepare_shared_volumes`.
 Result<PreparedVolumes> prepare_volumes(const TaskSpec& task, const std::string& sandbox,
                                         const VolumeOptions& options, const Image* image = nullptr,
                                         const std::stop_token& cancel = {});
@@ -59,10 +60,8 @@ std::vector<std::string> find_unfinished_volumes(const VolumeOptions& options);
 // Makes the places of secret files in the sandbox of a task without an image, and sets their paths.
 Result<void> prepare_secret_files(LaunchOrder& order, const TaskSettings& settings);
 
-// Replaces volumes in memory by mounts of places in `run`, which all containers of a task share.
-// Returns what the supervisor has to mount there.
-Result<std::vector<MountPlan>> share_memory(std::vector<MountPlan>& volumes,
-                                            const std::string& run);
+// Returns the mount options of a volume in memory. Those for its owner come last.
+std::string tmpfs_options(const VolumeMount& volume, const TaskSpec& task);
 
 // Gives new volumes to the user as which the task runs.
 Result<void> give_volumes(const PreparedVolumes& volumes, const ContainerPlan& plan);

@@ -3,6 +3,7 @@
 // name: "containers[0].image".
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,7 +33,21 @@ std::string problem_of_service_names(const NetworkSettings& network);
 // placement_setting_rules.cpp
 std::string problem_of_placement(const std::vector<PlacementRule>& placement);
 
+// mount_setting_rules.cpp
+std::string problem_of_mounts(const TaskSettings& settings);
+
+// The paths or variables that are in use in each container of a task.
+class ContainerPlaces {
+ public:
+  // Returns false if one of these containers has the place already. Empty: all containers.
+  bool take(const std::string& place, const std::vector<std::string>& containers);
+
+ private:
+  std::map<std::string, std::vector<std::string>> users_;
+};
+
 // task_container_rules.cpp
+std::string problem_of_privileges(const TaskSettings& settings);
 std::string problem_of_containers(const TaskSettings& settings);
 std::string problem_of_secrets(const std::vector<SecretUse>& secrets);
 std::string problem_of_templates(const std::vector<ConfigTemplate>& templates);

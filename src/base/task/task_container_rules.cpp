@@ -13,6 +13,43 @@ namespace {
 constexpr std::size_t containers_max = 30;
 constexpr std::size_t templates_max = 30;
 
+std::string problem_of_capabilities(const std::string& place,
+                                    const std::vector<std::string>& capabilities) {
+  for (const std::string& one : capabilities) {
+    const bool is_plain =
+        !one.empty() && !one.starts_with("CAP_") && consists_of(one, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_");
+    if (is_plain) continue;
+    return place + " has " + quoted_setting(one) +
+           "; write capabilities as in \"NET_ADMIN\", without \"CAP_\", or \"ALL\"";
+  }
+  return {};
+}
+
+// `program` is a task or one of its containers.
+template <class Program>
+std::string problem_of_privileges_of(const std::string& prefix, const Program& program) {
+  std::string problem =
+      problem_of_capabilities(prefix + "add_capabilities", program.add_capabilities);
+  if (problem.empty())
+    problem = problem_of_capabilities(prefix + "drop_capabilities", program.drop_capabilities);
+  if (!problem.empty() || program.seccomp == "default" || program.seccomp == "none") return problem;
+  return prefix + "seccomp is " + quoted_setting(program.seccomp) +
+         R"(; write "default" or "none")";
+}
+
+std::string problem_of_own_privileges(const std::string& place, const TaskContainer& container,
+                                      const TaskSettings& task) {
+  if (container.own_privileges) {
+    if (container.image.empty() && task.image.empty())
+      return place + ".own_privileges is set without an image; name one or leave it out";
+    return problem_of_privileges_of(place + ".", container);
+  }
+  const bool has_some = container.read_only || container.new_privileges ||
+                        !container.add_capabilities.empty() ||
+                        !container.drop_capabilities.empty() || container.seccomp != "default";
+  return has_some ? place + " sets privileges of its own; add own_privileges = true" : "";
+}
+
 std::string problem_of_container(const std::string& place, const TaskContainer& container,
                                  const TaskSettings& task) {
   if (!is_container_name(container.name)) {
@@ -42,6 +79,7 @@ std::string problem_of_container(const std::string& place, const TaskContainer& 
   }
   std::string problem = problem_of_image(place + ".image", container.image);
   if (problem.empty()) problem = problem_of_user(place + ".user", container.user);
+  if (problem.empty()) problem = problem_of_own_privileges(place, container, task);
   if (problem.empty() && !container.directory.empty()) {
     problem = problem_of_absolute_path(place + ".directory", container.directory);
   }
@@ -60,11 +98,11 @@ std::string problem_of_secret(const std::string& place, const SecretUse& secret)
     return place + " is not used; set `variable` or `file`";
   }
   const bool is_variable =
-      consists_of(secret.variable, variable_letters) &&
+      consists_of(secret.variable, std::string(variable_letters) + ".-") &&
       (secret.variable.empty() || secret.variable.front() < '0' || secret.variable.front() > '9');
   if (!is_variable) {
     return place + ".variable is " + quoted_setting(secret.variable) +
-           "; write the name of an environment variable: letters, digits and '_'";
+           "; write the name of an environment variable: letters, digits, '_', '.' and '-'";
   }
   const bool is_mode = consists_of(secret.mode, "01234567") &&
                        secret.mode.size() == (secret.mode.starts_with('0') ? 4U : 3U);
@@ -103,6 +141,10 @@ std::string problem_of_template(const std::string& place, const ConfigTemplate& 
 
 }  // namespace
 
+std::string problem_of_privileges(const TaskSettings& settings) {
+  return problem_of_privileges_of("", settings);
+}
+
 std::string problem_of_containers(const TaskSettings& settings) {
   if (settings.containers.size() > containers_max) {
     return "containers has " + std::to_string(settings.containers.size()) +
@@ -121,12 +163,12 @@ std::string problem_of_containers(const TaskSettings& settings) {
 }
 
 std::string problem_of_secrets(const std::vector<SecretUse>& secrets) {
-  std::set<std::string> places;
+  ContainerPlaces places;
   return problem_of_items(
       "secrets", secrets, [&](const std::string& place, const SecretUse& secret) {
         std::string problem = problem_of_secret(place, secret);
         for (const std::string& one : {secret.variable, secret.file}) {
-          if (!problem.empty() || one.empty() || places.insert(one).second) continue;
+          if (!problem.empty() || one.empty() || places.take(one, secret.containers)) continue;
           problem = place + " uses " + quoted_setting(one) + " like another secret";
         }
         return problem;
@@ -138,11 +180,11 @@ std::string problem_of_templates(const std::vector<ConfigTemplate>& templates) {
     return "templates has " + std::to_string(templates.size()) + " entries; the most is " +
            std::to_string(templates_max);
   }
-  std::set<std::string> paths;
+  ContainerPlaces paths;
   return problem_of_items(
       "templates", templates, [&](const std::string& place, const ConfigTemplate& one) {
         std::string problem = problem_of_template(place, one);
-        if (problem.empty() && !paths.insert(one.path).second) {
+        if (problem.empty() && !paths.take(one.path, one.containers)) {
           problem = place + ".path is " + quoted_setting(one.path) + " like that of another one";
         }
         return problem;

@@ -1,6 +1,7 @@
 #include "base/task/task_disk.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "base/task/external_volumes.hpp"
 
@@ -9,8 +10,12 @@ namespace cluster {
 std::uint64_t disk_of_volumes(const TaskSettings& settings) {
   constexpr std::uint64_t megabyte = 1 << 20;
   std::uint64_t sum = 0;
+  std::set<std::pair<std::string_view, std::uint64_t>> counted;
   for (const VolumeMount& volume : settings.volumes) {
     if (volume.kind != VolumeKind::persistent || is_external(volume)) continue;
+    // The mounts of parts, or for single containers, show one volume.
+    const bool is_repeated = !counted.emplace(volume.source, volume.size_max).second;
+    if (is_repeated && (!volume.sub_path.empty() || !volume.containers.empty())) continue;
     sum += volume.size_max / megabyte + (volume.size_max % megabyte == 0 ? 0 : 1);
   }
   return sum;

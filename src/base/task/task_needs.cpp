@@ -71,6 +71,8 @@ struct InnerNeed {
 };
 
 constexpr InnerNeed inner_needs[] = {
+    {"containers.own_environment",
+     is_set_in_any<&TaskSettings::containers, &TaskContainer::own_environment>},
     {"containers.own_privileges",
      is_set_in_any<&TaskSettings::containers, &TaskContainer::own_privileges>},
     {"network.dns_options",

@@ -131,18 +131,6 @@ std::string problem_of_identity(const TaskSettings& settings) {
   return has_uts ? "" : "hostname would change the machine's name; add \"uts\" to isolate";
 }
 
-std::string problem_of_capabilities(const std::string& place,
-                                    const std::vector<std::string>& capabilities) {
-  for (const std::string& one : capabilities) {
-    const bool is_plain =
-        !one.empty() && !one.starts_with("CAP_") && consists_of(one, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_");
-    if (is_plain) continue;
-    return place + " has " + quoted_setting(one) +
-           "; write capabilities as in \"NET_ADMIN\", without \"CAP_\", or \"ALL\"";
-  }
-  return {};
-}
-
 std::string problem_of_limits(const TaskSettings& settings) {
   static const std::set<std::string> known{
       "as",   "core",   "cpu",   "data", "fsize",  "locks",  "memlock",    "msgqueue",
@@ -157,9 +145,6 @@ std::string problem_of_limits(const TaskSettings& settings) {
   if (!settings.cpuset.empty() && !is_cpuset(settings.cpuset)) {
     return "cpuset is " + quoted_setting(settings.cpuset) +
            "; write the numbers of processors, as in \"0-3,8\"";
-  }
-  if (settings.seccomp != "default" && settings.seccomp != "none") {
-    return "seccomp is " + quoted_setting(settings.seccomp) + "; write \"default\" or \"none\"";
   }
   return {};
 }
@@ -249,7 +234,8 @@ std::string problem_of_volume(const std::string& place, const VolumeMount& volum
       return rules::problem_of_scoped_id(place + ".source", volume.source);
     case VolumeKind::tmpfs: break;
   }
-  return volume.source.empty() ? "" : place + ".source is set, but a tmpfs has none";
+  if (volume.source.empty() || !volume.containers.empty()) return {};
+  return place + ".source is set, but a tmpfs has none";
 }
 
 std::string problem_of_download(const std::string& place, const Download& download) {
@@ -328,8 +314,7 @@ std::string problem_of(const TaskSettings& settings) {
   check([&] { return problem_of_executor(settings); });
   check([&] { return problem_of_foreign_data(settings); });
   check([&] { return problem_of_identity(settings); });
-  check([&] { return problem_of_capabilities("add_capabilities", settings.add_capabilities); });
-  check([&] { return problem_of_capabilities("drop_capabilities", settings.drop_capabilities); });
+  check([&] { return problem_of_privileges(settings); });
   check([&] { return problem_of_limits(settings); });
   check([&] { return problem_of_process_model(settings); });
   check([&] { return problem_of_network(settings.network); });
@@ -348,6 +333,7 @@ std::string problem_of(const TaskSettings& settings) {
   check([&] { return problem_of_items("downloads", settings.downloads, problem_of_download); });
   check([&] { return problem_of_items("checks", settings.checks, problem_of_check); });
   check([&] { return problem_of_containers(settings); });
+  check([&] { return problem_of_mounts(settings); });
   check([&] { return problem_of_secrets(settings.secrets); });
   check([&] { return problem_of_templates(settings.templates); });
   check([&] { return problem_of_placement(settings.placement); });
@@ -358,7 +344,7 @@ std::string problem_of(const TaskSettings& settings) {
   if (settings.builtin != BuiltinCommand::none && !has_one_image) {
     check([] { return std::string("builtin needs an image, and no further containers"); });
   }
-  std::set<std::string> targets;
+  ContainerPlaces targets;
   for (const VolumeMount& volume : settings.volumes) {
     if (is_root_volume(volume) && !settings.image.empty() &&
         (!has_one_image || volume.shared || volume.read_only)) {
@@ -367,7 +353,7 @@ std::string problem_of(const TaskSettings& settings) {
             "a volume at / cannot be shared, read-only, or used with further containers");
       });
     }
-    if (!targets.insert(volume.target).second) {
+    if (!targets.take(volume.target, volume.containers)) {
       check([&] { return "two volumes have the target " + quoted_setting(volume.target); });
     }
   }
