@@ -59,6 +59,10 @@ type ApplicationJob struct {
 	Build *ImageBuild `json:"build"`
 	// For a service: if it exits with 0 in its first deployment, it has succeeded and is removed.
 	MayExit bool `json:"may_exit"`
+	// For a batch: once it has succeeded, no change makes it run again.
+	InstallOnly bool `json:"install_only"`
+	// It is left out until the application has been deployed once.
+	UpgradeOnly bool `json:"upgrade_only"`
 }
 
 // Jobs and secrets that are deployed together into one project.

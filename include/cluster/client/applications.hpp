@@ -41,7 +41,9 @@ struct ApplicationJob {
   std::optional<ImageBuild> build{};
   // For a service: if it exits with 0 in its first deployment, it has succeeded and is removed.
   bool may_exit = false;
-  CLUSTER_FIELDS(spec, after, build, may_exit)
+  bool install_only = false;  // For a batch: once it has succeeded, no change makes it run again.
+  bool upgrade_only = false;  // It is left out until the application has been deployed once.
+  CLUSTER_FIELDS(spec, after, build, may_exit, install_only, upgrade_only)
 };
 
 // Jobs and secrets that are deployed together into one project.

@@ -43,6 +43,8 @@ struct ImportedJob {
   std::vector<std::string> local_paths{};  // Sources of host volumes that were written as relative.
   bool may_exit = false;                   // As in `ApplicationJob`.
   bool is_active = true;
+  bool install_only = false;  // These two are as in `ApplicationJob`.
+  bool upgrade_only = false;
 };
 
 struct Imported {

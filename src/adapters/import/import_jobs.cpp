@@ -23,6 +23,8 @@ void add_application_job(const importing::ImportedJob& job, ApplicationSpec& app
                        .after = job.conditions,
                        .build = job.build,
                        .may_exit = job.may_exit};
+  added.install_only = job.install_only;
+  added.upgrade_only = job.upgrade_only;
   added.spec.project = application.project;
   for (const std::string& name : job.starts_after) {
     if (std::ranges::count(added.after, name, &ApplicationDependency::name) == 0)

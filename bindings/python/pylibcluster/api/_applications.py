@@ -63,6 +63,10 @@ class ApplicationJob:
     build: ImageBuild | None = None
     #: For a service: if it exits with 0 in its first deployment, it has succeeded and is removed.
     may_exit: bool = False
+    #: For a batch: once it has succeeded, no change makes it run again.
+    install_only: bool = False
+    #: It is left out until the application has been deployed once.
+    upgrade_only: bool = False
 
 
 @dataclass(slots=True, kw_only=True)

@@ -53,6 +53,10 @@ static void describe(Type& type, const ApplicationJob& plain) {
   add(type, plain.may_exit, "may_exit",
       "For a service: if it exits with 0 in its first deployment, it has succeeded and is "
       "removed.");
+  add(type, plain.install_only, "install_only",
+      "For a batch: once it has succeeded, no change makes it run again.");
+  add(type, plain.upgrade_only, "upgrade_only",
+      "It is left out until the application has been deployed once.");
 }
 
 static void describe(Type& type, const ApplicationSpec& plain) {
