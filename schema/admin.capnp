@@ -91,6 +91,7 @@ struct MasterStatus {
   format @16 :UInt32;
   isHttps @17 :Bool;
   apis @18 :List(ApiListener);
+  knowsAwaitReader @19 :Bool;
 }
 
 struct ApiListener {

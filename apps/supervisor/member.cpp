@@ -147,10 +147,18 @@ void Member::fill(pollfd* files) const {
 void Member::copy_output(const pollfd* files) {
   // Several pieces at once, so that a fast writer costs fewer system calls.
   constexpr int pieces_max = 16;
-  for (int i = 0; i < pieces_max && files[0].revents != 0 && output_->copy(); ++i) {
+  for (auto* output : {&output_, &error_}) {
+    const bool is_readable = (files++)->revents != 0;
+    if (!*output) continue;
+    OutputCopier& copier = **output;
+    if (copier.is_held()) copier.trim();
+    for (int i = 0; i < pieces_max && is_readable && !copier.is_held() && copier.copy(); ++i) {
+    }
   }
-  for (int i = 0; i < pieces_max && files[1].revents != 0 && error_->copy(); ++i) {
-  }
+}
+
+bool Member::waits_for_reader() const {
+  return (output_ && output_->is_held()) || (error_ && error_->is_held());
 }
 
 void Member::finish() {

@@ -56,6 +56,7 @@ class Member {
   static constexpr int file_count = 2;
   void fill(pollfd* files) const;  // Fills in `file_count` entries.
   void copy_output(const pollfd* files);
+  bool waits_for_reader() const;  // True: call `copy_output` again soon, also without an event.
   // Call it after everything that the program has started is dead: copies the rest of its output
   // and disconnects its network.
   void finish();

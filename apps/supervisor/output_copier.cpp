@@ -26,6 +26,7 @@ int OutputCopier::open(const std::string& sandbox, const std::string& name,
   sandbox_ = sandbox;
   name_ = name;
   limit_ = limit;
+  if (limit.awaits_reader) reader_awaited_until_ = HoldTime::clock::now() + output_hold_time;
   // A task that is restarted continues its output.
   if (const auto parts = list_output_parts(sandbox, name); !parts.empty()) {
     begin_ = parts.back().end;
@@ -37,8 +38,8 @@ int OutputCopier::open(const std::string& sandbox, const std::string& name,
   pipe_ = ends[0];
   task_end_ = ends[1];
   ::fcntl(pipe_, F_SETFL, O_NONBLOCK);
-  // A task that has dropped its privileges may still open /dev/stdout.
-  ::fchmod(task_end_, 0622);
+  // A task that has dropped its privileges may still open /dev/stdout, also with "a+".
+  ::fchmod(task_end_, 0666);
   return 0;
 }
 
@@ -106,7 +107,7 @@ void OutputCopier::write(const char* data, std::size_t size) {
   }
 }
 
-// Moves the full file out of the sandbox, and removes the oldest one beyond the limit.
+// Moves the full file out of the sandbox.
 void OutputCopier::begin_next_file() {
   const std::uint64_t end = begin_ + static_cast<std::uint64_t>(length_);
   const std::string full = output_part_path(sandbox_, name_, begin_, end);
@@ -123,8 +124,18 @@ void OutputCopier::begin_next_file() {
   ::close(before);
   begin_ = end;
   length_ = 0;
+  trim();
+}
+
+void OutputCopier::trim() {
+  const HoldTime now = HoldTime::clock::now();
+  const std::uint64_t needed = held_output_offset(sandbox_, name_, now)
+                                   .value_or(now < reader_awaited_until_ ? 0 : UINT64_MAX);
+  is_held_ = false;
   const std::vector<OutputPart> parts = list_output_parts(sandbox_, name_);
   for (std::size_t i = 0; i + limit_.files_max <= parts.size(); ++i) {
+    is_held_ = parts[i].end > needed;
+    if (is_held_) return;
     ::unlink(parts[i].path.c_str());
   }
 }

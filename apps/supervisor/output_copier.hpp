@@ -11,6 +11,7 @@
 #include <string>
 
 #include "agentlib/access/output_times.hpp"
+#include "agentlib/process/output_holds.hpp"
 #include "agentlib/process/run_files.hpp"
 
 class OutputCopier {
@@ -28,7 +29,11 @@ class OutputCopier {
   void task_started();
   void read_from(int terminal);  // Replaces the pipe, and takes the descriptor.
 
-  int readable() const { return pipe_; }  // The descriptor to poll; -1 once the pipe has ended.
+  int readable() const { return is_held_ ? -1 : pipe_; }  // The descriptor to poll, or -1.
+  // True while the files are full of output that a reader needs. The pipe is then not read, which
+  // blocks the task. Call `trim` until that ends.
+  bool is_held() const { return is_held_; }
+  void trim();  // Removes the oldest files beyond the limit.
   // Copies available output, at most one buffer. Returns false if there was none.
   bool copy();
   // Copies the rest. Call it after the last writer has died.
@@ -46,6 +51,8 @@ class OutputCopier {
   std::string sandbox_;
   std::string name_;
   cluster::agentlib::OutputLimit limit_;
+  cluster::agentlib::HoldTime reader_awaited_until_{};
+  bool is_held_ = false;
   int file_ = -1;
   cluster::agentlib::OutputTimes times_;
   std::uint64_t begin_ = 0;  // The offset of the file's first byte in the whole output.

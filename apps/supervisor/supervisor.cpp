@@ -27,6 +27,8 @@ namespace {
 constexpr unsigned kill_rounds_max = 500;
 // The time between two checks whether the agent is alive.
 constexpr int life_pause_ms = 200;
+// The time between two checks whether an attached reader has caught up.
+constexpr int reader_pause_ms = 20;
 // A command that waits for its input does not start if nobody has connected by then.
 constexpr std::int64_t input_wait_ms = 60'000;
 // In a shutdown, an agent gets this time to stop the task itself. It has then recorded the reason
@@ -378,6 +380,7 @@ int Supervisor::pause_ms() const {
   if (input_until_ != 0) wait_until(input_until_);
   for (const Member& member : members_) {
     if (!result_ && member.restart_at() != 0) wait_until(member.restart_at());
+    if (member.waits_for_reader()) wait_until(now_ms() + reader_pause_ms);
   }
   return static_cast<int>(std::min<std::int64_t>(pause, 3'600'000));
 }

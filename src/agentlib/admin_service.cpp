@@ -7,6 +7,7 @@
 #include "agentlib/container/service_names.hpp"
 #include "agentlib/model.hpp"
 #include "agentlib/process/log_reader.hpp"
+#include "agentlib/process/output_holds.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/volumes/operations/volume_operations.hpp"
 #include "base/task/setting_checks.hpp"
@@ -94,7 +95,8 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
     return found == started->second.end() ? Need{Right::exec, {}} : found->second;
   };
   if (const auto* read = body.get_if<wire::ReadTaskLog>()) {
-    return {Right::output, {read->framework, read->task}};
+    // A hold can stall the task. Its response has no output.
+    return {read->reader == 0 ? Right::output : Right::kill, {read->framework, read->task}};
   }
   if (const auto* list = body.get_if<wire::ListFiles>()) {
     return {Right::output, {list->framework, list->task}};
@@ -345,6 +347,7 @@ void AdminService::begin_read(runtime::SessionId session, std::uint64_t id,
   if (!question.container.empty() && !rules::is_container_name(question.container)) {
     return refuse(session, id, Errc::invalid_argument, "a container's name is of a-z, 0-9 and -");
   }
+  if (question.reader != 0) return hold(session, id, question);
   if (readers_.size() >= readers_max) {
     return refuse(session, id, Errc::overloaded, "too many read logs of this agent; try again");
   }
@@ -352,6 +355,17 @@ void AdminService::begin_read(runtime::SessionId session, std::uint64_t id,
   read(readers_.insert(
       readers_.end(),
       Reader{.session = session, .id = id, .question = question, .until = host_.now() + wait}));
+}
+
+void AdminService::hold(runtime::SessionId session, std::uint64_t id,
+                        const wire::ReadTaskLog& request) {
+  const TaskKey key{request.framework, request.task};
+  answer(session, id, wire::LogChunk{.data = {}, .offset = request.offset});
+  if (!is_open_(key)) return;
+  host_.post_disk([sandbox = sandbox_directory(directory_, key), request] {
+    hold_output(sandbox, output_name(request.container, request.standard_error),
+                {.reader = request.reader, .offset = request.offset}, HoldTime::clock::now());
+  });
 }
 
 void AdminService::read(Readers::iterator reader) {

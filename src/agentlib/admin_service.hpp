@@ -94,6 +94,7 @@ class AdminService final : public relay::ClientHandler {
   void start_volume_copy(runtime::SessionId session, std::uint64_t id, const wire::StartExec&);
   TaskCommands::Answer answerer(runtime::SessionId session, std::uint64_t id);
   void begin_read(runtime::SessionId session, std::uint64_t id, const wire::ReadTaskLog&);
+  void hold(runtime::SessionId session, std::uint64_t id, const wire::ReadTaskLog&);
   void read(Readers::iterator reader);
   void on_read(Readers::iterator reader, bool was_open, Result<LogPart> part,
                std::vector<wire::LogTime> times);

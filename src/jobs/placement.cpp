@@ -415,6 +415,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     add_outputs(task, record, instances_.jobs().at(stage.first).stages[stage.second].after,
                 registry_, rooms_.features_of(agent->id));
     images_.apply(registry_, record.spec, rooms_.features_of(agent->id), task);
+    drop_optional_settings(task, rooms_.features_of(agent->id));
     task.resources = std::move(need);
     task.labels.erase(task_address_label);
     if (address) give_address(task, *address, stage, index);

@@ -158,6 +158,12 @@ void add_outputs(TaskSpec& task, const JobRecord& record, const std::vector<std:
   }
 }
 
+void drop_optional_settings(TaskSpec& task, const std::vector<AgentFeature>* features) {
+  if (!task.settings.await_reader) return;
+  task.settings.await_reader =
+      features != nullptr && unmet_need({"await_reader"}, *features).empty();
+}
+
 std::vector<std::string> needs_of_stage(const JobSpec& job, std::size_t number) {
   const StageSpec& stage = job.stages[number];
   TaskSettings settings = without_job_settings(stage.settings);
@@ -166,6 +172,7 @@ std::vector<std::string> needs_of_stage(const JobSpec& job, std::size_t number) 
         return !other.settings.outputs.empty() && std::ranges::count(stage.after, other.name) > 0;
       });
   if (gets_files) settings.files_from.emplace_back();
+  settings.await_reader = false;  // Other agents run the task without it; readers notice gaps.
   return needs_of(settings);
 }
 

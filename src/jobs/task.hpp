@@ -29,4 +29,7 @@ void add_outputs(TaskSpec&, const JobRecord&, const std::vector<std::size_t>& st
 // Says what the tasks of a stage need from their agents beyond resources (`needs_of`).
 std::vector<std::string> needs_of_stage(const JobSpec&, std::size_t stage);
 
+// Clears the settings that the task can do without, unless its agent has these features.
+void drop_optional_settings(TaskSpec&, const std::vector<AgentFeature>* features);
+
 }  // namespace cluster::jobs

@@ -269,6 +269,7 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
                             .process = options_.process,
                             .http = http_,
                             .format = state.format()};
+  status.knows_await_reader = true;
   status.is_https = is_https_;
   if (apis_) status.apis = apis_();
   if (knows_rights && registry::AccessControl(state).allows(*caller, Right::view, {})) {

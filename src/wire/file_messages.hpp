@@ -57,7 +57,7 @@ struct ReadTaskLog {
   bool only_new = false;    // Only what the task writes after the request.
   std::string container{};  // One of `TaskSettings::containers`. Empty: the task's own command.
   // Not 0: the task keeps its output from `offset` on for the reader with this random id, and waits
-  // if necessary (agentlib/process/output_holds.hpp).
+  // if necessary (agentlib/process/output_holds.hpp). The response then has no data.
   std::uint64_t reader = 0;
   CLUSTER_FIELDS(framework, task, standard_error, offset, size_max, wait, lines, since, with_times,
                  only_new, container, reader)

@@ -140,8 +140,10 @@ struct MasterStatus {
   std::uint32_t format = 0;         // The format of its state. 0: this version does not say.
   bool is_https = false;            // `http` uses TLS.
   std::vector<ApiListener> apis{};  // It can serve these.
+  bool knows_await_reader = false;
   CLUSTER_FIELDS(self, cluster, term, leader, log_end, applied, digest, agents, frameworks, tasks,
-                 jobs, members, version, process, http, missing_keys, format, is_https, apis)
+                 jobs, members, version, process, http, missing_keys, format, is_https, apis,
+                 knows_await_reader)
   friend bool operator==(const MasterStatus&, const MasterStatus&) = default;
 };
 struct MetricsAnswer {

@@ -55,7 +55,7 @@ class AgentDiskTest(ClusterTest):
         self.start_agent()
         done = self.run_job("gap", "echo begun; head -c 40000000 /dev/zero > big; "
                                    "head -c 1000000 /dev/zero | tr '\\0' x; rm big; echo; echo ended")
-        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(done.returncode, 1, done.stderr)
         self.assertEqual(done.stdout.splitlines()[0], "begun")
         self.assertEqual(done.stdout.splitlines()[-1], "ended")
         self.assertFalse("\0" in done.stdout, "zeros in place of what is missing")

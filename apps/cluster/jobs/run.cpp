@@ -164,6 +164,7 @@ int cmd_run(const RunOptions& options) {
   SignalWait signals;
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
+  job->stages.front().settings.await_reader = true;
   const auto submitted = (*client)->submit(*job).get();
   if (!submitted) return fail(submitted.error());
 
@@ -180,7 +181,7 @@ int cmd_run(const RunOptions& options) {
   if (!*end) return fail(end->error());
   const int code = (*end)->exit_code.value_or(1);
   if (code != 0) explain(options, **end);
-  return code;
+  return code == 0 && session.has_lost_output() ? 1 : code;
 }
 
 }  // namespace

@@ -28,7 +28,8 @@ RunSession::RunSession(const Client& client, SignalWait& signals, JobHandle job,
       events_(client.logs(job_.id, {.follow = true,
                                     .all_attempts = true,
                                     .stage = stage.name,
-                                    .agent_timeout = agent_patience})),
+                                    .agent_timeout = agent_patience,
+                                    .lossless = true})),
       printer_(stage.instances > 1 ? LogPrinter::Prefix::index : LogPrinter::Prefix::none, false,
                stderr) {
   const StandardInput input = stage.settings.standard_input;
@@ -68,8 +69,10 @@ bool RunSession::on_event(const Result<std::optional<LogEvent>>& next) {
   }
   if (!next && !has_reported_problem_)
     complain("the output of " + job_.id + " is not complete: " + next.error().context);
+  has_lost_output_ = !next;
   if (!next || !*next) return false;
   const LogEvent& event = **next;
+  has_reported_problem_ = has_reported_problem_ || event.is_gap;
   if (event.kind == LogEventKind::opened && input_) input_->on_launch(event.task);
   output_error_ = printer_.print(event);
   if (event.kind == LogEventKind::closed && !event.standard_error) {

@@ -22,6 +22,7 @@ class RunSession {
 
   int signal() const { return signal_; }              // The first one; 0: none.
   int output_error() const { return output_error_; }  // An errno. 0: all output was written.
+  bool has_lost_output() const { return has_lost_output_; }
 
  private:
   bool on_event(const Result<std::optional<LogEvent>>&);  // Returns true if more may follow.
@@ -36,6 +37,7 @@ class RunSession {
   std::optional<Op<JobHandle>> stopping_;
   int signal_ = 0;
   int output_error_ = 0;
+  bool has_lost_output_ = false;
   bool has_reported_problem_ = false;
   std::unique_ptr<JobInput> input_;
 };

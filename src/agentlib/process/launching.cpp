@@ -176,7 +176,8 @@ void ProcessLauncher::run_order(const TaskKey& key, Run& run, const Request& req
   if (options_.output_bytes_max != 0) {
     const std::uint32_t files = std::max(options_.output_files, 2u);
     order.output = {.file_bytes_max = std::max<std::uint64_t>(options_.output_bytes_max / files, 1),
-                    .files_max = files};
+                    .files_max = files,
+                    .awaits_reader = spec.settings.await_reader};
   }
   if (request.ends_with_agent) {
     auto life = life_.path();

@@ -8,13 +8,9 @@
 
 namespace cluster::agentlib {
 
-namespace {
-
 std::string parent_of_sandbox(const std::string& sandbox) {
   return sandbox.substr(0, sandbox.rfind('/'));
 }
-
-}  // namespace
 
 std::vector<OutputPart> list_output_parts(const std::string& sandbox, const std::string& file) {
   std::vector<OutputPart> parts;

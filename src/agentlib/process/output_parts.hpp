@@ -18,6 +18,8 @@ struct OutputPart {
   friend bool operator==(const OutputPart&, const OutputPart&) = default;
 };
 
+std::string parent_of_sandbox(const std::string& sandbox);
+
 // Returns the full files of the output `sandbox/file`, the oldest first. The file in the sandbox
 // continues at the end of the last one, or at 0.
 std::vector<OutputPart> list_output_parts(const std::string& sandbox, const std::string& file);

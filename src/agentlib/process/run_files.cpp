@@ -47,6 +47,7 @@ void put_others(std::string& out, const LaunchOrder& order) {
   if (order.output != OutputLimit{}) {
     put_field(out, "output.file_bytes_max", std::to_string(order.output.file_bytes_max));
     put_field(out, "output.files_max", std::to_string(order.output.files_max));
+    if (order.output.awaits_reader) put_field(out, "output.awaits_reader", "1");
   }
   if (order.input != OrderedInput::none) {
     put_field(out, "input", input_words[static_cast<int>(order.input)]);
@@ -69,6 +70,7 @@ bool take_other(LaunchOrder& order, std::string_view name, std::string_view valu
   if (name == "stop_grace_ms") return parse_number(value, order.stop_grace_ms);
   if (name == "output.file_bytes_max") return parse_number(value, order.output.file_bytes_max);
   if (name == "output.files_max") return parse_number(value, order.output.files_max);
+  if (name == "output.awaits_reader") order.output.awaits_reader = true;
   if (name == "input") {
     const auto* const word = std::ranges::find(input_words, value);
     if (word == std::end(input_words)) return false;

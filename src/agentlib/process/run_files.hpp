@@ -87,6 +87,7 @@ struct OrderedContainer {
 struct OutputLimit {
   std::uint64_t file_bytes_max = 0;  // 0: one file without a limit.
   std::uint32_t files_max = 0;
+  bool awaits_reader = false;  // The beginning is held for a reader that has not attached yet.
   friend bool operator==(const OutputLimit&, const OutputLimit&) = default;
 };
 

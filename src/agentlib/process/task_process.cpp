@@ -217,6 +217,7 @@ int write_orders(const std::string& run_directory, const LaunchOrder& order) {
     if (!own) return ENOENT;
     own->cgroups = order.cgroups;
     own->output = order.output;
+    own->output.awaits_reader = false;  // Readers attach to the task's own command.
     fill_in_references(*own);
     const int code = write_file(directory, order_file, encode(*own), {});
     if (code != 0) return code;

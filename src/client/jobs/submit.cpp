@@ -14,6 +14,7 @@
 #include "schedules/deadline.hpp"
 #include "transfers/uploads.hpp"
 #include "wire/input_messages.hpp"
+#include "wire/member_messages.hpp"
 #include "wire/task_messages.hpp"
 
 namespace cluster::calls {
@@ -107,6 +108,15 @@ Op<JobHandle> submit_job(Call call, JobSpec given, ChangeOptions options) {
     // A repeated submission may find itself.
     if (found->size() > 1 && found->back().spec.id == spec->id) found->pop_back();
     entry.replace(0, name.size(), found->back().spec.id.value());
+  }
+  // An earlier leader would wait for an agent that knows this optional setting.
+  if (std::ranges::any_of(spec->stages, &TaskSettings::await_reader, &StageSpec::settings)) {
+    const wire::AdminBody get_status = wire::GetStatus{};
+    const auto status = co_await call.ask<wire::MasterStatus>(get_status);
+    if (!status && status.error().code != Errc::permission) co_return status.error();
+    if (status && !status->knows_await_reader) {
+      for (StageSpec& stage : spec->stages) stage.settings.await_reader = false;
+    }
   }
   auto uploaded = co_await upload_files(call, *std::move(spec), handle.id);
   if (!uploaded) co_return uploaded.error();

@@ -17,6 +17,7 @@ constexpr Duration log_retry_min = std::chrono::milliseconds(10);
 constexpr Duration log_retry_max = std::chrono::milliseconds(200);
 constexpr Duration log_probe_interval = std::chrono::seconds(5);  // For streams that have failed.
 constexpr Duration log_notice_delay = std::chrono::seconds(2);
+constexpr Duration log_hold_interval = std::chrono::seconds(5);
 constexpr Duration agent_restart_max = std::chrono::minutes(2);
 constexpr std::size_t log_chunk_min = 16 << 10;
 constexpr std::size_t log_chunk_max = 1 << 20;
@@ -198,6 +199,47 @@ LogRead LogReader::read_of(const JobRef& ref, const Task& task, bool standard_er
   return {ref, task.agent, request, request.wait + log_response_max};
 }
 
+std::vector<LogRead> LogReader::take_holds(Time now) {
+  std::vector<LogRead> holds;
+  if (id_ == 0) return holds;
+  for (auto& [ref, task] : tasks_) {
+    for (const bool standard_error : {false, true}) {
+      Output& output = task.outputs[standard_error ? 1 : 0];
+      const bool is_due = output.renew_at <= now || output.offset != output.held;
+      if (!output.is_open || task.has_ended || !is_due) continue;
+      output.held = output.offset;
+      output.renew_at = now + log_hold_interval;
+      holds.push_back(hold_of(ref, task, standard_error, output.offset));
+    }
+  }
+  return holds;
+}
+
+std::vector<LogRead> LogReader::take_releases() {
+  std::vector<LogRead> releases;
+  for (const auto& [ref, task] : tasks_) {
+    for (const bool standard_error : {false, true}) {
+      if (id_ != 0 && !task.has_ended && task.outputs[standard_error ? 1 : 0].is_open)
+        releases.push_back(hold_of(ref, task, standard_error, UINT64_MAX));
+    }
+  }
+  id_ = 0;
+  return releases;
+}
+
+// Agents that know no holds take it for a read of one byte.
+LogRead LogReader::hold_of(const JobRef& ref, const Task& task, bool standard_error,
+                           std::uint64_t offset) const {
+  const wire::ReadTaskLog request{.framework = task.key.framework,
+                                  .task = task.key.task,
+                                  .standard_error = standard_error,
+                                  .offset = offset,
+                                  .size_max = 1,
+                                  .container = options_.container,
+                                  .reader = id_};
+  return {ref, task.agent, request, log_response_max};
+}
+
 void LogReader::on_response(const LogRead& read, const Result<wire::LogChunk>& chunk, Time now) {
   Task& task = tasks_.at(read.task);
   const bool standard_error = read.request.standard_error;
@@ -228,7 +270,9 @@ void LogReader::on_chunk(const JobRef& ref, Task& task, bool standard_error,
   if (has_gap && !std::exchange(output.has_gap, true)) {
     emit(LogEventKind::warning, ref, task,
          "the output of " + task.key.task.value() +
-             " is not complete: its agent did not keep or could not store all of it");
+             " is not complete: its agent did not keep or could not store all of it")
+        .is_gap = true;
+    if (options_.lossless) gap_ = Error{Errc::truncated, events_.back().message};
   }
   WallTime written{};
   auto time = chunk.times.begin();
@@ -249,13 +293,16 @@ void LogReader::on_chunk(const JobRef& ref, Task& task, bool standard_error,
   if (chunk.ended || (!options_.follow && chunk.data.empty())) close(ref, task, standard_error, {});
 }
 
-void LogReader::on_failure(const JobRef& ref, Task& task, bool standard_error, const Error& error,
-                           Time now) {
+bool is_log_refusal(const Error& error) {
   // During a failover, agents refuse callers whose permissions they cannot check.
   const bool is_undecided =
       error.context.find("cannot ask the leading master") != std::string::npos;
-  const bool is_refused =
-      (error.code == Errc::permission && !is_undecided) || error.code == Errc::invalid_argument;
+  return (error.code == Errc::permission && !is_undecided) || error.code == Errc::invalid_argument;
+}
+
+void LogReader::on_failure(const JobRef& ref, Task& task, bool standard_error, const Error& error,
+                           Time now) {
+  const bool is_refused = is_log_refusal(error);
   if (is_refused && !has_read_) {
     failure_ = error;
     return;
@@ -323,6 +370,7 @@ std::optional<Result<void>> LogReader::result() const {
       if (output.problem) return Result<void>(*output.problem);
     }
   }
+  if (gap_) return Result<void>(*gap_);
   if (launched_ <= attempts_.size()) return Result<void>();
   return Result<void>(Errc::truncated, fmt::format("the masters no longer know where {} ran",
                                                    count_of(launched_ - attempts_.size(), "task")));

@@ -35,9 +35,13 @@ struct LogRead {
   Duration timeout{};
 };
 
+bool is_log_refusal(const Error&);  // True if the agent would refuse the request again.
+
 class LogReader {
  public:
-  explicit LogReader(LogsOptions options) : options_(std::move(options)) {}
+  // With an `id`, tasks hold their output for this reader.
+  explicit LogReader(LogsOptions options, std::uint64_t id = 0)
+      : options_(std::move(options)), id_(id) {}
 
   void on_tasks(const LogTasks&, Time now);
   void on_masters_failed(const Error&);
@@ -45,6 +49,10 @@ class LogReader {
 
   // Returns the requests to send. There are none while unread events hold much data.
   std::vector<LogRead> take_reads(Time now);
+  // Returns the requests that move or renew holds, whose responses do not matter. Call it every few
+  // seconds, also while nobody takes events.
+  std::vector<LogRead> take_holds(Time now);
+  std::vector<LogRead> take_releases();  // Ends all holds.
   std::optional<LogEvent> take_event();
   Time deadline() const { return deadline_; }  // When `take_reads` has more.
   // Returns the result once all events are taken and no more will come.
@@ -57,6 +65,8 @@ class LogReader {
     bool is_reading = false;
     bool has_begun = false;  // The agent has said where the stream begins.
     bool has_gap = false;
+    std::uint64_t held = 0;  // The offset of the latest hold.
+    Time renew_at{};
     Time retry_at{};
     Time failing_since = time_never;
     std::optional<Error> problem{};  // Why it was closed before its end.
@@ -77,12 +87,14 @@ class LogReader {
   void reopen(const JobRef&, Task&);
   void report_waiting(const LogTasks&, Time now);
   LogRead read_of(const JobRef&, const Task&, bool standard_error) const;
+  LogRead hold_of(const JobRef&, const Task&, bool standard_error, std::uint64_t offset) const;
   void on_chunk(const JobRef&, Task&, bool standard_error, const wire::LogChunk&);
   void on_failure(const JobRef&, Task&, bool standard_error, const Error&, Time now);
   void close(const JobRef&, Task&, bool standard_error, std::optional<Error> problem);
   LogEvent& emit(LogEventKind, const JobRef&, const Task&, std::string message = {});
 
   const LogsOptions options_;
+  std::uint64_t id_;
   std::map<JobRef, Task> tasks_;  // A task is removed once it is fully read.
   // The highest attempt that is known for each task. The keys have attempt 0.
   std::map<JobRef, std::uint32_t> attempts_;
@@ -92,6 +104,7 @@ class LogReader {
   std::size_t queued_bytes_ = 0;
   std::uint64_t launched_ = 0;
   std::optional<Error> failure_;
+  std::optional<Error> gap_;
   Time deadline_ = time_never;
   Time waiting_since_ = time_never;
   bool has_tasks_ = false;  // `on_tasks` was called.

@@ -12,12 +12,13 @@ namespace {
 
 // Requests share this with the stream, because they outlast a `next` that times out.
 struct LogState {
-  LogState(std::string name, const LogsOptions& options)
-      : target(std::move(name), options.stage), reader(options) {}
+  LogState(std::string name, const LogsOptions& options, std::uint64_t reader_id)
+      : target(std::move(name), options.stage), reader(options, reader_id) {}
 
   LogTarget target;
   LogReader reader;
   Notifier changed;
+  bool may_hold = true;  // False: the caller lacks the right to slow tasks.
 };
 
 Op<void> read_log_chunk(Call call, std::shared_ptr<LogState> state, LogRead read) {
@@ -25,6 +26,30 @@ Op<void> read_log_chunk(Call call, std::shared_ptr<LogState> state, LogRead read
       co_await call.ask_agent<wire::LogChunk>(read.agent, read.request, read.timeout);
   if (!call.ended()) state->reader.on_response(read, chunk, call.host().now());
   state->changed.notify();
+  co_return Result<void>();
+}
+
+Op<void> send_log_hold(Call call, std::shared_ptr<LogState> state, LogRead hold) {
+  if (!state->may_hold) co_return Result<void>();
+  const auto held = co_await call.ask_agent<void>(hold.agent, hold.request, hold.timeout);
+  if (!held && is_log_refusal(held.error())) state->may_hold = false;
+  co_return held;
+}
+
+void send_log_holds(const Call& call, const std::shared_ptr<LogState>& state,
+                    std::vector<LogRead> holds) {
+  for (LogRead& hold : holds)
+    static_cast<void>(send_log_hold(call.detached(), state, std::move(hold)));
+}
+
+// Tasks wait for a reader as long as its stream exists, however slowly that is read.
+Op<void> renew_log_holds(Call call, std::shared_ptr<LogState> state) {
+  for (;;) {
+    const auto slept = co_await call.sleep(std::chrono::seconds(1));
+    if (!slept) break;
+    send_log_holds(call, state, state->reader.take_holds(call.host().now()));
+  }
+  send_log_holds(call, state, state->reader.take_releases());
   co_return Result<void>();
 }
 
@@ -86,7 +111,9 @@ class LogSource final : public Source<LogEvent> {
     if (!options_.standard_output && !options_.standard_error) {
       co_return Error{Errc::invalid_argument, "set standard_output, standard_error, or both"};
     }
-    const auto state = std::make_shared<LogState>(name_, options_);
+    const bool holds = options_.lossless && options_.follow;
+    const auto state =
+        std::make_shared<LogState>(name_, options_, holds ? call.host().random_seed() | 1 : 0);
     auto done = co_await state->target.resolve(call);
     if (!done) co_return done;
     const auto tasks = co_await state->target.next_tasks(call);
@@ -97,10 +124,12 @@ class LogSource final : public Source<LogEvent> {
     state->reader.on_tasks(*tasks, call.host().now());
     send_reads(call);
     if (options_.follow) static_cast<void>(watch_log_tasks(background(call), state));
+    if (holds) static_cast<void>(renew_log_holds(background(call), state));
     co_return done;
   }
 
   void send_reads(const Call& call) {
+    send_log_holds(call, state_, state_->reader.take_holds(call.host().now()));
     for (LogRead& read : state_->reader.take_reads(call.host().now())) {
       static_cast<void>(read_log_chunk(background(call), state_, std::move(read)));
     }
