@@ -731,6 +731,8 @@ struct AdminMessage {
     changePool @160 :Text;
     pools @161 :Text;
     setApi @162 :SetApi;
+    setJobNetwork @163 :SetJobNetwork;
+    holdImage @164 :HoldImage;
   }
 }
 
@@ -997,4 +999,15 @@ struct LogMatches {
   isOpen @6 :Bool;
   isRefused @7 :Bool;
   problem @8 :Text;
+}
+
+struct SetJobNetwork {
+  job @0 :Text;
+  network @1 :Text;               # JSON: cluster::JobNetwork
+}
+
+struct HoldImage {
+  project @0 :Text;
+  image @1 :Text;
+  isHeld @2 :Bool;
 }

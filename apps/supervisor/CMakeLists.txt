@@ -13,6 +13,7 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/run_tool.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/users.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/files/tar_reader.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/files/tar_writer.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/files/whole_file.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/guard/guard.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/guard/guard_records.cpp

@@ -32,6 +32,7 @@
 #include "exec_identity.hpp"
 #include "network/network_check.hpp"
 #include "task_archive.hpp"
+#include "task_inspection.hpp"
 #include "task_namespaces.hpp"
 #include "task_process.hpp"
 #include "task_user.hpp"
@@ -67,6 +68,11 @@ void report_failure(const std::string& what, int error) {
   std::snprintf(report.message, sizeof report.message, "%.400s: %s", what.c_str(),
                 std::strerror(error));
   send_report(exec_link_file, report);
+}
+
+int report_exit(int code) {
+  send_report(exec_link_file, {.kind = ExecReport::exited, .number = code});
+  return 0;
 }
 
 [[noreturn]] void fail(const std::string& what) {
@@ -116,10 +122,6 @@ void complain(const std::string& what) {
 
 int copy_files(const Request& request) {
   const std::string& path = request.arguments.back();
-  if (request.way == exec_archive) {
-    const std::string& action = request.arguments.front();
-    return action == "extract" ? extract_tar(path) : write_tar(path, action == "read");
-  }
   const bool is_complete =
       request.way == exec_read_files
           ? send_files(path, 1, complain)
@@ -205,6 +207,9 @@ void signal_command(const LaunchOrder& order, pid_t task, int number) {
                                      ? order.container->directory
                                      : order.sandbox;
   if (::chdir(directory.c_str()) != 0) fail("cannot open the directory " + directory);
+  const FileOwner owner = order.container && order.container->sets_user
+                              ? FileOwner{order.container->user, order.container->group}
+                              : FileOwner{::getuid(), ::getgid()};
   take_exec_identity(request, order);
   // After the change of the user, because that clears it.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -214,12 +219,14 @@ void signal_command(const LaunchOrder& order, pid_t task, int number) {
     }
   }
   reset_signals();
+  if (request.way == exec_inspect) ::_exit(list_processes(order));
+  if (request.way == exec_archive)
+    ::_exit(run_archive(request.arguments.front(), request.arguments.back(), owner));
   if (request.way == exec_connect) {
     write_all(1, why_no_connection(request.arguments.back(), request.arguments.front()));
     ::_exit(0);
   }
-  if (request.way == exec_read_files || request.way == exec_write_files ||
-      request.way == exec_archive) {
+  if (request.way == exec_read_files || request.way == exec_write_files) {
     ::signal(SIGPIPE, SIG_IGN);
     ::_exit(copy_files(request));
   }
@@ -448,6 +455,8 @@ int run_in_task(int count, char** arguments) {
   }
   if (request.way == exec_signal)
     return signal_command(*order, task->pid, std::atoi(request.arguments[0].c_str())), 0;
+  if (request.way == exec_pause)
+    return report_exit(suspend_task(request.run, task->pid, request.arguments[0] == "pause"));
   // Like the task itself, this should be killed before the agent when memory runs out.
   if (const int file = ::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC); file >= 0) {
     [[maybe_unused]] const ssize_t n = ::write(file, "300", 3);
@@ -471,5 +480,7 @@ int run_in_task(int count, char** arguments) {
       (!find_namespaces(namespaces, task->pid, request.is_check()) || !namespaces.join_first())) {
     return report_failure("cannot enter the task's namespaces", errno), 1;
   }
+  if (request.way == exec_inspect && request.arguments[0] == "changes")
+    return report_exit(list_file_changes(*order));
   return run_watched(pidfd, [&] { become_command(request, *order, namespaces); });
 }

@@ -7,24 +7,26 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include <sys/xattr.h>
 #include <algorithm>
 #include <cerrno>
 #include <climits>
 #include <cstdint>
 #include <cstdio>
 #include <cstring>
+#include <map>
+#include <optional>
 #include <string_view>
 #include <vector>
 
 #include "agentlib/files/tar_reader.hpp"
+#include "agentlib/files/tar_writer.hpp"
 #include "agentlib/files/whole_file.hpp"
 
 using namespace cluster::agentlib;
 
 namespace {
 
-constexpr std::size_t tar_block_size = 512;
-constexpr std::size_t tar_name_max = 100;
 constexpr std::size_t tar_piece_size = 1 << 16;
 constexpr int exit_no_such_path = 2;
 
@@ -35,42 +37,6 @@ bool fail_for_path(const std::string& path) {
 
 void put_tar_bytes(std::string_view bytes) {
   if (write_all(1, bytes) != 0) ::_exit(1);  // The reader has left.
-}
-
-void put_tar_padding(std::uint64_t size) { put_tar_bytes(std::string(-size % tar_block_size, 0)); }
-
-// Numbers that are too large for octal digits get GNU's base 256.
-void set_tar_number(char* field, std::size_t size, std::uint64_t number) {
-  if (number >> (3 * (size - 1)) == 0) {
-    for (std::size_t i = size - 1; i-- > 0; number >>= 3) field[i] = "01234567"[number & 7];
-    return;
-  }
-  for (std::size_t i = size; i-- > 1; number >>= 8) field[i] = static_cast<char>(number);
-  field[0] = '\x80';
-}
-
-void put_tar_header(char kind, const std::string& name, const std::string& link,
-                    const struct stat& info, std::uint64_t size) {
-  for (const std::string* text : {&link, &name}) {
-    if (text->size() <= tar_name_max) continue;
-    put_tar_header(text == &name ? 'L' : 'K', "././@LongLink", "", {}, text->size() + 1);
-    put_tar_bytes(*text + '\0');
-    put_tar_padding(text->size() + 1);
-  }
-  std::string block(tar_block_size, 0);
-  name.copy(block.data(), tar_name_max);
-  set_tar_number(&block[100], 8, info.st_mode & ALLPERMS);
-  set_tar_number(&block[108], 8, info.st_uid);
-  set_tar_number(&block[116], 8, info.st_gid);
-  set_tar_number(&block[124], 12, size);
-  set_tar_number(&block[136], 12, static_cast<std::uint64_t>(std::max<time_t>(info.st_mtime, 0)));
-  block[156] = kind;
-  link.copy(&block[157], tar_name_max);
-  std::string_view("ustar  ").copy(&block[257], 7);
-  std::uint64_t checksum = std::uint64_t{8} * ' ';  // Its own field counts as spaces.
-  for (const char c : block) checksum += static_cast<unsigned char>(c);
-  set_tar_number(&block[148], 8, checksum);
-  put_tar_bytes(block);
 }
 
 // A file that shrinks meanwhile is filled up with zeros.
@@ -86,18 +52,57 @@ bool put_tar_contents(const std::string& path, std::uint64_t size) {
     left -= piece.size();
   }
   ::close(file);
-  put_tar_padding(size);
+  put_tar_bytes(tar_padding(size));
   return true;
 }
 
-bool put_tar_tree(const std::string& path, const std::string& name, bool is_recursive) {
+struct TarWalk {
+  bool is_recursive = false;
+  bool skips_mounts = false;
+  std::map<std::pair<dev_t, ino_t>, std::string> linked{};  // The first name of each such file.
+};
+
+void put_tar_header(char kind, const std::string& name, const std::string& link,
+                    const struct stat& info, std::uint64_t size,
+                    const std::string& capabilities = {}) {
+  put_tar_bytes(tar_header(kind, {.path = name,
+                                  .link = link,
+                                  .size = size,
+                                  .mode = info.st_mode & ALLPERMS,
+                                  .user = info.st_uid,
+                                  .group = info.st_gid,
+                                  .modified = info.st_mtime,
+                                  .capabilities = capabilities}));
+}
+
+bool is_mount_point(const std::string& path) {
+  struct statx info {};
+  ::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &info);
+  return (info.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+}
+
+bool put_tar_file(const std::string& path, const std::string& name, const struct stat& info,
+                  TarWalk& walk) {
+  // `docker cp` renames the entries of other archives, but not the targets of their hard links.
+  if (walk.skips_mounts && info.st_nlink > 1) {
+    const auto [first, is_new] = walk.linked.emplace(std::pair(info.st_dev, info.st_ino), name);
+    if (!is_new) return put_tar_header('1', name, first->second, info, 0), true;
+  }
+  char capabilities[32];
+  const ssize_t count = walk.skips_mounts ? ::lgetxattr(path.c_str(), "security.capability",
+                                                        capabilities, sizeof capabilities)
+                                          : 0;
+  const auto size = static_cast<std::uint64_t>(info.st_size);
+  put_tar_header('0', name, "", info, size,
+                 count > 0 ? std::string(capabilities, capabilities + count) : "");
+  return !walk.is_recursive || put_tar_contents(path, size);
+}
+
+bool put_tar_tree(const std::string& path, const std::string& name, TarWalk& walk) {
   struct stat info {};
   if (::lstat(path.c_str(), &info) != 0) return errno == ENOENT || fail_for_path(path);
-  if (S_ISREG(info.st_mode)) {
-    const auto size = static_cast<std::uint64_t>(info.st_size);
-    put_tar_header('0', name, "", info, size);
-    return !is_recursive || put_tar_contents(path, size);
-  }
+  const bool is_skipped = walk.skips_mounts && name.find('/') != name.npos && is_mount_point(path);
+  if (S_ISREG(info.st_mode)) return is_skipped || put_tar_file(path, name, info, walk);
   if (S_ISLNK(info.st_mode)) {
     std::string target(PATH_MAX, 0);
     const ssize_t size = ::readlink(path.c_str(), target.data(), target.size());
@@ -109,7 +114,8 @@ bool put_tar_tree(const std::string& path, const std::string& name, bool is_recu
   put_tar_header('5', name + "/", "", info, 0);
   struct statfs system {};
   ::statfs(path.c_str(), &system);
-  if (!is_recursive || system.f_type == PROC_SUPER_MAGIC || system.f_type == SYSFS_MAGIC)
+  if (!walk.is_recursive || is_skipped || system.f_type == PROC_SUPER_MAGIC ||
+      system.f_type == SYSFS_MAGIC)
     return true;
   DIR* const directory = ::opendir(path.c_str());
   if (directory == nullptr) return fail_for_path(path);
@@ -119,7 +125,7 @@ bool put_tar_tree(const std::string& path, const std::string& name, bool is_recu
   ::closedir(directory);
   std::ranges::sort(entries);
   return std::ranges::all_of(entries, [&](const std::string& entry) {
-    return entry == "/." || entry == "/.." || put_tar_tree(path + entry, name + entry, true);
+    return entry == "/." || entry == "/.." || put_tar_tree(path + entry, name + entry, walk);
   });
 }
 
@@ -165,19 +171,17 @@ void set_tar_attributes(const TarEntry& entry) {
   ::utimensat(AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW);
 }
 
-}  // namespace
-
-int write_tar(const std::string& path, bool is_recursive) {
+int write_tar(const std::string& path, TarWalk walk) {
   if (struct stat info{}; ::lstat(path.c_str(), &info) != 0)
     return fail_for_path(path), exit_no_such_path;
   std::string name = path.substr(0, path.find_last_not_of('/') + 1);
   name.erase(0, name.rfind('/') + 1);
-  if (!put_tar_tree(path, name.empty() || name == ".." ? "." : name, is_recursive)) return 1;
-  put_tar_bytes(std::string(2 * tar_block_size, 0));
+  if (!put_tar_tree(path, name.empty() || name == ".." ? "." : name, walk)) return 1;
+  put_tar_bytes(tar_end());
   return 0;
 }
 
-int extract_tar(const std::string& directory) {
+int extract_tar(const std::string& directory, std::optional<FileOwner> owner) {
   if (::chdir(directory.c_str()) != 0) return fail_for_path(directory), exit_no_such_path;
   TarReader archive([](char* to, std::size_t size) -> cluster::Result<std::size_t> {
     return std::fread(to, 1, size, stdin);
@@ -191,6 +195,10 @@ int extract_tar(const std::string& directory) {
     if (entry.path.find_first_not_of("./") == std::string::npos && entry.kind == TarKind::directory)
       continue;
     entry.path = "./" + entry.path;
+    if (owner) {
+      entry.user = owner->user;
+      entry.group = owner->group;
+    }
     if (!create_tar_entry(archive, entry)) return fail_for_path(entry.path), 1;
     if (entry.kind == TarKind::directory) {
       directories.push_back(entry);
@@ -200,4 +208,12 @@ int extract_tar(const std::string& directory) {
   }
   std::for_each(directories.rbegin(), directories.rend(), set_tar_attributes);
   return 0;
+}
+
+}  // namespace
+
+int run_archive(const std::string& action, const std::string& path, FileOwner of_task) {
+  if (action == "extract") return extract_tar(path, std::nullopt);
+  if (action == "extract-as-user") return extract_tar(path, of_task);
+  return write_tar(path, {.is_recursive = action != "stat", .skips_mounts = action == "export"});
 }

@@ -1,8 +1,15 @@
 // Writes and extracts tar archives inside a task, whose image therefore needs no tar. The task's
-// own root and user confine them. Both return an exit code, and print problems to standard error.
+// own root and user confine them.
 #pragma once
+
+#include <sys/types.h>
 
 #include <string>
 
-int write_tar(const std::string& path, bool is_recursive);  // To the standard output.
-int extract_tar(const std::string& directory);              // From the standard input.
+struct FileOwner {
+  uid_t user = 0;
+  gid_t group = 0;
+};
+
+// Carries out an action of `exec_archive` on the standard streams, and returns an exit code.
+int run_archive(const std::string& action, const std::string& path, FileOwner of_task);

@@ -28,6 +28,34 @@ func (c *Client) BuildImage(
 	return invoke[BuiltImage](ctx, c, "build_image", given)
 }
 
+// StoreImage stores the image with this manifest digest from an OCI layout on this machine. The
+// agents keep it for this client's project until `release_image`, even if no job uses it.
+func (c *Client) StoreImage(
+	ctx context.Context,
+	name string,
+	layout string,
+	digest string,
+) (BuiltImage, error) {
+	given := arguments{"name": name, "layout": layout, "digest": digest}
+	return invoke[BuiltImage](ctx, c, "store_image", given)
+}
+
+// ReleaseImage lets the agents delete an image of `store_image` once no job or other project needs
+// it.
+func (c *Client) ReleaseImage(ctx context.Context, image string) error {
+	given := arguments{"image": image}
+	_, err := invoke[any](ctx, c, "release_image", given)
+	return err
+}
+
+// ChangeJobNetwork replaces these network settings of an active batch with one stage and the mode
+// `cluster`. Its tasks keep running, and their agents apply the change shortly after the call.
+func (c *Client) ChangeJobNetwork(ctx context.Context, id string, network JobNetwork) error {
+	given := arguments{"id": id, "network": network}
+	_, err := invoke[any](ctx, c, "change_job_network", given)
+	return err
+}
+
 // Jobs lists the jobs that the masters store, the oldest first.
 func (c *Client) Jobs(ctx context.Context) ([]JobInfo, error) {
 	given := arguments{}

@@ -36,6 +36,33 @@ func (c *Client) SignalTask(ctx context.Context, task string, signal int) error 
 	return err
 }
 
+// PauseTask suspends all processes of a running task. It keeps its resources, and its checks
+// continue.
+func (c *Client) PauseTask(ctx context.Context, task string) error {
+	given := arguments{"task": task}
+	_, err := invoke[any](ctx, c, "pause_task", given)
+	return err
+}
+
+// ResumeTask lets the processes of a paused task continue.
+func (c *Client) ResumeTask(ctx context.Context, task string) error {
+	given := arguments{"task": task}
+	_, err := invoke[any](ctx, c, "resume_task", given)
+	return err
+}
+
+// Processes lists the processes of a running task that has an image.
+func (c *Client) Processes(ctx context.Context, task string) ([]ProcessInfo, error) {
+	given := arguments{"task": task}
+	return invoke[[]ProcessInfo](ctx, c, "processes", given)
+}
+
+// FileChanges lists the files outside volumes in which a running task differs from its image.
+func (c *Client) FileChanges(ctx context.Context, task string) ([]FileChange, error) {
+	given := arguments{"task": task}
+	return invoke[[]FileChange](ctx, c, "file_changes", given)
+}
+
 // WaitTask waits until the task has ended, in whatever state.
 func (c *Client) WaitTask(ctx context.Context, task TaskInfo) (TaskInfo, error) {
 	given := arguments{"task": task}

@@ -2,6 +2,26 @@
 
 package cluster
 
+import (
+	"time"
+)
+
+// The ids are those inside the task.
+type ProcessInfo struct {
+	PID     int           `json:"pid"`
+	Parent  int           `json:"parent"`
+	User    int           `json:"user"`
+	CPUTime time.Duration `json:"cpu_time"`
+	// Its arguments, separated by spaces.
+	Command []byte `json:"command"`
+}
+
+type FileChange struct {
+	Path []byte `json:"path"`
+	// "added", "changed" or "deleted".
+	Kind string `json:"kind"`
+}
+
 type ExecResult struct {
 	Output []byte `json:"output"`
 	// The standard error.
@@ -57,6 +77,10 @@ type TaskArchiveOptions struct {
 	HeaderOnly bool `json:"header_only"`
 	// One of the task's containers. Default: its own command.
 	Container string `json:"container"`
+	// With `extract`: the files belong to the task's user.
+	AsUser bool `json:"as_user"`
+	// Omits the contents of volumes and other mounts below the path.
+	SkipMounts bool `json:"skip_mounts"`
 }
 
 type ExecEvent struct {

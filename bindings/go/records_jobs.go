@@ -11,6 +11,15 @@ type JobHandle struct {
 	ID string `json:"id"`
 }
 
+// The part of `NetworkSettings` that can change while a batch runs.
+type JobNetwork struct {
+	Segments []string          `json:"segments"`
+	Aliases  []string          `json:"aliases"`
+	Links    map[string]string `json:"links"`
+	// This also closes its published ports.
+	Internal bool `json:"internal"`
+}
+
 type StageOutcome string
 
 const (

@@ -115,6 +115,8 @@ type NetworkSettings struct {
 	Internal bool `json:"internal"`
 	// Further options for /etc/resolv.conf: "ndots:2".
 	DNSOptions []string `json:"dns_options"`
+	// For the mode `cluster`: in this task only, each key resolves like the name that is its value.
+	Links map[string]string `json:"links"`
 }
 
 type VolumeKind string

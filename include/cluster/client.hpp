@@ -124,6 +124,14 @@ class Client {
   // others get it. While buildah keeps its cache, an unchanged context yields the same image.
   Op<BuiltImage> build_image(ImageBuild build,
                              ImageBuildOptions options = defaults_of<ImageBuildOptions>()) const;
+  // Stores the image with this manifest digest from an OCI layout on this machine. The agents keep
+  // it for this client's project until `release_image`, even if no job uses it.
+  Op<BuiltImage> store_image(std::string name, std::string layout, std::string digest) const;
+  // Lets the agents delete an image of `store_image` once no job or other project needs it.
+  Op<void> release_image(std::string image) const;
+  // Replaces these network settings of an active batch with one stage and the mode `cluster`. Its
+  // tasks keep running, and their agents apply the change shortly after the call.
+  Op<void> change_job_network(std::string id, JobNetwork network) const;
   // Lists the jobs that the masters store, the oldest first.
   Op<std::vector<JobInfo>> jobs() const;
   // Lists the job with this id, or else those with this name, the oldest first. Fails with
@@ -257,6 +265,14 @@ class Client {
                          ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Sends the signal with this number to the command of a running task.
   Op<void> signal_task(std::string task, std::uint32_t signal) const;
+  // Suspends all processes of a running task. It keeps its resources, and its checks continue.
+  Op<void> pause_task(std::string task) const;
+  // Lets the processes of a paused task continue.
+  Op<void> resume_task(std::string task) const;
+  // Lists the processes of a running task that has an image.
+  Op<std::vector<ProcessInfo>> processes(std::string task) const;
+  // Lists the files outside volumes in which a running task differs from its image.
+  Op<std::vector<FileChange>> file_changes(std::string task) const;
   // Waits until the task has ended, in whatever state.
   Op<TaskInfo> wait(TaskInfo task) const;
   // Measures what running tasks use. Fails if agents are connected and none of them responds.

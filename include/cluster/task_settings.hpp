@@ -89,6 +89,8 @@ struct NetworkSettings {
   std::vector<std::string> segments{};
   bool internal = false;  // For the mode `cluster`: it cannot connect to addresses outside.
   std::vector<std::string> dns_options{};  // Further options for /etc/resolv.conf: "ndots:2".
+  // For the mode `cluster`: in this task only, each key resolves like the name that is its value.
+  std::map<std::string, std::string> links{};
   friend bool operator==(const NetworkSettings&, const NetworkSettings&) = default;
 };
 

@@ -115,7 +115,7 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
       return {.right = Right::agents, .task = {}, .volume = start->arguments[0]};
     }
     if (is_volume_copy(start->kind)) return {Right::agents, {}};
-    if (start->kind == wire::ExecKind::signal)
+    if (start->kind == wire::ExecKind::signal || start->kind == wire::ExecKind::pause)
       return {Right::kill, {start->framework, start->task}};
     const bool only_reads = start->kind == wire::ExecKind::read_files;
     return {.right = only_reads ? Right::output : Right::exec,
@@ -238,7 +238,8 @@ void AdminService::start_exec(runtime::SessionId session, std::uint64_t id,
   static constexpr const char* ways[] = {exec_command,     exec_terminal,     exec_read_files,
                                          exec_write_files, exec_read_outputs, exec_input};
   static constexpr const char* later_ways[] = {exec_connect, exec_command_as, exec_terminal_as,
-                                               exec_archive, exec_signal};
+                                               exec_archive, exec_signal,     exec_archive,
+                                               exec_pause,   exec_inspect};
   constexpr auto first_later = static_cast<std::size_t>(wire::ExecKind::connect);
   const auto kind = static_cast<std::size_t>(start.kind);
   const char* way = kind < first_later ? ways[kind] : later_ways[kind - first_later];

@@ -200,7 +200,9 @@ class TaskServer {
     auto query = parse_query(message);
     if (!query) return close_file(exchange.client.socket);
     exchange.query = *std::move(query);
-    if (auto response = answer_task(exchange.query, options_.scope, table_.text())) {
+    const std::string_view table = table_.text();
+    update_scope(table, options_.scope, options_.forwards);
+    if (auto response = answer_task(exchange.query, options_.scope, table)) {
       return respond(exchange, *std::move(response));
     }
     if (!options_.forwards) return respond(exchange, {.code = ResponseCode::name_error});
@@ -262,7 +264,7 @@ class TaskServer {
              reinterpret_cast<const sockaddr*>(&exchange.peer), sizeof exchange.peer);
   }
 
-  const ResolverOptions& options_;
+  ResolverOptions options_;
   const ResolverFiles files_;
   MappedTable table_;
   std::list<Exchange> exchanges_;
@@ -283,6 +285,9 @@ ResolverOptions parse_resolver_options(std::string_view text) {
     if (key == "project") options.scope.project = value;
     if (key == "own") options.scope.own_names.emplace_back(value);
     if (key == "segment") options.scope.segments.emplace_back(value);
+    if (key == "task") options.scope.task = value;
+    if (const std::size_t sign = value.find('='); key == "link" && sign != value.npos)
+      options.scope.links.emplace(value.substr(0, sign), value.substr(sign + 1));
     if (key == "internal") options.forwards = false;
     if (key == "nameserver") {
       options.servers.emplace_back(value.substr(0, value.find_first_of(" \t\r#;")));

@@ -62,6 +62,10 @@ std::optional<std::string_view> find_name(std::string_view name, std::string_vie
   const bool is_searched = !domain.empty() && name.ends_with("." + std::string(own));
   if (domain.empty() || is_searched) {
     const std::string_view plain = is_searched ? name.substr(0, name.rfind('.')) : name;
+    if (const auto link = scope.links.find(std::string(plain)); link != scope.links.end()) {
+      const auto found = find_in_segments(link->second, scope, table);
+      return found ? found : find(own, link->second);
+    }
     if (const auto found = find_in_segments(plain, scope, table)) return found;
   }
   // Neither the default project, which all roles share, nor the name of another project may shadow
@@ -111,6 +115,23 @@ void add_srv_records(const std::string& name, std::string_view words, std::strin
 }
 
 }  // namespace
+
+void update_scope(std::string_view table, TaskScope& scope, bool& forwards) {
+  auto words = scope.task.empty() ? std::nullopt : find_line(table, project_separator + scope.task);
+  if (!words) return;
+  forwards = take_until(*words, ' ') != "internal";
+  scope.segments.clear();
+  scope.links.clear();
+  while (!words->empty()) {
+    std::string_view target = take_until(*words, ' ');
+    const std::string_view name = take_until(target, '=');
+    if (target.empty()) {
+      scope.segments.emplace_back(name);
+    } else {
+      scope.links.emplace(name, target);
+    }
+  }
+}
 
 std::optional<DnsResponse> answer_task(const Query& query, const TaskScope& scope,
                                        std::string_view table) {

@@ -7,9 +7,14 @@
 //   shop~_sql._tcp.db 5432:shop~db
 //   shop~db 198.18.0.1 5432:shop~db
 //
+// If the network of a running task has changed, a line has its new segments and links:
+//
+//   ~shop~job.main.0.1 external _back database=db
+//
 // The supervisor uses this too, so it depends on no library.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -26,7 +31,12 @@ struct TaskScope {
   std::string own_address{};
   // For a task in the segment "_back", "db" and "db.back" first mean the alias "db._back".
   std::vector<std::string> segments{};
+  std::map<std::string, std::string> links{};
+  std::string task{};
 };
+
+// Applies the table's line for the task, if there is one. `forwards` is false for an internal task.
+void update_scope(std::string_view table, TaskScope&, bool& forwards);
 
 // Returns nothing if the query is for an upstream server.
 std::optional<DnsResponse> answer_task(const Query&, const TaskScope&, std::string_view table);

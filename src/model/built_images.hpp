@@ -12,6 +12,9 @@
 namespace cluster {
 
 inline constexpr std::size_t image_replicas = 3;
+// The document "held-images/PROJECT/DIGEST" keeps an image. Its value is "id " and the project's
+// id.
+inline constexpr std::string_view held_image_documents = "held-images/";
 
 struct BuiltImageName {
   std::string name;

@@ -45,6 +45,8 @@ std::string record_table(const RouteTable& routes, const AddressBook& book) {
     lines.emplace_hint(lines.end(), key, words);
   }
   lines.merge(derived);
+  for (const auto& [task, words] : routes.dns_scopes())
+    lines[project_separator + task] = " " + words;
   for (const std::uint32_t subnet : routes.task_subnets()) {
     std::string zone;
     for (const int shift : {8, 16, 24}) zone += std::to_string(subnet >> shift & 0xff) + ".";

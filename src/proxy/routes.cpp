@@ -178,6 +178,8 @@ bool RouteTable::has_instance(const Target& target) const {
 void RouteTable::add(const wire::InstanceRow& listed, std::set<std::string>& touched) {
   Group& group = groups_[wire::group_of(listed)];
   const wire::InstanceRow& row = group.rows.emplace_back(listed);
+  if (!row.dns_scope.empty() && dns_scopes_.emplace(row.task, row.dns_scope).second)
+    ++records_version_;
   const auto add_name = [&](const std::string& plain, Member::Kind kind,
                             const ServiceAlias* alias) {
     if (!is_host_name(plain)) return;
@@ -212,6 +214,8 @@ void RouteTable::drop(const std::string& group, std::set<std::string>& touched) 
   const auto known = groups_.extract(group);
   if (!known) return;
   for (const std::string& name : known.mapped().names) members_[name].erase(group);
+  for (const wire::InstanceRow& row : known.mapped().rows)
+    records_version_ += dns_scopes_.erase(row.task);
   touched.merge(known.mapped().names);
 }
 

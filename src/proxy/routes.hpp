@@ -92,6 +92,7 @@ class RouteTable {
   const std::map<std::string, NameRecords>& records() const { return records_; }  // The same keys.
   // The first addresses of all /24 networks in which instances have had addresses of their own.
   const std::set<std::uint32_t>& task_subnets() const { return task_subnets_; }
+  const std::map<std::string, std::string>& dns_scopes() const { return dns_scopes_; }  // By task.
   std::uint64_t records_version() const { return records_version_; }  // Grows when those change.
 
  private:
@@ -124,6 +125,7 @@ class RouteTable {
   std::map<std::string, std::vector<PublishedRoute>> published_;  // By the group.
   std::map<std::string, NameRecords> records_;
   std::set<std::uint32_t> task_subnets_;
+  std::map<std::string, std::string> dns_scopes_;
   std::uint64_t records_version_ = 0;
 };
 

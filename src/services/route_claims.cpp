@@ -9,6 +9,7 @@
 #include "base/task/task_ports.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/project_names.hpp"
+#include "model/job_network.hpp"
 #include "model/project_scope.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/job_lookup.hpp"
@@ -159,8 +160,12 @@ std::string problem_of_aliases(const ClusterState& state, const JobSpec& job) {
   };
   const std::vector<std::string> wanted = names_of(job);
   for (const auto& [id, record] : state.jobs()) {
-    const JobSpec& other = record.spec;
-    if (!is_rival_job(job, record)) continue;
+    std::optional<JobSpec> changed;
+    if (auto network =
+            record.state == JobState::active ? changed_network(state, record) : std::nullopt)
+      changed.emplace(record.spec).stages.front().settings.network = *std::move(network);
+    const JobSpec& other = changed ? *changed : record.spec;
+    if (!changed && !is_rival_job(job, record)) continue;
     if (aliases_of(job).empty() && aliases_of(other).empty()) continue;
     if (!project_of_name(claimant_of(other)).empty() || role_of(other) == role_of(job)) continue;
     const auto taken = std::ranges::find_first_of(wanted, names_of(other));

@@ -60,13 +60,9 @@ class Buildah {
     if (!pushed) return pushed;
     layout_.digest = agentlib::read_file(directory + "/digest").value_or("");
     if (!is_digest(layout_.digest)) return Error{Errc::failed, "buildah has reported no digest"};
-    const auto blobs = agentlib::blobs_of_image(directory, layout_.digest);
-    if (!blobs) return blobs.error();
-    for (const std::string& blob : *blobs) {
-      std::error_code error;
-      layout_.bytes += std::filesystem::file_size(agentlib::path_of_blob(directory, blob), error);
-      if (error) return agentlib::system_error("read the blob " + blob, error.value());
-    }
+    const auto size = size_of_image(directory, layout_.digest);
+    if (!size) return size.error();
+    layout_.bytes = *size;
     return {};
   }
 
@@ -176,17 +172,35 @@ ImageLayout::~ImageLayout() {
   if (!directory.empty()) std::filesystem::remove_all(directory, ignored);
 }
 
-Result<std::unique_ptr<ImageLayout>> run_buildah(const ImageBuild& build,
-                                                 const ImageBuildOptions& options,
-                                                 const std::function<bool()>& is_cancelled) {
-  if (!agentlib::has_program("buildah"))
-    return Error{Errc::unsupported, "buildah is not installed on this machine (package buildah)"};
+Result<std::unique_ptr<ImageLayout>> new_image_layout() {
   std::string directory = variable_or("TMPDIR", "/var/tmp") + "/cluster-build-XXXXXX";
   if (::mkdtemp(directory.data()) == nullptr)
     return agentlib::system_error("create " + directory, errno);
   auto layout = std::make_unique<ImageLayout>();
   layout->directory = std::move(directory);
-  if (auto built = Buildah(build, options, is_cancelled, *layout).run(); !built)
+  return layout;
+}
+
+Result<std::uint64_t> size_of_image(const std::string& layout, const std::string& digest) {
+  const auto blobs = agentlib::blobs_of_image(layout, digest);
+  if (!blobs) return blobs.error();
+  std::uint64_t bytes = 0;
+  for (const std::string& blob : *blobs) {
+    std::error_code error;
+    bytes += std::filesystem::file_size(agentlib::path_of_blob(layout, blob), error);
+    if (error) return agentlib::system_error("read the blob " + blob, error.value());
+  }
+  return bytes;
+}
+
+Result<std::unique_ptr<ImageLayout>> run_buildah(const ImageBuild& build,
+                                                 const ImageBuildOptions& options,
+                                                 const std::function<bool()>& is_cancelled) {
+  if (!agentlib::has_program("buildah"))
+    return Error{Errc::unsupported, "buildah is not installed on this machine (package buildah)"};
+  auto layout = new_image_layout();
+  if (!layout) return layout;
+  if (auto built = Buildah(build, options, is_cancelled, **layout).run(); !built)
     return std::move(built).error();
   return layout;
 }

@@ -24,6 +24,9 @@ struct ImageLayout {
   std::uint64_t bytes = 0;
 };
 
+Result<std::unique_ptr<ImageLayout>> new_image_layout();  // Its directory is empty.
+Result<std::uint64_t> size_of_image(const std::string& layout, const std::string& digest);
+
 // If the build fails, the error has its last lines, unless `on_output` has got them.
 Result<std::unique_ptr<ImageLayout>> run_buildah(const ImageBuild&, const ImageBuildOptions&,
                                                  const std::function<bool()>& is_cancelled);

@@ -61,8 +61,12 @@ enum class ExecKind : std::uint8_t {
   terminal_as = 13,
   archive = 14,  // Sends or receives a tar archive: read|stat|extract PATH.
   signal = 15,   // Sends the signal with the number `arguments[0]` to the task's own command.
+  // Like `archive`, with actions that earlier agents would misread: export|extract-as-user PATH.
+  archive_as = 16,
+  pause = 17,    // pause|resume
+  inspect = 18,  // processes|changes. Each field of the output ends with a NUL byte.
 };
-constexpr ExecKind last_value(ExecKind) { return ExecKind::signal; }
+constexpr ExecKind last_value(ExecKind) { return ExecKind::inspect; }
 
 using WindowSize = TerminalSize;
 

@@ -27,7 +27,7 @@ struct ImagePeer {
   friend bool operator==(const ImagePeer&, const ImagePeer&) = default;
 };
 struct ImageLocation {
-  bool is_used = false;             // A stored job or a schedule names its digest.
+  bool is_used = false;             // A stored job, a schedule or a hold names its digest.
   std::vector<ImagePeer> agents{};  // Connected agents. The first `image_replicas` should store it.
   CLUSTER_FIELDS(is_used, agents)
   friend bool operator==(const ImageLocation&, const ImageLocation&) = default;
@@ -36,6 +36,15 @@ struct ImageLocations {
   std::vector<ImageLocation> rows{};
   CLUSTER_FIELDS(rows)
   friend bool operator==(const ImageLocations&, const ImageLocations&) = default;
+};
+
+// Makes an image count as used while the project exists, or ends that. The response is Done.
+struct HoldImage {
+  std::string project{};
+  std::string image{};
+  bool is_held = false;
+  CLUSTER_FIELDS(project, image, is_held)
+  friend bool operator==(const HoldImage&, const HoldImage&) = default;
 };
 
 // Appends to a blob if the agent has exactly `offset` bytes of it. The response is a LogChunk whose
@@ -66,7 +75,8 @@ struct KeepImage {
 };
 
 // These messages, and the union members of `AdminMessage` that encode them.
-using ImageQueries = NamedTypes<ReadOnly<"locateImages", LocateImages>>;
+using ImageQueries =
+    NamedTypes<ReadOnly<"locateImages", LocateImages>, Named<"holdImage", HoldImage>>;
 using ImageRequests =
     NamedTypes<Named<"putImageBlob", PutImageBlob>, ReadOnly<"readImageBlob", ReadImageBlob>,
                Named<"keepImage", KeepImage>>;

@@ -53,6 +53,12 @@ struct RetryJobRequest {
   CLUSTER_FIELDS(job, stage)
   friend bool operator==(const RetryJobRequest&, const RetryJobRequest&) = default;
 };
+struct SetJobNetwork {
+  JobId job;
+  std::string network;  // JSON: model/job_network.hpp
+  CLUSTER_FIELDS(job, network)
+  friend bool operator==(const SetJobNetwork&, const SetJobNetwork&) = default;
+};
 // If `framework` is empty, the task's id must be unique.
 struct KillTaskRequest {
   FrameworkId framework;
@@ -145,7 +151,7 @@ using TaskRequests =
                ReadOnly<"getJob", GetJob>, Named<"submitJob", SubmitJobRequest>,
                Named<"stopJob", StopJobRequest>, Named<"killTask", KillTaskRequest>,
                ReadOnly<"getTask", GetTask>, ReadOnly<"getChanges", GetChanges>,
-               Named<"retryJob", RetryJobRequest>>;
+               Named<"retryJob", RetryJobRequest>, Named<"setJobNetwork", SetJobNetwork>>;
 using TaskAnswers =
     NamedTypes<Named<"tasks", TaskRows>, Named<"job", JobAnswer>, Named<"jobs", JobRows>,
                Named<"task", TaskAnswer>, Named<"changes", ChangesAnswer>>;

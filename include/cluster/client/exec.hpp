@@ -50,7 +50,25 @@ struct TaskArchiveOptions {
   bool extract = false;      // Extracts the session's input in the directory at the path.
   bool header_only = false;  // Writes only the tar header of the path itself.
   std::string container{};   // One of the task's containers. Default: its own command.
-  CLUSTER_FIELDS(extract, header_only, container)
+  bool as_user = false;      // With `extract`: the files belong to the task's user.
+  bool skip_mounts = false;  // Omits the contents of volumes and other mounts below the path.
+  CLUSTER_FIELDS(extract, header_only, container, as_user, skip_mounts)
+};
+
+// The ids are those inside the task.
+struct ProcessInfo {
+  std::uint32_t pid = 0;
+  std::uint32_t parent = 0;
+  std::uint32_t user = 0;
+  Duration cpu_time{};
+  Bytes command{};  // Its arguments, separated by spaces.
+  CLUSTER_FIELDS(pid, parent, user, cpu_time, command)
+};
+
+struct FileChange {
+  Bytes path{};
+  std::string kind{};  // "added", "changed" or "deleted".
+  CLUSTER_FIELDS(path, kind)
 };
 
 struct AttachOptions {

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,6 +16,16 @@
 #include "cluster/types.hpp"
 
 namespace cluster {
+
+// The part of `NetworkSettings` that can change while a batch runs.
+struct JobNetwork {
+  std::vector<std::string> segments{};
+  std::vector<std::string> aliases{};
+  std::map<std::string, std::string> links{};
+  bool internal = false;  // This also closes its published ports.
+  CLUSTER_FIELDS(segments, aliases, links, internal)
+  friend bool operator==(const JobNetwork&, const JobNetwork&) = default;
+};
 
 // A job that a change has started or stopped. `Client::wait` takes it.
 struct JobHandle {

@@ -49,8 +49,10 @@ inline constexpr const char* exec_write_files = "write";
 // These are like the first two: DIRECTORY USER COMMAND... "." and "" mean those of the task.
 inline constexpr const char* exec_command_as = "command-as";
 inline constexpr const char* exec_terminal_as = "terminal-as";
-inline constexpr const char* exec_archive = "archive";  // read|stat|extract PATH
+inline constexpr const char* exec_archive = "archive";  // read|export|stat|extract[-as-user] PATH
 inline constexpr const char* exec_signal = "signal";    // NUMBER, for the task's own command
+inline constexpr const char* exec_pause = "pause";      // pause|resume
+inline constexpr const char* exec_inspect = "inspect";  // processes|changes
 // As `exec_command`, but $(NAME) in the arguments is replaced as in the task's own command.
 inline constexpr const char* exec_check_command = "check";
 // Sends what an ended task has left for later stages (stage_outputs.hpp). It enters no task.

@@ -38,6 +38,10 @@ std::string resolver_configuration(const TaskSpec& task) {
   for (const std::string& segment : settings.network.segments) {
     text += "segment " + lower_case(segment) + "\n";
   }
+  for (const auto& [name, target] : settings.network.links) {
+    text += "link " + lower_case(name + "=" + target) + "\n";
+  }
+  if (task.id) text += "task " + task.id.value() + "\n";
   for (const std::string& server : settings.network.dns) {
     if (server != resolver_address) text += "nameserver " + server + "\n";
   }

@@ -64,6 +64,13 @@ void continue_processes(const std::vector<std::string>& runs) {
 
 std::string pause_marker(const std::string& run) { return run + "/paused"; }
 
+// The file names the process, because a command that restarts in place has the same directory.
+constexpr const char* suspension_file = "suspended";
+bool is_suspended(const std::string& run) {
+  const auto mark = read_file(run + "/" + suspension_file);
+  return mark && mark == read_file(run + "/" + started_file);
+}
+
 }  // namespace
 
 std::string pause_tasks(const std::vector<std::string>& runs) {
@@ -92,11 +99,25 @@ bool are_paused(const std::vector<std::string>& runs) {
 }
 
 void resume_tasks(std::vector<std::string> runs) {
-  std::erase_if(
-      runs, [](const std::string& run) { return ::access(pause_marker(run).c_str(), F_OK) != 0; });
+  std::erase_if(runs, [](const std::string& run) {
+    return ::access(pause_marker(run).c_str(), F_OK) != 0 || is_suspended(run);
+  });
   if (runs.empty()) return;
   continue_processes(runs);
   for (const std::string& run : runs) ::unlink(pause_marker(run).c_str());
+}
+
+std::string set_suspended(const std::string& run, bool is_wanted) {
+  std::string problem;
+  if (is_wanted) {
+    const int error =
+        write_file(run, suspension_file, read_file(run + "/" + started_file).value_or(""), {});
+    problem =
+        error == 0 ? pause_tasks({run}) : "cannot write to " + run + ": " + std::strerror(error);
+    if (problem.empty()) return {};
+  }
+  if (::unlink((run + "/" + suspension_file).c_str()) == 0) resume_tasks({run});
+  return problem;
 }
 
 }  // namespace cluster::agentlib

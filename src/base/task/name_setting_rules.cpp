@@ -86,11 +86,12 @@ std::string problem_of_published(const NetworkSettings& network) {
 std::string problem_of_service_names(const NetworkSettings& network) {
   const bool has_gateway = std::ranges::any_of(
       network.hosts, [](const auto& host) { return host.second == host_gateway; });
-  for (const auto& [key, is_set] : {std::pair("aliases", !network.aliases.empty()),
-                                    std::pair("publish", !network.publish.empty()),
-                                    std::pair("search", !network.search.empty()),
-                                    std::pair("route_unready", network.route_unready),
-                                    std::pair("hosts with \"host-gateway\"", has_gateway)}) {
+  for (const auto& [key, is_set] :
+       {std::pair("aliases", !network.aliases.empty()), std::pair("links", !network.links.empty()),
+        std::pair("publish", !network.publish.empty()),
+        std::pair("search", !network.search.empty()),
+        std::pair("route_unready", network.route_unready),
+        std::pair("hosts with \"host-gateway\"", has_gateway)}) {
     if (is_set && network.mode != NetworkMode::cluster) {
       return "network." + std::string(key) + " needs network.mode = \"cluster\"";
     }
@@ -101,6 +102,12 @@ std::string problem_of_service_names(const NetworkSettings& network) {
     if (is_dns_name(domain)) continue;
     return "network.search has " + quoted_setting(domain) +
            "; write domains such as \"example.org\"";
+  }
+  if (network.links.size() > 100) return "network.links has more than 100 names";
+  for (const auto& [name, target] : network.links) {
+    if (is_dns_name(name) && is_dns_name(target)) continue;
+    return "network.links has " + quoted_setting(name + "=" + target) +
+           "; write DNS names, such as database = \"db\"";
   }
   std::set<std::string> names;
   for (const ServiceAlias& alias : network.aliases) {

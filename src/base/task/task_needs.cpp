@@ -75,6 +75,7 @@ constexpr InnerNeed inner_needs[] = {
      is_set_in_any<&TaskSettings::containers, &TaskContainer::own_environment>},
     {"containers.own_privileges",
      is_set_in_any<&TaskSettings::containers, &TaskContainer::own_privileges>},
+    {"network.links", [](const TaskSettings& settings) { return !settings.network.links.empty(); }},
     {"network.dns_options",
      [](const TaskSettings& settings) { return !settings.network.dns_options.empty(); }},
     {"secrets.containers", is_set_in_any<&TaskSettings::secrets, &SecretUse::containers>},

@@ -68,6 +68,31 @@ Result<void> store_image(const Call& call, const std::string& layout, const Buil
   return {};
 }
 
+Result<void> set_image_hold(const Call& call, const std::string& project, const std::string& image,
+                            const bool& is_held) {
+  const wire::HoldImage hold{project.empty() ? std::string(default_project) : project, image,
+                             is_held};
+  return call.change<void>(hold, ChangeOptions()).get();
+}
+
+Result<BuiltImage> store_held_image(const Call& call, const std::string& project,
+                                    const std::string& layout, const BuiltImageName& image) {
+  BuiltImage built{.image = to_string(image)};
+  if (!parse_built_image(built.image)) {
+    return Error{
+        Errc::invalid_argument,
+        "an image needs a name of 1 to 180 letters, digits, '.', '_' and '-', and a sha256 digest"};
+  }
+  const auto size = transfers::size_of_image(layout, image.digest);
+  if (!size) return size.error();
+  built.bytes = *size;
+  auto done = await_image_format(call);
+  if (done) done = store_image(call, layout, image, built);
+  if (done) done = set_image_hold(call, project, built.image, true);
+  if (!done) return done.error();
+  return built;
+}
+
 }  // namespace
 
 Result<void> copy_built_image(const Call& from, const Call& to, const BuiltImageName& image) {
@@ -122,6 +147,15 @@ Result<BuiltImage> build_image(const Call& call, const ImageBuild& build,
 }  // namespace cluster::calls
 
 namespace cluster {
+
+Op<BuiltImage> Client::store_image(std::string name, std::string layout, std::string digest) const {
+  return calls::start_on_thread(*this, calls::store_held_image, project_, std::move(layout),
+                                BuiltImageName{std::move(name), std::move(digest)});
+}
+
+Op<void> Client::release_image(std::string image) const {
+  return calls::start_on_thread(*this, calls::set_image_hold, project_, std::move(image), false);
+}
 
 Op<BuiltImage> Client::build_image(ImageBuild build, ImageBuildOptions options) const {
   return calls::start_on_thread(*this, calls::build_image, std::move(build), std::move(options));

@@ -8,6 +8,7 @@
 #include "client/jobs/job_finder.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/start.hpp"
+#include "model/job_network.hpp"
 #include "operator/lists/job_lists.hpp"
 #include "wire/task_messages.hpp"
 
@@ -127,6 +128,10 @@ Op<JobHandle> stop_named_job(Call call, std::string name, ChangeOptions options)
   co_return handle;
 }
 
+Op<void> change_network_of_job(Call call, wire::SetJobNetwork request) {
+  co_return co_await call.change<void>(request, ChangeOptions());
+}
+
 Op<JobHandle> retry_named_job(Call call, std::string name, StageOptions from,
                               ChangeOptions options) {
   const auto jobs = co_await find_jobs(call, name);
@@ -179,6 +184,12 @@ Stream<JobInfo> Client::watch_job(std::string name) const {
 Op<JobHandle> Client::stop_job(std::string name, ChangeOptions options) const {
   name = qualified_name(project_, name);
   return calls::start(*this, calls::stop_named_job, std::move(name), std::move(options));
+}
+
+Op<void> Client::change_job_network(std::string id, JobNetwork network) const {
+  return calls::start(*this, calls::change_network_of_job,
+                      wire::SetJobNetwork{JobId(qualified_name(project_, id)),
+                                          to_json(JobNetworkRecord{std::move(network)})});
 }
 
 Op<JobHandle> Client::retry_job(std::string name, StageOptions from, ChangeOptions options) const {

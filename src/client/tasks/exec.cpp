@@ -1,4 +1,5 @@
 // The calls of `Client` that run commands inside tasks.
+#include <cstdlib>
 #include <map>
 
 #include "client/start.hpp"
@@ -12,6 +13,7 @@ namespace {
 constexpr Duration attach_retry_pause = std::chrono::milliseconds(100);
 constexpr Duration attach_silence_max = std::chrono::seconds(60);
 constexpr std::uint32_t exec_signal_max = 64;
+constexpr std::uint64_t supervisor_output_max = 64 << 20;
 
 // The heartbeats of a channel own it until it is closed.
 using ExecChannels = std::map<std::string, std::weak_ptr<ExecChannel>>;
@@ -169,17 +171,55 @@ Result<void> check_signal_number(std::uint32_t signal) {
                "signals have the numbers 1 to 64, not " + std::to_string(signal)};
 }
 
-Op<void> signal_task_call(Call call, std::string name, std::uint32_t signal) {
-  if (auto valid = check_signal_number(signal); !valid) co_return valid;
-  wire::StartExec request{.kind = wire::ExecKind::signal};
-  request.arguments.push_back(std::to_string(signal));
+// Has the task's supervisor carry out an action, and returns the fields of its output.
+Op<std::vector<std::string>> supervisor_call(Call call, std::string name, wire::ExecKind kind,
+                                             std::string action) {
+  wire::StartExec request{.kind = kind};
+  request.arguments.push_back(action);
   const auto session = co_await start_exec_call(call, name, request);
   if (!session) co_return session.error();
   const auto channel = find_channel(call, *session);
   if (!channel) co_return exec_closed_error();
-  const auto result = co_await channel->read_all(call, 0);
+  const auto result = co_await channel->read_all(call, supervisor_output_max);
   if (!result) co_return result.error();
+  if (result->exit != TaskExit()) co_return Error{Errc::failed, std::string(result->error.view())};
+  std::vector<std::string> values;
+  for (std::string_view rest = result->output.view(); rest.find('\0') != rest.npos;)
+    rest.remove_prefix(values.emplace_back(rest.substr(0, rest.find('\0'))).size() + 1);
+  co_return values;
+}
+
+Op<void> control_task_call(Call call, std::string name, wire::ExecKind kind, std::string action) {
+  const auto done = co_await supervisor_call(call, name, kind, action);
+  if (!done) co_return done.error();
   co_return Result<void>();
+}
+
+Op<void> signal_task_call(Call call, std::string name, std::uint32_t signal) {
+  if (auto valid = check_signal_number(signal); !valid) co_return valid;
+  co_return co_await control_task_call(call, name, wire::ExecKind::signal, std::to_string(signal));
+}
+
+Op<std::vector<ProcessInfo>> processes_call(Call call, std::string name) {
+  const auto values = co_await supervisor_call(call, name, wire::ExecKind::inspect, "processes");
+  if (!values) co_return values.error();
+  std::vector<ProcessInfo> all;
+  for (std::size_t i = 0; i + 5 <= values->size(); i += 5) {
+    const auto number = [&](std::size_t k) { return std::atoll((*values)[i + k].c_str()); };
+    all.push_back({static_cast<std::uint32_t>(number(0)), static_cast<std::uint32_t>(number(1)),
+                   static_cast<std::uint32_t>(number(2)), std::chrono::milliseconds(number(3)),
+                   Bytes((*values)[i + 4])});
+  }
+  co_return all;
+}
+
+Op<std::vector<FileChange>> file_changes_call(Call call, std::string name) {
+  const auto values = co_await supervisor_call(call, name, wire::ExecKind::inspect, "changes");
+  if (!values) co_return values.error();
+  std::vector<FileChange> all;
+  for (std::size_t i = 0; i + 2 <= values->size(); i += 2)
+    all.push_back({Bytes((*values)[i]), (*values)[i + 1]});
+  co_return all;
 }
 
 Op<void> signal_exec_call(Call call, ExecSession session, std::uint32_t signal) {
@@ -214,12 +254,38 @@ Op<ExecSession> Client::start_archive(std::string task, std::string path,
   Result<wire::StartExec> request = wire::StartExec{.kind = wire::ExecKind::archive,
                                                     .arguments = {action, std::move(path)},
                                                     .container = std::move(options.container)};
+  if (options.extract ? options.as_user : options.skip_mounts && !options.header_only) {
+    request->kind = wire::ExecKind::archive_as;
+    request->arguments.front() = options.extract ? "extract-as-user" : "export";
+  }
   return calls::start(*this, calls::start_exec_call, std::move(task), std::move(request));
 }
 
 Op<void> Client::signal_task(std::string task, std::uint32_t signal) const {
   task = calls::qualified_task(project_, task);
   return calls::start(*this, calls::signal_task_call, std::move(task), signal);
+}
+
+Op<void> Client::pause_task(std::string task) const {
+  task = calls::qualified_task(project_, task);
+  return calls::start(*this, calls::control_task_call, std::move(task), wire::ExecKind::pause,
+                      std::string("pause"));
+}
+
+Op<void> Client::resume_task(std::string task) const {
+  task = calls::qualified_task(project_, task);
+  return calls::start(*this, calls::control_task_call, std::move(task), wire::ExecKind::pause,
+                      std::string("resume"));
+}
+
+Op<std::vector<ProcessInfo>> Client::processes(std::string task) const {
+  task = calls::qualified_task(project_, task);
+  return calls::start(*this, calls::processes_call, std::move(task));
+}
+
+Op<std::vector<FileChange>> Client::file_changes(std::string task) const {
+  task = calls::qualified_task(project_, task);
+  return calls::start(*this, calls::file_changes_call, std::move(task));
 }
 
 Op<ExecSession> Client::attach(std::string task, AttachOptions options) const {

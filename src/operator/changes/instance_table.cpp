@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "model/job_network.hpp"
 #include "operator/queries/client_machines.hpp"
 
 namespace cluster::operators {
@@ -20,7 +21,7 @@ void InstanceTable::mark(const JobId& id) {
     const std::set<std::string>& groups = allowing_.at(group_of(*job));
     marked_.insert(groups.begin(), groups.end());
   }
-  if (job != nullptr && is_discoverable(job->spec)) {
+  if (job != nullptr && (is_discoverable(job->spec) || changed_network(state_, *job))) {
     const std::string& group = group_of(*job);
     if (group_of_job_.emplace(id, group).second) jobs_[group].insert(id);
     marked_.insert(group);

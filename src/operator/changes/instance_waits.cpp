@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "model/caller.hpp"
+#include "model/job_network.hpp"
 #include "registry/state/access_control.hpp"
 
 namespace cluster::operators {
@@ -60,9 +61,9 @@ void InstanceWaits::on(const std::vector<ClusterEvent>& events) {
       const std::string service = event.document.substr(service_documents.size());
       table_.mark(service);
       mark(service);
-    } else if (event.job) {
-      table_.mark(event.job);
-      mark(event.job);
+    } else if (const JobId job = event.job ? event.job : job_of_network_document(event.document)) {
+      table_.mark(job);
+      mark(job);
     }
   }
 }
@@ -79,7 +80,7 @@ void InstanceWaits::mark(const JobId& id) {
   if (waits_.empty()) return;
   const JobRecord* job = state_.find(id);
   if (job == nullptr || table_.is_client(*job)) return mark_all();
-  if (!is_discoverable(job->spec)) return;
+  if (!is_discoverable(job->spec) && !changed_network(state_, *job)) return;
   if (!job->spec.service.empty()) return mark(job->spec.service);
   mark(job->spec.name);
   mark(id.value());

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/project_names.hpp"
+#include "model/job_network.hpp"
 #include "registry/common/row_hash.hpp"
 #include "registry/state/projects.hpp"
 #include "registry/state/task_network.hpp"
@@ -11,7 +12,8 @@
 namespace cluster::operators {
 namespace {
 
-wire::NetworkTask network_task_of(const TaskRecord& task, const JobRecord& job) {
+wire::NetworkTask network_task_of(const ClusterState& state, const TaskRecord& task,
+                                  const JobRecord& job) {
   const TaskSettings& settings = job.spec.stages[task.job->stage].settings;
   wire::NetworkTask row{.address = task.details->address,
                         .project = settings.project,
@@ -19,6 +21,10 @@ wire::NetworkTask network_task_of(const TaskRecord& task, const JobRecord& job) 
                         .segments = settings.network.segments,
                         .allow_from = settings.allow_from,
                         .is_internal = settings.network.internal};
+  if (auto changed = changed_network(state, job)) {
+    row.segments = std::move(changed->segments);
+    row.is_internal = changed->internal;
+  }
   // The name of a job in the default project is free text, and may look qualified.
   if (project_of_name(row.name) != row.project) row.name = job.spec.id.value();
   if (row.allow_from.empty()) return row;
@@ -37,6 +43,13 @@ bool NetworkTable::mark(const ClusterEvent& event) {
     const TaskRecord* task = state_.find(event.task);
     if (task == nullptr ? !is_used_ : task->details->address == 0) return false;
     is_all_marked_ = is_all_marked_ || !is_used_;
+  } else if (const JobId id = job_of_network_document(event.document)) {
+    const JobRecord* job = state_.find(id);
+    if (job == nullptr) return false;
+    for (const JobTask& one : job->tasks.front()) {
+      if (const TaskRecord* task = state_.find(TaskKey{jobs_framework(), one.task}))
+        mark(task->agent);
+    }
   } else if (event.kind == Kind::document_changed) {
     const auto project = is_used_ ? project_of_document(event.document) : std::nullopt;
     if (project) projects_.insert(project->empty() ? std::string(default_project) : *project);
@@ -91,7 +104,7 @@ wire::NetworkRow NetworkTable::row_of_agent(const AgentId& id,
   for (const TaskRecord* task : registry::addressed_tasks(state_, id)) {
     const JobRecord* job = task->job ? state_.find(task->job->job) : nullptr;
     if (job == nullptr || task->job->stage >= job->spec.stages.size()) continue;
-    row.tasks.push_back(network_task_of(*task, *job));
+    row.tasks.push_back(network_task_of(state_, *task, *job));
   }
   std::ranges::sort(row.tasks, {}, &wire::NetworkTask::address);
   return row;

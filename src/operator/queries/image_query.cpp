@@ -9,9 +9,11 @@
 #include "base/bytes/sha256.hpp"
 #include "base/task/task_needs.hpp"
 #include "base/text/base64.hpp"
+#include "cluster/project_names.hpp"
 #include "model/built_images.hpp"
 #include "model/schedule.hpp"
 #include "operator/request.hpp"
+#include "registry/state/projects.hpp"
 #include "wire/spec_codec.hpp"
 
 namespace cluster::operators {
@@ -19,6 +21,13 @@ namespace {
 
 // The agents after the replicas may have been replicas before others joined.
 constexpr std::size_t image_peers_max = 32;
+
+bool is_image_hold(const View& view, std::string_view name, const DocumentRecord& document) {
+  if (!name.starts_with(held_image_documents)) return false;
+  name = name.substr(0, name.rfind('/')).substr(held_image_documents.size());
+  const auto project = registry::find_project(view.state, name);
+  return name == default_project || (project && document.value.view() == "id " + project->id);
+}
 
 // Returns none if a schedule cannot be read, and so may use any image.
 std::optional<std::set<std::string>> used_image_digests(const View& view) {
@@ -34,6 +43,7 @@ std::optional<std::set<std::string>> used_image_digests(const View& view) {
   };
   for (const auto& [id, job] : view.state.jobs) add_job(job.spec);
   for (const auto& [name, document] : view.state.documents) {
+    if (is_image_hold(view, name, document)) digests.insert(name.substr(name.rfind('/') + 1));
     if (!schedule_of_document(name)) continue;
     const auto schedule = parse_schedule_record(document.value.view());
     const auto encoded = schedule ? from_base64(schedule->job) : std::nullopt;

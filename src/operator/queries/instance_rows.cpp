@@ -11,6 +11,8 @@
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "base/text/hex.hpp"
+#include "base/text/lower_case.hpp"
+#include "model/job_network.hpp"
 #include "model/project_scope.hpp"
 #include "operator/queries/client_machines.hpp"
 #include "registry/common/row_hash.hpp"
@@ -47,9 +49,19 @@ std::vector<wire::InstancePort> ports_of(const Resources& resources,
   return ports;
 }
 
+std::string dns_scope_of(const NetworkSettings& network) {
+  std::string words = network.internal ? "internal" : "external";
+  for (const std::string& segment : network.segments) words += " " + segment;
+  for (const auto& [name, target] : network.links) words += " " + name + "=" + target;
+  return lower_case(words);
+}
+
 // Adds what only agents need, to lead connections past the machine's ports.
-void add_details(wire::InstanceRow& row, const JobRecord& job, const AgentRecord* agent) {
-  const NetworkSettings& network = job.spec.stages.front().settings.network;
+void add_details(wire::InstanceRow& row, const ClusterState& state, const JobRecord& job,
+                 const AgentRecord* agent) {
+  const auto changed = changed_network(state, job);
+  const NetworkSettings& network = changed ? *changed : job.spec.stages.front().settings.network;
+  if (changed) row.dns_scope = dns_scope_of(network);
   if (group_of(job) != row.service) row.group = group_of(job);
   row.network = word_of(network.mode);
   if (is_private_network(network.mode)) {
@@ -140,6 +152,7 @@ registry::Digest digest_of(const wire::InstanceRows& instances) {
     if (!row.network.empty()) {
       hash.add(row.group).add(row.network).add(row.is_near).add(row.rack).add(row.zone);
     }
+    if (!row.dns_scope.empty()) hash.add(row.dns_scope);
     if (!row.aliases.empty() || !row.publish.empty()) hash.add(wire::to_json(row));
     for (const std::string& name : row.allow_from) hash.add(name);
     for (const std::string& machine : row.client_machines) hash.add(true).add(machine);
@@ -188,7 +201,8 @@ class Lister {
 
  private:
   void take(const JobRecord& job) {
-    if (!is_discoverable(job.spec) || job.state != JobState::active) return;
+    if (job.state != JobState::active) return;
+    if (!is_discoverable(job.spec) && !changed_network(state_, job)) return;
     // A project that has left frees its published ports, for a target on the same machine.
     if (registry::is_fenced(state_.tables(), job.spec.id.value()) &&
         std::ranges::none_of(job.tasks.front(), is_wanted))
@@ -296,7 +310,7 @@ class Lister {
     if (!rights_.allows(Right::view, registry::object_of(job.spec))) return;
     list_.rows.rows.push_back(
         {.service = name, .version = job.spec.version, .job = job.spec.id.value()});
-    add_details(list_.rows.rows.back(), job, nullptr);
+    add_details(list_.rows.rows.back(), state_, job, nullptr);
   }
 
   void add(const std::string& name, const JobRecord& job) {
@@ -333,7 +347,7 @@ class Lister {
                                               ? std::optional(record->job->index)
                                               : std::nullopt,
                                  .allow_from = settings.allow_from});
-      if (has_details_) add_details(list_.rows.rows.back(), job, agent);
+      if (has_details_) add_details(list_.rows.rows.back(), state_, job, agent);
       if (settings.network.mode == NetworkMode::cluster) {
         use_task_network(list_.rows.rows.back(), *record, status, settings.network, agent);
       }

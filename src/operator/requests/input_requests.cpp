@@ -5,12 +5,16 @@
 
 #include "base/bytes/sha256.hpp"
 #include "base/text/json_writer.hpp"
+#include "cluster/project_names.hpp"
+#include "model/built_images.hpp"
 #include "model/caller.hpp"
 #include "model/job_task_ids.hpp"
 #include "model/lost_outputs.hpp"
 #include "model/uploads.hpp"
 #include "operator/requests/request_kinds.hpp"
+#include "registry/state/access_objects.hpp"
 #include "registry/state/format.hpp"
+#include "registry/state/projects.hpp"
 #include "registry/state/task_inputs.hpp"
 #include "wire/file_messages.hpp"
 #include "wire/image_messages.hpp"
@@ -149,6 +153,29 @@ RequestNeeds needs_for(const Context& context, const wire::LocateImages&) {
 
 void locate_images(const Call& call, const wire::LocateImages&) { call.query(); }
 
+RequestNeeds needs_for(const Context& context, const wire::HoldImage& hold) {
+  const auto project = registry::find_project(context.state.tables(), hold.project);
+  return needs("keep images for project " + hold.project, Right::run,
+               project && project->name != default_project
+                   ? registry::object_of(*project)
+                   : AccessObject{.role = "*", .job = "*", .is_job = true});
+}
+
+void hold_image(const Call& call, const wire::HoldImage& hold) {
+  const auto image = parse_built_image(hold.image);
+  if (!image)
+    return call.fail(Errc::invalid_argument, "a stored image is cluster://NAME@sha256:DIGITS");
+  const auto project = registry::find_project(call.state.tables(), hold.project);
+  if (!project && hold.project != default_project)
+    return call.fail(Errc::not_found, "there is no project " + hold.project);
+  if (!call.has_format(registry::format_of_projects) || !call.has_room()) return;
+  std::optional<Bytes> value;
+  if (hold.is_held) value = Bytes("id " + (project ? project->id : ""));
+  call.change_document(std::string(held_image_documents) + hold.project + "/" + image->digest,
+                       (hold.is_held ? "keep image " : "release image ") + hold.image,
+                       [value](const DocumentRecord*) { return ChangedDocument{value}; });
+}
+
 }  // namespace
 
 RequestKinds input_requests() {
@@ -156,6 +183,7 @@ RequestKinds input_requests() {
       request_kind<wire::PutUploadChunk, needs_for, put_upload_chunk>(),
       request_kind<wire::ReadTaskInput, needs_for, read_task_input>(),
       request_kind<wire::LocateImages, needs_for, locate_images>(),
+      request_kind<wire::HoldImage, needs_for, hold_image>(),
   };
   return kinds;
 }

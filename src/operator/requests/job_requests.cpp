@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "model/failure_hook.hpp"
+#include "model/job_network.hpp"
 #include "model/job_settings.hpp"
 #include "operator/requests/request_kinds.hpp"
 #include "operator/requests/service_requests.hpp"
@@ -119,6 +120,56 @@ void retry_job(const Call& call, const wire::RetryJobRequest& retry) {
                RetryJob{.job = retry.job, .stage = retry.stage, .at = call.at.wall});
 }
 
+RequestNeeds needs_for(const Context& context, const wire::SetJobNetwork& set) {
+  return needs("change the network of job " + set.job.value(), Right::run,
+               registry::object_of(context.state, set.job));
+}
+
+std::string problem_of_job_network(const ClusterState& state, const JobRecord& job,
+                                   const JobNetwork& wanted) {
+  JobSpec spec = job.spec;
+  NetworkSettings& network = spec.stages.front().settings.network;
+  if (job.state != JobState::active || spec.kind != JobKind::batch || spec.stages.size() != 1 ||
+      network.mode != NetworkMode::cluster)
+    return "only an active batch with one stage and the network mode cluster can change its "
+           "network";
+  const auto has_address = [&](const JobTask& one) {
+    const TaskRecord* task = state.find(TaskKey{jobs_framework(), one.task});
+    return task != nullptr && task->details->address != 0;
+  };
+  if (wanted.internal && !network.internal && !std::ranges::all_of(job.tasks.front(), has_address))
+    return "only running tasks with an address can be isolated, and agents without root give none";
+  network = with_job_network(network, wanted);
+  network.publish.clear();  // The job has claimed these already.
+  const std::string problem = problem_of(spec);
+  return problem.empty() ? services::problem_of_job_claims(state, spec) : problem;
+}
+
+// A stored job may be retried, so its document stays.
+void remove_stale_job_networks(const Call& call) {
+  const auto& documents = call.state.documents();
+  for (auto one = documents.lower_bound(std::string(job_network_documents));
+       one != documents.end() && one->first.starts_with(job_network_documents); ++one) {
+    if (call.state.find(job_of_network_document(one->first)) == nullptr)
+      call.effects.propose(RemoveDocument{.name = one->first, .replaces = one->second.revision});
+  }
+}
+
+void set_job_network(const Call& call, const wire::SetJobNetwork& set) {
+  const JobRecord* job = call.state.find(set.job);
+  if (job == nullptr) return call.reply(no_job(set.job));
+  const auto given = parse_job_network(set.network);
+  if (!call.is_valid(given ? problem_of_job_network(call.state, *job, given->network)
+                           : given.error().context) ||
+      !call.has_room())
+    return;
+  remove_stale_job_networks(call);
+  const Bytes value(to_json(JobNetworkRecord{given->network, submission_stamp(*job)}));
+  call.change_document(document_of_job_network(set.job),
+                       "change the network of job " + set.job.value(),
+                       [value](const DocumentRecord*) { return ChangedDocument{value}; });
+}
+
 }  // namespace
 
 RequestNeeds needs_to_run(std::string what, const JobSpec& job, const std::string& name) {
@@ -136,6 +187,7 @@ RequestKinds job_requests() {
       request_kind<wire::SubmitJobRequest, needs_for, submit_job>(),
       request_kind<wire::StopJobRequest, needs_for, stop_job>(),
       request_kind<wire::RetryJobRequest, needs_for, retry_job>(),
+      request_kind<wire::SetJobNetwork, needs_for, set_job_network>(),
   };
   return kinds;
 }

@@ -72,6 +72,8 @@ void call_for_jobs(const Client& client, const std::string& folder) {
   value_of(client.stop_job("sums"));
   send_only(client.wait(job));
   send_only(client.retry_job("sums"));
+  send_only(client.change_job_network(job.id, {}));
+  send_only(client.release_image("cluster://web@sha256:" + std::string(64, '0')));
   value_of(client.jobs());
   value_of(client.schedules());
   send_only(client.remove_schedule("nightly"));

@@ -37,6 +37,7 @@ TEST_CASE("every request of an operator has a route", "[gateway][routes]") {
       "locateImages",
       "putImageBlob",
       "keepImage",
+      "holdImage",
       "getHostPaths",
       // A migration needs the credentials of two clusters, which no master has.
       "planMigration",

@@ -52,6 +52,39 @@ class JobsCalls(Caller):
             "store": store,
         })
 
+    async def store_image(
+        self,
+        name: str,
+        layout: str,
+        digest: str,
+        *,
+        timeout: Seconds | None = None,
+    ) -> api.BuiltImage:
+        """Stores the image with this manifest digest from an OCI layout on this machine. The agents
+        keep it for this client's project until `release_image`, even if no job uses it.
+        """
+        return await self._call(api.BuiltImage, "store_image", timeout, {
+            "name": name,
+            "layout": layout,
+            "digest": digest,
+        })
+
+    async def release_image(self, image: str, *, timeout: Seconds | None = None) -> None:
+        """Lets the agents delete an image of `store_image` once no job or other project needs it."""
+        await self._call(object, "release_image", timeout, {"image": image})
+
+    async def change_job_network(
+        self,
+        id: str,
+        network: api.JobNetwork,
+        *,
+        timeout: Seconds | None = None,
+    ) -> None:
+        """Replaces these network settings of an active batch with one stage and the mode `cluster`.
+        Its tasks keep running, and their agents apply the change shortly after the call.
+        """
+        await self._call(object, "change_job_network", timeout, {"id": id, "network": network})
+
     async def jobs(self, *, timeout: Seconds | None = None) -> list[api.JobInfo]:
         """Lists the jobs that the masters store, the oldest first."""
         return await self._call(list[api.JobInfo], "jobs", timeout, {})

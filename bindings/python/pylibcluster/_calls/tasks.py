@@ -64,6 +64,34 @@ class TasksCalls(Caller):
         """Sends the signal with this number to the command of a running task."""
         await self._call(object, "signal_task", timeout, {"task": task, "signal": signal})
 
+    async def pause_task(self, task: str, *, timeout: Seconds | None = None) -> None:
+        """Suspends all processes of a running task. It keeps its resources, and its checks
+        continue.
+        """
+        await self._call(object, "pause_task", timeout, {"task": task})
+
+    async def resume_task(self, task: str, *, timeout: Seconds | None = None) -> None:
+        """Lets the processes of a paused task continue."""
+        await self._call(object, "resume_task", timeout, {"task": task})
+
+    async def processes(
+        self,
+        task: str,
+        *,
+        timeout: Seconds | None = None,
+    ) -> list[api.ProcessInfo]:
+        """Lists the processes of a running task that has an image."""
+        return await self._call(list[api.ProcessInfo], "processes", timeout, {"task": task})
+
+    async def file_changes(
+        self,
+        task: str,
+        *,
+        timeout: Seconds | None = None,
+    ) -> list[api.FileChange]:
+        """Lists the files outside volumes in which a running task differs from its image."""
+        return await self._call(list[api.FileChange], "file_changes", timeout, {"task": task})
+
     async def wait_task(
         self,
         task: api.TaskInfo,
@@ -287,6 +315,8 @@ class TasksCalls(Caller):
         extract: bool = False,
         header_only: bool = False,
         container: str = "",
+        as_user: bool = False,
+        skip_mounts: bool = False,
         timeout: Seconds | None = None,
     ) -> api.ExecSession:
         """Starts a session whose output is a tar archive of a path in a running task, or that
@@ -296,6 +326,8 @@ class TasksCalls(Caller):
         `extract`: Extracts the session's input in the directory at the path.
         `header_only`: Writes only the tar header of the path itself.
         `container`: One of the task's containers. Default: its own command.
+        `as_user`: With `extract`: the files belong to the task's user.
+        `skip_mounts`: Omits the contents of volumes and other mounts below the path.
         """
         return await self._call(api.ExecSession, "start_archive", timeout, {
             "task": task,
@@ -303,6 +335,8 @@ class TasksCalls(Caller):
             "extract": extract,
             "header_only": header_only,
             "container": container,
+            "as_user": as_user,
+            "skip_mounts": skip_mounts,
         })
 
     def exec_output(

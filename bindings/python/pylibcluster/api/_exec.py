@@ -3,7 +3,26 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from pylibcluster._records import Seconds
 from pylibcluster.api._task import TaskExit
+
+
+@dataclass(slots=True, kw_only=True)
+class ProcessInfo:
+    """The ids are those inside the task."""
+    pid: int = 0
+    parent: int = 0
+    user: int = 0
+    cpu_time: Seconds = 0
+    #: Its arguments, separated by spaces.
+    command: bytes = b""
+
+
+@dataclass(slots=True, kw_only=True)
+class FileChange:
+    path: bytes = b""
+    #: "added", "changed" or "deleted".
+    kind: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

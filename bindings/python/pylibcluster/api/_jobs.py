@@ -16,6 +16,16 @@ class JobHandle:
     id: str = ""
 
 
+@dataclass(slots=True, kw_only=True)
+class JobNetwork:
+    """The part of `NetworkSettings` that can change while a batch runs."""
+    segments: list[str] = field(default_factory=list)
+    aliases: list[str] = field(default_factory=list)
+    links: dict[str, str] = field(default_factory=dict)
+    #: This also closes its published ports.
+    internal: bool = False
+
+
 class StageOutcome(OpenEnum):
     #: Its tasks run, or may still begin.
     OPEN = "open"

@@ -116,6 +116,8 @@ class NetworkSettings:
     internal: bool = False
     #: Further options for /etc/resolv.conf: "ndots:2".
     dns_options: list[str] = field(default_factory=list)
+    #: For the mode `cluster`: in this task only, each key resolves like the name that is its value.
+    links: dict[str, str] = field(default_factory=dict)
 
 
 class VolumeKind(OpenEnum):

@@ -6,6 +6,15 @@ static void describe(Type& type, const JobHandle& plain) {
   add(type, plain.id, "id", "");
 }
 
+static void describe(Type& type, const JobNetwork& plain) {
+  set_record(type, "JobNetwork",
+      "The part of `NetworkSettings` that can change while a batch runs.");
+  add(type, plain.segments, "segments", "");
+  add(type, plain.aliases, "aliases", "");
+  add(type, plain.links, "links", "");
+  add(type, plain.internal, "internal", "This also closes its published ports.");
+}
+
 static void describe(Type& type, const StageOutcome&) {
   static constexpr std::string_view words[] = {"open", "succeeded", "failed", "skipped"};
   set_enum(type, words, "StageOutcome",

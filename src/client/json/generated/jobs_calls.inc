@@ -25,6 +25,36 @@ static void add_jobs_calls(std::vector<Method>& table) {
     encode_result(client.build_image(take<ImageBuild>(given, 0), take<ImageBuildOptions>(given, 1)), done);
   };
 
+  method = &add_method(table, "store_image", subject,
+      "Stores the image with this manifest digest from an OCI layout on this machine. The "
+      "agents keep it for this client's project until `release_image`, even if no job uses "
+      "it.");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<std::string>(*method, "layout");
+  add_parameter<std::string>(*method, "digest");
+  method->result = &type_of<BuiltImage>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.store_image(take<std::string>(given, 0), take<std::string>(given, 1), take<std::string>(given, 2)), done);
+  };
+
+  method = &add_method(table, "release_image", subject,
+      "Lets the agents delete an image of `store_image` once no job or other project needs "
+      "it.");
+  add_parameter<std::string>(*method, "image");
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.release_image(take<std::string>(given, 0)), done);
+  };
+
+  method = &add_method(table, "change_job_network", subject,
+      "Replaces these network settings of an active batch with one stage and the mode "
+      "`cluster`. Its tasks keep running, and their agents apply the change shortly after the"
+      " call.");
+  add_parameter<std::string>(*method, "id");
+  add_parameter<JobNetwork>(*method, "network");
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.change_job_network(take<std::string>(given, 0), take<JobNetwork>(given, 1)), done);
+  };
+
   method = &add_method(table, "jobs", subject,
       "Lists the jobs that the masters store, the oldest first.");
   method->result = &type_of<std::vector<JobInfo>>();

@@ -95,6 +95,9 @@ static void describe(Type& type, const NetworkSettings& plain) {
   add(type, plain.internal, "internal",
       "For the mode `cluster`: it cannot connect to addresses outside.");
   add(type, plain.dns_options, "dns_options", "Further options for /etc/resolv.conf: \"ndots:2\".");
+  add(type, plain.links, "links",
+      "For the mode `cluster`: in this task only, each key resolves like the name that is its"
+      " value.");
 }
 
 static void describe(Type& type, const VolumeKind&) {

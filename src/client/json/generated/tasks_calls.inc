@@ -37,6 +37,37 @@ static void add_tasks_calls(std::vector<Method>& table) {
     encode_result(client.signal_task(take<std::string>(given, 0), take<std::uint32_t>(given, 1)), done);
   };
 
+  method = &add_method(table, "pause_task", subject,
+      "Suspends all processes of a running task. It keeps its resources, and its checks "
+      "continue.");
+  add_parameter<std::string>(*method, "task");
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.pause_task(take<std::string>(given, 0)), done);
+  };
+
+  method = &add_method(table, "resume_task", subject,
+      "Lets the processes of a paused task continue.");
+  add_parameter<std::string>(*method, "task");
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.resume_task(take<std::string>(given, 0)), done);
+  };
+
+  method = &add_method(table, "processes", subject,
+      "Lists the processes of a running task that has an image.");
+  add_parameter<std::string>(*method, "task");
+  method->result = &type_of<std::vector<ProcessInfo>>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.processes(take<std::string>(given, 0)), done);
+  };
+
+  method = &add_method(table, "file_changes", subject,
+      "Lists the files outside volumes in which a running task differs from its image.");
+  add_parameter<std::string>(*method, "task");
+  method->result = &type_of<std::vector<FileChange>>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.file_changes(take<std::string>(given, 0)), done);
+  };
+
   method = &add_method(table, "wait_task", subject,
       "Waits until the task has ended, in whatever state.");
   add_parameter<TaskInfo>(*method, "task");

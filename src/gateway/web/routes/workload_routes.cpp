@@ -164,6 +164,11 @@ void add_job_routes(RouteTable& table) {
       .changes(retry_of_job)
       .body(shape_of<RetryBody>())
       .guarded(key_and_revision);
+  table.post("jobs/{id}/network", "change_job_network", "Change the network of a running batch")
+      .needs(Right::run)
+      .offers("setJobNetwork")
+      .calls("segments aliases links internal")
+      .spreads("network");
   table.post("jobs/{id}/scale", "scale_job", "Scale a job of kind service")
       .needs(Right::run)
       .changes(scale_of_service)
