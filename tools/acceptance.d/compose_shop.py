@@ -188,13 +188,13 @@ def run_on_machines(build: pathlib.Path, images: str) -> None:
     print("nothing is left of the machines", flush=True)
 
 
-def run(build: pathlib.Path, _: installation.Cache) -> None:
+def run(build: pathlib.Path, cache: installation.Cache) -> None:
     shop_images.check_packages()
     if os.geteuid() != 0:
         raise installation.Missing("only an agent of root gives tasks a network of their own")
     with tempfile.TemporaryDirectory(prefix="cluster-acceptance-images-") as directory:
         os.chmod(directory, 0o711)
-        images = shop_images.make(pathlib.Path(directory))
+        images = shop_images.make(pathlib.Path(directory), cache)
         for where in ("one machine", "three machines"):
             print(f"\non {where}", flush=True)
             machines.run_apart(__file__, str(build), images, where)

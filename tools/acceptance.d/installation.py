@@ -40,6 +40,18 @@ class Cache:
         if done.returncode != 0:
             raise Missing(f"{' '.join(command)}: exit code {done.returncode}\n{done.stdout[-2000:]}")
 
+    def debian(self, package: str) -> pathlib.Path:
+        """Returns a folder with the files of a package. It is not installed, so it starts no server."""
+        path = self.path / f"debian-{package}"
+        if not path.exists():
+            self.path.mkdir(parents=True, exist_ok=True)
+            with tempfile.TemporaryDirectory(dir=self.path) as name:
+                folder = pathlib.Path(name)
+                self._run("apt-get", "-q", "download", package, cwd=folder)
+                self._run("dpkg", "-x", next(folder.glob("*.deb")).name, "files", cwd=folder)
+                (folder / "files").rename(path)
+        return path
+
     def python(self, name: str, *packages: str, debian: tuple[str, ...] = ()) -> pathlib.Path:
         """Returns a virtual environment with the packages. `debian` names Debian's packages of modules
         that PyPI has only as sources which do not compile."""
@@ -52,12 +64,7 @@ class Cache:
         self._run("/usr/bin/python3", "-m", "venv", str(environment))
         modules = next((environment / "lib").glob("python3*")) / "site-packages"
         for package in debian:
-            unpacked = environment / "debian"
-            unpacked.mkdir(exist_ok=True)
-            self._run("apt-get", "-q", "download", package, cwd=unpacked)
-            archive = next(unpacked.glob(f"{package}_*.deb"))
-            self._run("dpkg", "-x", str(archive), str(unpacked))
-            shutil.copytree(unpacked / "usr/lib/python3/dist-packages", modules, dirs_exist_ok=True)
+            shutil.copytree(self.debian(package) / "usr/lib/python3/dist-packages", modules, dirs_exist_ok=True)
         self._run(str(environment / "bin/pip"), "install", "-q", "--disable-pip-version-check", *packages)
         done.touch()
         return environment

@@ -32,8 +32,8 @@ def add_schedule(shop: local_mesos.Operator, images: str) -> None:
     folder.mkdir()
     # Buildah takes the path for an image's name, which the underscores of a temporary directory can make invalid.
     link = pathlib.Path(tempfile.gettempdir(), f"cluster-images-{os.urandom(8).hex()}")
-    link.symlink_to(images.removeprefix("oci:"))
-    (folder / "Dockerfile").write_text(f"FROM oci:{link}:web\nENV ROLE=report\n")
+    link.symlink_to(images.removeprefix("docker-archive:"))
+    (folder / "Dockerfile").write_text(f"FROM docker-archive:{link}/web\nENV ROLE=report\n")
     try:
         image = shop.run("build", "report", str(folder)).strip()
     finally:
@@ -104,13 +104,13 @@ def move_shop(first: local_mesos.Cluster, second: local_mesos.Cluster, images: s
     customer.expect_own_orders()
 
 
-def run(build: pathlib.Path, _: installation.Cache) -> None:
+def run(build: pathlib.Path, cache: installation.Cache) -> None:
     shop_images.check_packages()
     if os.geteuid() != 0:
         raise installation.Missing("only an agent of root gives tasks a network of their own")
     with tempfile.TemporaryDirectory(prefix="cluster-acceptance-images-") as directory:
         os.chmod(directory, 0o711)
-        machines.run_apart(__file__, str(build), shop_images.make(pathlib.Path(directory)), directory)
+        machines.run_apart(__file__, str(build), shop_images.make(pathlib.Path(directory), cache), directory)
 
 
 def main() -> int:

@@ -1,7 +1,7 @@
 # A web shop, as people write it for Docker Compose.
 services:
   web:
-    image: ${IMAGES}:web
+    image: ${IMAGES}/web
     command: python3 /app/web.py
     ports:
       - "${PORT:-8080}:8000"
@@ -23,7 +23,7 @@ services:
       replicas: 2
 
   worker:
-    image: ${IMAGES}:web
+    image: ${IMAGES}/web
     command: python3 /app/worker.py
     environment:
       DATABASE_URL: postgres://shop:${DB_PASSWORD:-secret}@db:5432/shop
@@ -34,7 +34,7 @@ services:
     restart: always
 
   db:
-    image: ${IMAGES}:postgres
+    image: ${IMAGES}/postgres
     environment:
       POSTGRES_USER: shop
       POSTGRES_PASSWORD: ${DB_PASSWORD:-secret}
@@ -50,7 +50,7 @@ services:
     restart: unless-stopped
 
   cache:
-    image: ${IMAGES}:redis
+    image: ${IMAGES}/redis
     restart: unless-stopped
 
 volumes:

@@ -1,6 +1,11 @@
 #!/bin/sh
 # Starts PostgreSQL as the official image does: the first start makes the database.
 set -e
+if [ "$(id -u)" = 0 ]; then
+  chown -R server "$PGDATA" /var/run/postgresql
+  chmod 700 "$PGDATA"
+  exec /usr/bin/setpriv --reuid server --regid server --init-groups "$0" "$@"
+fi
 if [ ! -s "$PGDATA/PG_VERSION" ]; then
   printf '%s\n' "$POSTGRES_PASSWORD" >/tmp/password
   initdb -U "$POSTGRES_USER" --pwfile=/tmp/password --auth-host=scram-sha-256 --no-locale -E UTF8 >/dev/null
