@@ -117,6 +117,8 @@ type NetworkSettings struct {
 	DNSOptions []string `json:"dns_options"`
 	// For the mode `cluster`: in this task only, each key resolves like the name that is its value.
 	Links map[string]string `json:"links"`
+	// For the mode `cluster`: "02:42:ac:11:00:02". Empty: any.
+	MacAddress string `json:"mac_address"`
 }
 
 type VolumeKind string

@@ -91,6 +91,7 @@ struct NetworkSettings {
   std::vector<std::string> dns_options{};  // Further options for /etc/resolv.conf: "ndots:2".
   // For the mode `cluster`: in this task only, each key resolves like the name that is its value.
   std::map<std::string, std::string> links{};
+  std::string mac_address{};  // For the mode `cluster`: "02:42:ac:11:00:02". Empty: any.
   friend bool operator==(const NetworkSettings&, const NetworkSettings&) = default;
 };
 

@@ -76,6 +76,8 @@ constexpr InnerNeed inner_needs[] = {
     {"containers.own_privileges",
      is_set_in_any<&TaskSettings::containers, &TaskContainer::own_privileges>},
     {"network.links", [](const TaskSettings& settings) { return !settings.network.links.empty(); }},
+    {"network.mac_address",
+     [](const TaskSettings& settings) { return !settings.network.mac_address.empty(); }},
     {"network.dns_options",
      [](const TaskSettings& settings) { return !settings.network.dns_options.empty(); }},
     {"secrets.containers", is_set_in_any<&TaskSettings::secrets, &SecretUse::containers>},

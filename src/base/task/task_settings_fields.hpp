@@ -14,7 +14,7 @@ CLUSTER_FIELDS_OF(PublishedPort, address, port, target, protocol);
 CLUSTER_FIELDS_OF(ServiceAliasPort, port, target, protocol, name);
 CLUSTER_FIELDS_OF(ServiceAlias, name, ports, headless);
 CLUSTER_FIELDS_OF(NetworkSettings, mode, name, ports, dns, hosts, names, near, aliases, publish,
-                  search, route_unready, segments, internal, dns_options, links);
+                  search, route_unready, segments, internal, dns_options, links, mac_address);
 CLUSTER_FIELDS_OF(ExternalVolume, driver, parameters, id, snapshot, file_system, mount_options);
 CLUSTER_FIELDS_OF(VolumeMount, kind, source, target, read_only, size_max, shared, csi, map_ids,
                   create, sub_path, mode, owner, containers, keep, per_instance, no_exec);

@@ -118,6 +118,8 @@ class NetworkSettings:
     dns_options: list[str] = field(default_factory=list)
     #: For the mode `cluster`: in this task only, each key resolves like the name that is its value.
     links: dict[str, str] = field(default_factory=dict)
+    #: For the mode `cluster`: "02:42:ac:11:00:02". Empty: any.
+    mac_address: str = ""
 
 
 class VolumeKind(OpenEnum):

@@ -98,6 +98,8 @@ static void describe(Type& type, const NetworkSettings& plain) {
   add(type, plain.links, "links",
       "For the mode `cluster`: in this task only, each key resolves like the name that is its"
       " value.");
+  add(type, plain.mac_address, "mac_address",
+      "For the mode `cluster`: \"02:42:ac:11:00:02\". Empty: any.");
 }
 
 static void describe(Type& type, const VolumeKind&) {
