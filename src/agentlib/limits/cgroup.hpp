@@ -24,8 +24,15 @@ struct TaskLimits {
   std::uint32_t processes_max = 0;  // Processes and threads; 0: no limit.
   std::string cpuset;               // The processors that the task may use: "0-3,8". Empty: all.
   bool cpu_burst = false;           // `cpus` is only a weight.
+  Scalar cpus_max{};                // The quota with `cpu_burst`; 0: none.
+  std::vector<std::string> unreadable_devices{};  // Device files of the machine.
+  std::vector<std::string> unwritable_devices{};
 
   Scalar cpus() const { return resources.cpus() + resources.scalar(revocable_cpus); }
+  Scalar cpu_quota() const { return cpu_burst ? cpus_max : cpus(); }  // 0: none.
+  bool restricts_devices() const {
+    return !unreadable_devices.empty() || !unwritable_devices.empty();
+  }
   Scalar mem() const { return resources.mem() + resources.scalar(revocable_mem); }
 };
 

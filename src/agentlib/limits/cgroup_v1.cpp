@@ -101,7 +101,7 @@ class CgroupsV1 final : public Cgroups {
     auto memory = join(group, name, "memory");
     if (!memory) return std::move(memory).error();
     if (auto set = limit_memory(*memory, limits.mem()); !set) return set;
-    if (auto set = limit_devices(group, name); !set) return set;
+    if (auto set = limit_devices(group, name, limits); !set) return set;
     if (limits.processes_max > 0) {
       auto pids = join(group, name, "pids");
       if (!pids) return std::move(pids).error();
@@ -115,23 +115,27 @@ class CgroupsV1 final : public Cgroups {
     return put(*cpuset, "cpuset.cpus", limits.cpuset);
   }
 
-  Result<void> limit_devices(TaskCgroup& group, const std::string& name) {
-    if (!hidden_devices_ || !has("devices")) return {};
-    const std::vector<std::string> hidden = hidden_devices_(name);
-    if (hidden.empty()) return {};
+  Result<void> limit_devices(TaskCgroup& group, const std::string& name, const TaskLimits& limits) {
+    std::vector<std::string> hidden;
+    if (hidden_devices_ && has("devices")) hidden = hidden_devices_(name);
+    if (hidden.empty() && !limits.restricts_devices()) return {};
     auto devices = join(group, name, "devices");
-    return devices ? refuse_devices_v1(*devices, hidden) : std::move(devices).error();
+    if (!devices) return std::move(devices).error();
+    auto set = refuse_devices_v1(*devices, hidden);
+    if (set) set = refuse_devices_v1(*devices, limits.unreadable_devices, DeviceAccess::read);
+    return set ? refuse_devices_v1(*devices, limits.unwritable_devices, DeviceAccess::write) : set;
   }
 
   Result<void> limit_cpu(const std::string& directory, const TaskLimits& limits) const {
-    const Scalar cpus = limits.cpus();
-    if (cpus <= Scalar()) return {};
-    const Scalar share = is_revocable(limits.resources) ? least_cpus : cpus;
-    auto set = put(directory, "cpu.shares", std::to_string(cpu_shares(share)));
-    if (!set || !cpu_quota_ || limits.cpu_burst) return set;
-    set = put(directory, "cpu.cfs_period_us", std::to_string(cpu_period_us));
+    if (const Scalar cpus = limits.cpus(); cpus > Scalar()) {
+      const Scalar share = is_revocable(limits.resources) ? least_cpus : cpus;
+      auto set = put(directory, "cpu.shares", std::to_string(cpu_shares(share)));
+      if (!set) return set;
+    }
+    if (!cpu_quota_ || limits.cpu_quota() <= Scalar()) return {};
+    auto set = put(directory, "cpu.cfs_period_us", std::to_string(cpu_period_us));
     if (!set) return set;
-    return put(directory, "cpu.cfs_quota_us", std::to_string(cpu_quota_us(cpus)));
+    return put(directory, "cpu.cfs_quota_us", std::to_string(cpu_quota_us(limits.cpu_quota())));
   }
 
   static Result<void> limit_memory(const std::string& directory, Scalar mem) {
@@ -170,7 +174,6 @@ Result<std::unique_ptr<Cgroups>> open_cgroups_v1(const std::vector<CgroupPlace>&
                                                  const CgroupOptions& options) {
   std::vector<Hierarchy> hierarchies;
   for (const char* controller : {"cpu", "memory", "pids", "cpuset", "devices"}) {
-    if (std::string_view(controller) == "devices" && !options.hidden_devices) continue;
     const std::string mount = find_v1_controller(places, controller);
     if (mount.empty() && hierarchies.size() < 2) {
       return Error{Errc::unsupported, "there are no cpu and memory hierarchies of cgroup v1"};

@@ -76,9 +76,7 @@ class CgroupsV2 final : public Cgroups {
     auto made = make_task_group(group.directories[0], [&] { return make_root(roots_[0]); });
     if (!made) return std::move(made).error();
     auto limited = limit(group.directories[0], limits);
-    if (limited && hidden_devices_) {
-      limited = refuse_devices_v2(group.directories[0], hidden_devices_(name));
-    }
+    if (limited) limited = limit_devices(group.directories[0], name, limits);
     if (!limited) {
       remove_cgroup(group);
       return std::move(limited).error();
@@ -110,6 +108,13 @@ class CgroupsV2 final : public Cgroups {
   }
 
  private:
+  Result<void> limit_devices(const std::string& directory, const std::string& name,
+                             const TaskLimits& limits) const {
+    auto set = refuse_devices_v2(directory, limits.unreadable_devices, DeviceAccess::read);
+    if (set) set = refuse_devices_v2(directory, limits.unwritable_devices, DeviceAccess::write);
+    return set && hidden_devices_ ? refuse_devices_v2(directory, hidden_devices_(name)) : set;
+  }
+
   Result<void> limit(const std::string& directory, const TaskLimits& limits) const {
     if (const Scalar cpus = limits.cpus(); cpus > Scalar()) {
       const bool is_last = is_revocable(limits.resources);
@@ -118,11 +123,11 @@ class CgroupsV2 final : public Cgroups {
       if (!set) return set;
       // A disk's scheduler may not support weights.
       if (has("io")) write_control(directory, "io.weight", weight);
-      if (cpu_quota_ && !limits.cpu_burst) {
-        set = put(directory, "cpu.max",
-                  std::to_string(cpu_quota_us(cpus)) + " " + std::to_string(cpu_period_us));
-        if (!set) return set;
-      }
+    }
+    if (const Scalar quota = limits.cpu_quota(); cpu_quota_ && quota > Scalar()) {
+      auto set = put(directory, "cpu.max",
+                     std::to_string(cpu_quota_us(quota)) + " " + std::to_string(cpu_period_us));
+      if (!set) return set;
     }
     if (const Scalar mem = limits.mem(); mem > Scalar()) {
       std::int64_t bytes = mem.in_thousandths() * (1 << 20) / 1000;

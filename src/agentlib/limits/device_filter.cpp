@@ -48,9 +48,9 @@ bpf_insn instruction(int code, int to, int from, int offset, unsigned value) {
   return one;
 }
 
-// The program gets a bpf_cgroup_dev_ctx in register 1. It returns 0 for the given devices, and 1
-// for all others.
-std::vector<bpf_insn> program_for(const std::vector<DeviceNumber>& devices) {
+// The program gets a bpf_cgroup_dev_ctx in register 1. It returns 0 for this access to the given
+// devices, and otherwise 1.
+std::vector<bpf_insn> program_for(const std::vector<DeviceNumber>& devices, DeviceAccess access) {
   constexpr int load = BPF_LDX | BPF_MEM | BPF_W;
   constexpr int skip_if_other = BPF_JMP | BPF_JNE | BPF_K;
   constexpr int set = BPF_ALU64 | BPF_MOV | BPF_K;
@@ -60,6 +60,13 @@ std::vector<bpf_insn> program_for(const std::vector<DeviceNumber>& devices) {
       instruction(BPF_ALU64 | BPF_AND | BPF_K, 2, 0, 0, 0xffff),  // The type; above it, the access.
       instruction(load, 3, 1, offsetof(bpf_cgroup_dev_ctx, major), 0),
       instruction(load, 4, 1, offsetof(bpf_cgroup_dev_ctx, minor), 0)};
+  if (access != DeviceAccess::all) {
+    const unsigned bit = access == DeviceAccess::read ? BPF_DEVCG_ACC_READ : BPF_DEVCG_ACC_WRITE;
+    program.push_back(instruction(load, 5, 1, offsetof(bpf_cgroup_dev_ctx, access_type), 0));
+    program.push_back(instruction(BPF_JMP | BPF_JSET | BPF_K, 5, 0, 2, bit << 16));
+    program.push_back(instruction(set, 0, 0, 0, 1));
+    program.push_back(instruction(leave, 0, 0, 0, 0));
+  }
   for (const DeviceNumber& device : devices) {
     const unsigned type = device.is_block ? BPF_DEVCG_DEV_BLOCK : BPF_DEVCG_DEV_CHAR;
     program.push_back(instruction(skip_if_other, 2, 0, 4, type));
@@ -83,20 +90,25 @@ Error refused(const std::string& group, int code) {
 
 }  // namespace
 
-Result<void> refuse_devices_v1(const std::string& group, const std::vector<std::string>& files) {
+Result<void> refuse_devices_v1(const std::string& group, const std::vector<std::string>& files,
+                               DeviceAccess access) {
+  const char* const letters = access == DeviceAccess::all    ? " rwm"
+                              : access == DeviceAccess::read ? " r"
+                                                             : " w";
   for (const DeviceNumber& device : numbers_of(files)) {
     const std::string rule = std::string(device.is_block ? "b " : "c ") +
                              std::to_string(device.major) + ":" + std::to_string(device.minor) +
-                             " rwm";
+                             letters;
     if (const int code = write_control(group, "devices.deny", rule)) return refused(group, code);
   }
   return {};
 }
 
-Result<void> refuse_devices_v2(const std::string& group, const std::vector<std::string>& files) {
+Result<void> refuse_devices_v2(const std::string& group, const std::vector<std::string>& files,
+                               DeviceAccess access) {
   const std::vector<DeviceNumber> devices = numbers_of(files);
   if (devices.empty()) return {};
-  const std::vector<bpf_insn> program = program_for(devices);
+  const std::vector<bpf_insn> program = program_for(devices, access);
   bpf_attr load{};
   load.prog_type = BPF_PROG_TYPE_CGROUP_DEVICE;
   load.insns = reinterpret_cast<std::uintptr_t>(program.data());
