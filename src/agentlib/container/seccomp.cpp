@@ -45,13 +45,12 @@ constexpr std::uint32_t of_small(std::uint32_t i386, std::uint32_t arm) {
   return small_architecture == AUDIT_ARCH_ARM ? arm : i386;
 }
 
+// adjtimex also reads the clock's state, and the kernel demands CAP_SYS_TIME for changes.
 // Numbers from 403 on are the same for all processors, and not all system headers have them.
 constexpr RefusedCall refused_calls[] = {
     {SYS_acct, of_small(51, 51), CAP_SYS_PACCT},
     {SYS_add_key, of_small(286, 309), always},
-    {SYS_adjtimex, of_small(124, 124), CAP_SYS_TIME},
     {SYS_bpf, of_small(357, 386), CAP_BPF},
-    {SYS_clock_adjtime, of_small(343, 372), CAP_SYS_TIME},
     {SYS_clock_settime, of_small(264, 262), CAP_SYS_TIME},
     {SYS_delete_module, of_small(129, 129), CAP_SYS_MODULE},
     {SYS_fanotify_init, of_small(338, 367), CAP_SYS_ADMIN},
@@ -84,7 +83,6 @@ constexpr RefusedCall refused_calls[] = {
     {none, of_small(113, none), always},        // vm86old
     {none, of_small(166, none), always},        // vm86
     {none, 404, CAP_SYS_TIME},                  // clock_settime64
-    {none, 405, CAP_SYS_TIME},                  // clock_adjtime64
     {SYS_kexec_file_load, of_small(none, 401), CAP_SYS_BOOT},
     {SYS_nfsservctl, 169, always},
 #ifdef __x86_64__
