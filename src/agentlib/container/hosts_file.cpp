@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <vector>
 
+#include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/whole_file.hpp"
 
 namespace cluster::agentlib {
@@ -15,11 +16,17 @@ namespace {
 
 constexpr std::size_t address_width = 39;  // An IPv6 address is at most this long.
 
+// Without O_NONBLOCK, a task that holds a lease on its file would block the agent.
+std::optional<std::string> read_hosts(const std::string& file) {
+  const OwnedFile in(::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+  return in ? read_rest(in.get(), hosts_size_max) : std::nullopt;
+}
+
 // Writes only what differs, so that readers always find the other lines, and so that a line which
 // somebody else adds in the meantime stays.
 int change(const std::string& file, std::string_view from, std::string_view to) {
   if (from == to) return 0;
-  const int out = ::open(file.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+  const int out = ::open(file.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
   if (out < 0) return errno;
   const auto [differs, ignored] = std::ranges::mismatch(from, to);
   const auto at = differs - from.begin();
@@ -75,7 +82,7 @@ std::string hosts_line(std::string_view address, std::string_view name) {
 }
 
 int set_address(const std::string& file, std::string_view address, std::string_view name) {
-  const auto text = read_file(file, hosts_size_max);
+  const auto text = read_hosts(file);
   if (!text) return ENOENT;
   const std::string line = hosts_line(address, name);
   const std::string_view end = std::string_view(line).substr(address_width);
@@ -92,11 +99,14 @@ int set_address(const std::string& file, std::string_view address, std::string_v
 
 int set_end(const std::string& file, std::string_view mark,
             const std::function<std::string(std::string_view before)>& make) {
-  const auto text = read_file(file, hosts_size_max);
+  const auto text = read_hosts(file);
   if (!text) return ENOENT;
   const std::size_t at = text->find(mark);
   if (at == text->npos) return 0;
-  return change(file, *text, text->substr(0, at + mark.size()) + make(text->substr(0, at)));
+  const std::string own = text->substr(std::min(text->find(own_lines_mark, at), text->size()));
+  const int error =
+      change(file, *text, text->substr(0, at + mark.size()) + make(text->substr(0, at)) + own);
+  return error == EWOULDBLOCK || error == EACCES || error == EPERM || error == ETXTBSY ? 0 : error;
 }
 
 }  // namespace cluster::agentlib

@@ -43,6 +43,12 @@ int write_all(int file, std::string_view content) {
 std::optional<std::string> read_file(const std::string& path, std::size_t size_max) {
   int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0) return std::nullopt;
+  auto content = read_rest(file, size_max);
+  ::close(file);
+  return content;
+}
+
+std::optional<std::string> read_rest(int file, std::size_t size_max) {
   std::string content;
   char buffer[16384];
   ssize_t n = 0;
@@ -52,7 +58,6 @@ std::optional<std::string> read_file(const std::string& path, std::size_t size_m
     content.append(buffer, static_cast<std::size_t>(n));
     if (content.size() > size_max) break;
   }
-  ::close(file);
   if (n < 0 || content.size() > size_max) return std::nullopt;
   return content;
 }

@@ -13,6 +13,8 @@ namespace cluster::agentlib {
 
 // Returns nothing if the file cannot be read or is longer than `size_max`.
 std::optional<std::string> read_file(const std::string& path, std::size_t size_max = SIZE_MAX);
+// The same for an open file, from its current position.
+std::optional<std::string> read_rest(int file, std::size_t size_max);
 
 // Creates `directory/name` with all of `content`, or not at all. Returns 0 or an errno.
 struct WriteMode {
