@@ -30,6 +30,7 @@
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/volumes/task_pause.hpp"
 #include "exec_identity.hpp"
+#include "exec_secrets.hpp"
 #include "network/network_check.hpp"
 #include "task_archive.hpp"
 #include "task_inspection.hpp"
@@ -139,26 +140,6 @@ void send_outputs(const Request& request) {
   send_report(exec_link_file, {.kind = ExecReport::exited, .number = is_complete ? 0 : 1});
 }
 
-// Returns the variables with secrets. They are in no file, but in the environment of the task's
-// command, which is `task` or, in a container, a child of it.
-std::vector<std::string> secret_variables(const LaunchOrder& order, pid_t task) {
-  std::vector<std::string> found;
-  for (const pid_t pid : all_processes()) {
-    const auto stat = stat_of(pid);
-    if (order.secrets.empty() || !stat || (pid != task && stat->parent != task)) continue;
-    const std::string environment =
-        '\0' + read_file("/proc/" + std::to_string(pid) + "/environ").value_or("") + '\0';
-    found.clear();
-    for (const SecretPlace& secret : order.secrets) {
-      const std::size_t at = environment.find('\0' + secret.variable + '=');
-      if (secret.variable.empty() || at == std::string::npos) continue;
-      found.push_back(environment.substr(at + 1, environment.find('\0', at + 1) - at - 1));
-    }
-    if (!found.empty()) break;
-  }
-  return found;
-}
-
 void take_exec_identity(const Request& request, LaunchOrder& order) {
   if (request.way == exec_archive) choose_file_owner(order);
   const std::string problem = request.user.empty() ? "" : choose_exec_user(request.user, order);
@@ -171,15 +152,9 @@ void take_exec_identity(const Request& request, LaunchOrder& order) {
     fail("cannot open the directory " + request.directory);
 }
 
-// In a pid namespace, the command is the oldest child of our first process.
 void signal_command(const LaunchOrder& order, pid_t task, int number) {
-  const bool has_init = order.container && (order.container->namespaces & CLONE_NEWPID) != 0;
-  std::pair<std::uint64_t, pid_t> oldest{UINT64_MAX, task};
-  for (const pid_t pid : all_processes()) {
-    const auto stat = has_init ? stat_of(pid) : std::nullopt;
-    if (stat && stat->parent == task) oldest = std::min(oldest, {stat->start_time, pid});
-  }
-  if (::kill(oldest.second, number) != 0) return report_failure("cannot signal the task", errno);
+  if (::kill(command_process(order, task), number) != 0)
+    return report_failure("cannot signal the task", errno);
   send_report(exec_link_file, {.kind = ExecReport::exited});
 }
 
@@ -267,7 +242,8 @@ bool has_ended(int pidfd) {
 // Watches the command from outside: it ends with its task, and when the agent closes the link.
 class Watch {
  public:
-  Watch(pid_t command, int task, int signals) : command_(command), task_(task), signals_(signals) {}
+  Watch(pid_t command, int task, int signals, bool spares_children)
+      : command_(command), task_(task), signals_(signals), spares_children_(spares_children) {}
 
   void run() {
     while (!is_reaped()) {
@@ -297,7 +273,7 @@ class Watch {
     pid_t pid = 0;
     while ((pid = ::waitpid(-1, &status, WNOHANG)) > 0) {
       if (pid != command_) continue;
-      ::kill(-command_, SIGKILL);
+      if (!spares_children_ || link_ < 0) ::kill(-command_, SIGKILL);
       const bool is_signal = WIFSIGNALED(status);
       if (report_.kind != ExecReport::task_ended) {
         report_.kind = is_signal ? ExecReport::signaled : ExecReport::exited;
@@ -341,6 +317,7 @@ class Watch {
   pid_t command_;
   int task_;                   // A pidfd of the task's own process.
   int signals_;                // Readable when a child has ended.
+  bool spares_children_;       // They stay if the command ends by itself.
   int link_ = exec_link_file;  // -1: the agent has closed it.
   ExecReport report_;
 };
@@ -348,7 +325,7 @@ class Watch {
 // Runs `command`, which does not return, in a process of its own until it ends. `task` is a pidfd
 // of the task that it belongs to, or -1. Returns the exit code of this process.
 template <class Command>
-int run_watched(int task, Command command) {
+int run_watched(int task, Command command, bool spares_children = false) {
   sigset_t children;
   ::sigemptyset(&children);
   ::sigaddset(&children, SIGCHLD);
@@ -359,7 +336,7 @@ int run_watched(int task, Command command) {
   // The command's input and output end when it has closed them.
   const int nothing = ::open("/dev/null", O_RDWR | O_CLOEXEC);
   for (int file = 0; file < 3; ++file) ::dup2(nothing, file);
-  Watch(pid, task, signals).run();
+  Watch(pid, task, signals, spares_children).run();
   return 0;
 }
 
@@ -476,11 +453,17 @@ int run_in_task(int count, char** arguments) {
   // Processes of the task must not get at this one while it enters their namespaces.
   ::prctl(PR_SET_DUMPABLE, 0);
   const bool is_isolated = order->container.has_value();
+  if (is_isolated) give_pipes_to_container(*order->container, {0, 1, 2});
   if (is_isolated &&
       (!find_namespaces(namespaces, task->pid, request.is_check()) || !namespaces.join_first())) {
     return report_failure("cannot enter the task's namespaces", errno), 1;
   }
   if (request.way == exec_inspect && request.arguments[0] == "changes")
     return report_exit(list_file_changes(*order));
-  return run_watched(pidfd, [&] { become_command(request, *order, namespaces); });
+  if (is_isolated && !order->container->layers.empty()) namespaces.ignore_chroot();
+  // In a pid namespace, background processes end with the task.
+  const bool spares_children = is_isolated && (order->container->namespaces & CLONE_NEWPID) != 0 &&
+                               (request.way == exec_command || request.way == exec_terminal);
+  return run_watched(
+      pidfd, [&] { become_command(request, *order, namespaces); }, spares_children);
 }

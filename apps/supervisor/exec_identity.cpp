@@ -50,6 +50,8 @@ std::string choose_exec_user(const std::string& name, LaunchOrder& order) {
   plan.user = user->user;
   plan.group = user->group;
   plan.more_groups = user->more_groups;
+  plan.more_groups.insert(plan.more_groups.end(), plan.added_groups.begin(),
+                          plan.added_groups.end());
   std::erase_if(plan.more_groups, [&](std::uint32_t id) {
     return id == plan.group || !is_mapped_id(plan.groups, id);
   });

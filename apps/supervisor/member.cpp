@@ -1,7 +1,6 @@
 #include "member.hpp"
 
 #include <fcntl.h>
-#include <sched.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -115,11 +114,11 @@ pid_t Member::start_process(int report, SharedSpaces& shared, std::string& probl
 
 void Member::ask_to_end() const {
   if (process_ <= 0) return;
-  // The first process of a pid namespace passes it on: see `Container::run_init`.
-  const bool has_init = order_.container && (order_.container->namespaces & CLONE_NEWPID) != 0;
+  // An init process passes it on: see `Container::run_init`.
+  const bool is_init = order_.container && has_init(*order_.container);
   const bool is_for_all = order_.stop_signal == 0;
   const pid_t to = is_for_all ? -process_ : process_;
-  ::kill(to, is_for_all || has_init ? terminate_signal : order_.stop_signal);
+  ::kill(to, is_for_all || is_init ? terminate_signal : order_.stop_signal);
   ::kill(to, SIGCONT);  // A stopped program can't handle the signal.
 }
 

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "exec_secrets.hpp"
 #include "task_process.hpp"
 #include "task_totals.hpp"
 
@@ -100,6 +101,7 @@ Supervisor::Supervisor(std::string run, LaunchOrder order, const SecretTexts& se
                          .agent_problem = "agent"};
   }
   next_ = members_.begin();
+  keep_secrets_for_exec(secrets);
 }
 
 bool Supervisor::add_members(const SecretTexts& secrets) {

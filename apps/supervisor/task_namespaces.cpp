@@ -67,6 +67,11 @@ bool TaskNamespaces::open(pid_t process, bool only_network) {
   return root_ >= 0;
 }
 
+void TaskNamespaces::ignore_chroot() {
+  if (root_ >= 0) ::close(root_);
+  root_ = -1;
+}
+
 bool TaskNamespaces::join(int kind) {
   for (const Namespace& one : namespaces_) {
     if (one.kind == kind && ::setns(one.file, kind) != 0) return false;

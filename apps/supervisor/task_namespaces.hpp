@@ -19,6 +19,8 @@ class TaskNamespaces {
   // namespace. Both return false and set errno after a failure.
   bool join_first();
   bool join_rest();
+  // Makes `join_rest` enter the root of the mount namespace, even if the process has used chroot.
+  void ignore_chroot();
 
  private:
   struct Namespace {

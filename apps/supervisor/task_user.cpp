@@ -7,6 +7,7 @@
 #include <sched.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -20,6 +21,15 @@ using cluster::agentlib::ResourceLimit;
 namespace {
 
 constexpr int capabilities_max = 64;
+
+// Entrypoints call chown and chmod on /dev/stdout before they drop their privileges.
+void give_pipes(std::initializer_list<int> files, uid_t user, gid_t group) {
+  for (const int file : files) {
+    struct stat info {};
+    if (::fstat(file, &info) != 0 || !S_ISFIFO(info.st_mode)) continue;
+    [[maybe_unused]] const int given = ::fchown(file, user, group);
+  }
+}
 
 bool set_capabilities(std::uint64_t effective, std::uint64_t inheritable) {
   __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
@@ -93,7 +103,13 @@ bool raise_limits(const ContainerPlan& plan, pid_t process) {
   return true;
 }
 
+void give_pipes_to_container(const ContainerPlan& plan, std::initializer_list<int> files) {
+  if (plan.layers.empty() || plan.users.empty() || plan.groups.empty() || ::geteuid() != 0) return;
+  give_pipes(files, plan.users.front().outside, plan.groups.front().outside);
+}
+
 const char* take_identity(const ContainerPlan& plan) {
+  if (!plan.layers.empty()) give_pipes({0, 1, 2}, plan.user, plan.group);
   for (const ResourceLimit& limit : plan.limits) {
     const rlimit value{.rlim_cur = limit.soft, .rlim_max = limit.hard};
     if (::setrlimit(static_cast<__rlimit_resource>(limit.resource), &value) != 0) {

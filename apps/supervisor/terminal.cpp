@@ -30,7 +30,7 @@ void send_report(int link, const ExecReport& report, int file) {
 }
 
 // Called between vfork and exec, too, so it leaves no changes in memory.
-const char* open_terminal(int link, const winsize& size) {
+const char* open_terminal(int link, const winsize& size, TerminalUse use) {
   const int ours = ::open("/dev/ptmx", O_RDWR | O_NOCTTY | O_CLOEXEC);
   struct stat info {};
   const bool is_terminal = ours >= 0 && ::fstat(ours, &info) == 0 && S_ISCHR(info.st_mode) &&
@@ -42,7 +42,8 @@ const char* open_terminal(int link, const winsize& size) {
   const int theirs = ::ioctl(ours, TIOCGPTPEER, O_RDWR | O_NOCTTY);
   if (theirs < 0) return "open a terminal in the task";
   if (size.ws_row != 0 || size.ws_col != 0) ::ioctl(ours, TIOCSWINSZ, &size);
-  if (::ioctl(theirs, TIOCSCTTY, 0) != 0) return "take a terminal in the task";
+  if (use == TerminalUse::controlling && ::ioctl(theirs, TIOCSCTTY, 0) != 0)
+    return "take a terminal in the task";
   for (int file = 0; file < 3; ++file) ::dup2(theirs, file);
   send_report(link, {.kind = ExecReport::terminal}, ours);
   ::close(ours);

@@ -15,8 +15,10 @@
 
 #include "agentlib/container/hosts_file.hpp"
 #include "container/container_root.hpp"
+#include "container/kernel_settings.hpp"
 #include "container/new_namespaces.hpp"
 #include "task_user.hpp"
+#include "terminal.hpp"
 
 using namespace cluster::agentlib;
 
@@ -24,6 +26,12 @@ namespace {
 
 // Tells the task that process 1 has closed its descriptors, so that the command may start.
 constexpr int init_ready_signal = SIGUSR1;
+
+// With host users, `chown /dev/stdin` would otherwise change the machine's /dev/null.
+void reopen_empty_input() {
+  const OwnedFile own(::open("/dev/null", O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
+  if (own) ::dup2(own.get(), 0);
+}
 
 }  // namespace
 
@@ -58,6 +66,7 @@ pid_t Container::start(const StandardFiles& files, int report, std::string& prob
   } else if (!name_address()) {
     problem = "could not write the task's address to its /etc/hosts";
   } else {
+    give_pipes_to_container(plan, {files.input.pipe, files.output, files.error});
     mapped.map_to(first, files.error);
     if (::write(go_[1], "g", 1) == 1) return first;
   }
@@ -109,17 +118,20 @@ void Container::run_first_process(const MappedMounts& mapped, const StandardFile
   open_standard_files(files, report);
   ContainerRoot root(order_, report);
   const bool has_root = (plan.namespaces & CLONE_NEWNS) != 0;
-  if (has_root) root.open(mapped.trees());
+  if (has_root) root.open(mapped);
+  const std::vector<std::string> sysctls = set_early_sysctls(plan);
   if (const char* action = become_namespace_root(plan)) {
     report.fail(LaunchStep::container, action);
   }
   die_with_supervisor();
-  if (!plan.hostname.empty() && ::sethostname(plan.hostname.data(), plan.hostname.size()) != 0) {
-    report.fail(LaunchStep::container, "set its host name");
+  if ((plan.namespaces & CLONE_NEWNET) != 0 && shared_.is_empty()) {
+    start_loopback(report);
+    allow_ping(plan);
   }
-  if ((plan.namespaces & CLONE_NEWNET) != 0 && shared_.is_empty()) start_loopback(report);
+  apply_kernel_settings(plan, sysctls, report);
   if (has_root) {
     root.enter();
+    if (has_host_users(plan) && files.input.pipe < 0) reopen_empty_input();
   } else if (const std::string& path = plan.directory.empty() ? order_.sandbox : plan.directory;
              ::chdir(path.c_str()) != 0) {
     report.fail(LaunchStep::setting, "enter its directory " + path);
@@ -127,21 +139,33 @@ void Container::run_first_process(const MappedMounts& mapped, const StandardFile
   // The first process of a pid namespace takes the same identity as the command. So a task that
   // takes it over gains nothing, and an agent of an ordinary user can enter its namespaces.
   if (const char* action = take_identity(plan)) report.fail(LaunchStep::setting, action);
-  ::prctl(PR_SET_DUMPABLE, 1, 0, 0, 0);
   die_with_supervisor();
-  if ((plan.namespaces & CLONE_NEWPID) != 0) {
-    sigset_t ready;
-    ::sigemptyset(&ready);
-    ::sigaddset(&ready, init_ready_signal);
-    ::sigprocmask(SIG_BLOCK, &ready, nullptr);
-    const pid_t task = ::fork();
-    if (task < 0) report.fail(LaunchStep::container, "fork");
-    if (task > 0) run_init(task);
-    ::setsid();
-    while (::sigwaitinfo(&ready, nullptr) < 0 && errno == EINTR) {
-    }
-  }
+  if (has_init(plan)) run_below_init(files.input, report);
   run_command(order_, files.input, report);
+}
+
+void Container::run_below_init(const InputFiles& input, const LaunchReport& report) const {
+  ::prctl(PR_SET_DUMPABLE, 1, 0, 0, 0);
+  // Both processes get the terminal, so that /proc/1/fd/1 leads to it.
+  const bool has_terminal = input.terminal_link >= 0 && !order_.is_builtin;
+  if (const char* failed =
+          has_terminal ? open_terminal(input.terminal_link, input.size, TerminalUse::files_only)
+                       : nullptr) {
+    report.fail(LaunchStep::setting, failed);
+  }
+  sigset_t ready;
+  ::sigemptyset(&ready);
+  ::sigaddset(&ready, init_ready_signal);
+  ::sigprocmask(SIG_BLOCK, &ready, nullptr);
+  const pid_t task = ::fork();
+  if (task < 0) report.fail(LaunchStep::container, "fork");
+  if (task > 0) run_init(task);
+  ::setsid();
+  if (has_terminal && ::ioctl(0, TIOCSCTTY, 0) != 0)
+    report.fail(LaunchStep::setting, "take its terminal");
+  while (::sigwaitinfo(&ready, nullptr) < 0 && errno == EINTR) {
+  }
+  run_command(order_, {}, report);
 }
 
 // Runs as process 1 of the pid namespace. The supervisor signals this process, whose number outside
@@ -150,7 +174,7 @@ void Container::run_init(pid_t task) const {
   // The task could otherwise reach the machine's files through this process.
   if (status_[1] != 3) ::dup2(status_[1], 3);
   ::syscall(SYS_close_range, 4u, ~0u, 0u);
-  ::syscall(SYS_close_range, 0u, 2u, 0u);
+  ::close(0);  // The output stays open, because programs log to /proc/1/fd/1.
   ::kill(task, init_ready_signal);
   sigset_t all;
   ::sigfillset(&all);
@@ -161,7 +185,10 @@ void Container::run_init(pid_t task) const {
       [[maybe_unused]] ssize_t n = ::write(3, &status, sizeof status);
       ::_exit(0);
     }
-    if (::sigwaitinfo(&all, nullptr) != terminate_signal) continue;
+    if (const int number = ::sigwaitinfo(&all, nullptr); number != terminate_signal) {
+      if (number > 0 && number != SIGCHLD) ::kill(task, number);
+      continue;
+    }
     const bool is_for_all = order_.stop_signal == 0;
     const pid_t to = is_for_all ? -task : task;
     ::kill(to, is_for_all ? SIGTERM : order_.stop_signal);

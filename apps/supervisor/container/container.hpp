@@ -2,7 +2,7 @@
 //
 //   supervisor -> first process in the new namespaces -> program
 //
-// With a pid namespace the first process stays: it reaps what the program leaves behind, and
+// With `has_init` the first process stays: it reaps what the program leaves behind, and
 // everything in the namespace dies with it. Otherwise it becomes the program itself.
 #pragma once
 
@@ -41,6 +41,7 @@ class Container {
  private:
   [[noreturn]] void run_first_process(const MappedMounts& mapped, const StandardFiles& files,
                                       const LaunchReport& report);
+  [[noreturn]] void run_below_init(const InputFiles& input, const LaunchReport& report) const;
   [[noreturn]] void run_init(pid_t task) const;
   void die_with_supervisor() const;
   bool name_address() const;

@@ -1,8 +1,8 @@
 #include "container/container_root.hpp"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
-#include <sched.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -10,9 +10,10 @@
 
 #include <cerrno>
 #include <cstdlib>
-#include <string_view>
 
 #include "container/container_path.hpp"
+#include "container/file_systems.hpp"
+#include "container/unshifted_mounts.hpp"
 #include "container/volume_contents.hpp"
 
 using cluster::agentlib::LinkPlan;
@@ -34,48 +35,75 @@ bool restrict_tree(int tree, std::uint64_t attributes) {
 // Such a file system becomes read-only after it has got the places of the mounts within it.
 bool is_sealed_later(const MountPlan& mount) { return mount.type == "tmpfs" && mount.read_only; }
 
-}  // namespace
-
-int make_file_system(const MountPlan& mount, const LaunchReport& report) {
-  const std::string action = "mount " + mount.type + " at " + mount.target;
-  const int system = ::fsopen(mount.type.c_str(), FSOPEN_CLOEXEC);
-  if (system < 0) report.fail(LaunchStep::container, action);
-  std::string_view rest = mount.options;
-  while (!rest.empty()) {
-    const std::string option(rest.substr(0, rest.find(',')));
-    rest.remove_prefix(std::min(option.size() + 1, rest.size()));
-    const std::size_t equals = option.find('=');
-    const int set = equals == option.npos
-                        ? ::fsconfig(system, FSCONFIG_SET_FLAG, option.c_str(), nullptr, 0)
-                        : ::fsconfig(system, FSCONFIG_SET_STRING, option.substr(0, equals).c_str(),
-                                     option.substr(equals + 1).c_str(), 0);
-    if (set != 0) report.fail(LaunchStep::container, action + " with " + option);
+// Programs check these to find out that they run in a container, and what is mounted. An image
+// with something else at their place still starts.
+void add_container_marks() {
+  find_place("/.dockerenv", PathKind::file, true);
+  if (const auto etc = find_place("/etc", PathKind::directory, true)) {
+    [[maybe_unused]] const int linked = ::symlink("/proc/mounts", (*etc + "/mtab").c_str());
   }
-  std::uint32_t attributes = MOUNT_ATTR_NOSUID;
-  if (mount.type != "devpts") attributes |= MOUNT_ATTR_NODEV;
-  if (mount.type != "tmpfs" || mount.no_exec) attributes |= MOUNT_ATTR_NOEXEC;
-  if (mount.read_only) attributes |= MOUNT_ATTR_RDONLY;
-  int tree = -1;
-  if (::fsconfig(system, FSCONFIG_CMD_CREATE, nullptr, nullptr, 0) == 0) {
-    tree = ::fsmount(system, FSMOUNT_CLOEXEC, attributes);
-  }
-  if (tree < 0) report.fail(LaunchStep::container, action);
-  ::close(system);
-  return tree;
 }
 
-void ContainerRoot::open(const std::vector<int>& mapped) {
+// An image could name a directory of the machine as /proc/self/fd/N, for its command or its working
+// directory. `descriptors` is that directory of /proc.
+void close_directories(DIR* descriptors) {
+  while (const dirent* entry = ::readdir(descriptors)) {
+    const int file = std::atoi(entry->d_name);
+    struct stat info {};
+    if (file != ::dirfd(descriptors) && ::fstat(file, &info) == 0 && S_ISDIR(info.st_mode)) {
+      ::close(file);
+    }
+  }
+  ::closedir(descriptors);
+}
+
+}  // namespace
+
+void ContainerRoot::open(const MappedMounts& mapped) {
   if (::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
     report_.fail(LaunchStep::container, "separate its mounts");
   }
   for (const MountPlan& mount : plan_.mounts) {
     const bool is_plain = mount.type == "bind" && !mount.maps_ids;
-    trees_.push_back(is_plain ? open_source(mount) : mapped[trees_.size()]);
+    trees_.push_back(is_plain ? open_source(mount) : mapped.trees()[trees_.size()]);
   }
   for (const std::string& layer : plan_.layers) layers_.push_back(open_directory(layer));
+  if (has_host_users(plan_)) return unshift(mapped.inverse_ids());
   if (plan_.upper.empty()) return;
   upper_ = open_directory(plan_.upper);
   work_ = open_directory(plan_.work);
+}
+
+void ContainerRoot::unshift(int ids) {
+  std::vector<int> parked;
+  const auto park = [&](int directory) {
+    return parked.emplace_back(::open_tree(directory, "", clone_tree | AT_EMPTY_PATH));
+  };
+  for (std::size_t i = 0; i < trees_.size(); ++i) {
+    const MountPlan& mount = plan_.mounts[i];
+    if (trees_[i] >= 0 && mount.has_devices)
+      trees_[i] = copy_device_node(trees_[i], mount, report_);
+    if (trees_[i] < 0 || !mount.is_shifted) continue;
+    if (!mount.sub_path.empty()) trees_[i] = park(trees_[i]);
+    // Monitoring tools mount /proc and /sys, which cannot be mapped.
+    if (map_mount_ids(trees_[i], ids) || mount.read_only) continue;
+    report_.fail(LaunchStep::setting, "map the ids of " + mount.source + " for host_users");
+  }
+  const auto mapped = [&](int directory) {
+    const int tree = park(directory);
+    if (!map_mount_ids(tree, ids)) report_.fail(LaunchStep::container, "map the ids of its image");
+    return tree;
+  };
+  for (int& layer : layers_) layer = mapped(layer);
+  if (!plan_.upper.empty()) {
+    // overlayfs needs both on one mount.
+    const std::size_t name = plan_.upper.rfind('/') + 1;
+    const int both = mapped(open_directory(plan_.upper.substr(0, name)));
+    constexpr int flags = O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
+    upper_ = ::openat(both, plan_.upper.substr(name).c_str(), flags);
+    work_ = ::openat(both, plan_.work.substr(name).c_str(), flags);
+  }
+  if (!park_mounts(parked, order_.sandbox)) report_.fail(LaunchStep::container, "mount its layers");
 }
 
 int ContainerRoot::open_directory(const std::string& path) const {
@@ -118,6 +146,7 @@ int ContainerRoot::complete_tree(int opened, const MountPlan& mount) const {
     MountPlan made = mount;
     if (is_sealed_later(mount)) made.read_only = false;
     opened = make_file_system(made, report_);
+    if (opened < 0 && !mount.source.empty()) opened = open_source(mount);
   }
   if (mount.group) share_with_group(opened, *mount.group);
   if (mount.sub_path.empty()) return opened;
@@ -141,6 +170,7 @@ void ContainerRoot::attach_mounts() const {
   for (std::size_t i = 0; i < secrets_.size(); ++i) {
     if (secrets_[i] >= 0) attach(secrets_[i], order_.secrets[i].file);
   }
+  make_links();
   for (const int tree : to_seal) {
     mount_attr change{};
     change.attr_set = MOUNT_ATTR_RDONLY;
@@ -148,6 +178,16 @@ void ContainerRoot::attach_mounts() const {
       report_.fail(LaunchStep::container, "make a tmpfs read-only");
     }
     ::close(tree);
+  }
+}
+
+void ContainerRoot::make_links() const {
+  for (const LinkPlan& link : plan_.links) {
+    const std::size_t name = link.target.rfind('/');
+    const auto place = find_place(link.target.substr(0, name), PathKind::directory, false);
+    if (place && ::symlink(link.leads_to.c_str(), (*place + link.target.substr(name)).c_str()) == 0)
+      continue;
+    if (errno != EEXIST) report_.fail(LaunchStep::container, "make the link " + link.target);
   }
 }
 
@@ -165,6 +205,8 @@ int ContainerRoot::clone_source(int source, const MountPlan& mount) const {
 }
 
 void ContainerRoot::enter() {
+  DIR* const descriptors = ::opendir("/proc/self/fd");
+  if (descriptors == nullptr) report_.fail(LaunchStep::container, "list its open files");
   // The kernel allows a new /proc in a user namespace only while the machine's is visible.
   for (std::size_t i = 0; i < trees_.size(); ++i) {
     trees_[i] = complete_tree(trees_[i], plan_.mounts[i]);
@@ -172,6 +214,7 @@ void ContainerRoot::enter() {
   make_secrets();
   if (!plan_.layers.empty()) {
     mount_root();
+    if (plan_.has_own_system_files) add_container_marks();
   } else if (plan_.read_only) {
     const int root = ::open("/", O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (!restrict_tree(root, MOUNT_ATTR_RDONLY)) {
@@ -180,13 +223,9 @@ void ContainerRoot::enter() {
   }
   for (const std::string& path : plan_.volumes) make_volume(path);
   attach_mounts();
-  for (const LinkPlan& link : plan_.links) {
-    if (::symlink(link.leads_to.c_str(), link.target.c_str()) != 0 && errno != EEXIST) {
-      report_.fail(LaunchStep::container, "make the link " + link.target);
-    }
-  }
   for (const std::string& path : plan_.masked) mask(path);
   for (const std::string& path : plan_.read_only_paths) protect(path);
+  close_directories(descriptors);
   enter_directory();
   if (plan_.read_only && !plan_.layers.empty()) {
     mount_attr change{};
@@ -250,8 +289,9 @@ void ContainerRoot::mount_overlay() const {
     lower += (lower.empty() ? "" : ":") + std::to_string(*layer);
   }
   std::string options = "lowerdir=" + lower + ",upperdir=" + std::to_string(upper_) +
-                        ",workdir=" + std::to_string(work_);
-  if ((plan_.namespaces & CLONE_NEWUSER) != 0) options += ",userxattr";
+                        ",workdir=" + std::to_string(work_) + ",userxattr";
+  // In a user namespace there is no index either, so a writable layer can serve both kinds of task.
+  if (has_host_users(plan_)) options += ",index=off";
   if (::chdir("/proc/self/fd") != 0 ||
       ::mount("overlay", "/proc", "overlay", MS_NODEV, options.c_str()) != 0) {
     report_.fail(LaunchStep::container,

@@ -8,11 +8,8 @@
 #include <vector>
 
 #include "agentlib/process/run_files.hpp"
+#include "container/mapped_mounts.hpp"
 #include "launch_report.hpp"
-
-// Creates a file system without a source, such as a tmpfs, which is not attached anywhere yet.
-// Returns its mount.
-int make_file_system(const cluster::agentlib::MountPlan& mount, const LaunchReport& report);
 
 class ContainerRoot {
  public:
@@ -20,8 +17,8 @@ class ContainerRoot {
       : order_(order), plan_(*order.container), report_(report) {}
 
   // Opens everything that the plan takes from the machine. Needs the agent's user, in a mount
-  // namespace of the task's own. `mapped` has `MappedMounts::trees`.
-  void open(const std::vector<int>& mapped);
+  // namespace of the task's own.
+  void open(const MappedMounts& mapped);
   // Enters the new root and mounts everything in it. Call it as the superuser of the namespaces.
   void enter();
 
@@ -30,6 +27,8 @@ class ContainerRoot {
   int clone_source(int source, const cluster::agentlib::MountPlan& mount) const;
   int complete_tree(int opened, const cluster::agentlib::MountPlan& mount) const;
   void attach_mounts() const;
+  void make_links() const;
+  void unshift(int ids);
   int open_directory(const std::string& path) const;
   int open_in_sandbox(const std::string& path) const;
   void mount_root() const;

@@ -10,6 +10,7 @@
 #include <cstring>
 
 #include "agentlib/files/whole_file.hpp"
+#include "container/unshifted_mounts.hpp"
 
 namespace {
 
@@ -51,18 +52,19 @@ bool MappedMounts::open(std::string& problem) {
     problem = "could not take " + mount.source + " from the machine";
     return false;
   }
-  return true;
+  if (!has_host_users(plan_)) return true;
+  problem = "could not create the id mapping of its files";
+  inverse_ids_ = cluster::agentlib::OwnedFile(open_inverse_ids(plan_));
+  return static_cast<bool>(inverse_ids_);
 }
 
 void MappedMounts::map_to(pid_t process, int warnings) const {
+  if (has_host_users(plan_)) return;
   for (std::size_t i = 0; i < trees_.size(); ++i) {
     if (trees_[i] < 0) continue;
     const int users =
         ::open(("/proc/" + std::to_string(process) + "/ns/user").c_str(), O_RDONLY | O_CLOEXEC);
-    mount_attr change{};
-    change.attr_set = MOUNT_ATTR_IDMAP;
-    change.userns_fd = static_cast<unsigned>(users);
-    if (users < 0 || !change_mounts(trees_[i], change)) {
+    if (users < 0 || !map_mount_ids(trees_[i], users)) {
       const std::string why = std::strerror(errno);
       cluster::agentlib::write_all(
           warnings, "cluster: cannot map the ids of " + plan_.mounts[i].source + " (" + why +

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "agentlib/container/plan.hpp"
+#include "agentlib/files/owned_file.hpp"
 
 class MappedMounts {
  public:
@@ -25,8 +26,11 @@ class MappedMounts {
   void map_to(pid_t process, int warnings) const;
   // Has one for each mount of the plan; -1: it is not mapped.
   const std::vector<int>& trees() const { return trees_; }
+  // The result of `open_inverse_ids` for a plan with host users.
+  int inverse_ids() const { return inverse_ids_.get(); }
 
  private:
   const cluster::agentlib::ContainerPlan& plan_;
   std::vector<int> trees_;
+  cluster::agentlib::OwnedFile inverse_ids_;
 };

@@ -10,7 +10,8 @@
 
 #include <cerrno>
 
-#include "container/container_root.hpp"
+#include "container/file_systems.hpp"
+#include "container/kernel_settings.hpp"
 #include "container/new_namespaces.hpp"
 #include "task_user.hpp"
 
@@ -94,7 +95,10 @@ void SharedSpaces::prepare(const LaunchOrder& order, unsigned long flags, int go
   if (const char* action = become_namespace_root(*order.container)) {
     report.fail(LaunchStep::container, action);
   }
-  if ((flags & CLONE_NEWNET) != 0) start_loopback(report);
+  if ((flags & CLONE_NEWNET) != 0) {
+    start_loopback(report);
+    allow_ping(*order.container);
+  }
   if ((flags & CLONE_NEWNS) != 0 &&
       ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
     report.fail(LaunchStep::container, "separate its mounts");

@@ -1,14 +1,18 @@
 #include "agentlib/container/container_files.hpp"
 
 #include <sched.h>
-#include <sys/stat.h>
+#include <unistd.h>
 
+#include <algorithm>
+#include <cerrno>
 #include <cstring>
 #include <utility>
 
+#include "agentlib/container/cgroup_view.hpp"
 #include "agentlib/container/hosts_file.hpp"
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/service_names.hpp"
+#include "agentlib/container/task_devices.hpp"
 #include "agentlib/container/task_dns.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/limits/machine.hpp"
@@ -19,21 +23,19 @@ namespace {
 
 constexpr std::uint32_t terminal_group = 5;  // "tty" in every distribution.
 
-Result<void> add_device(ContainerPlan& plan, const std::string& device) {
-  const std::size_t colon = device.find(':');
-  const std::string path = device.substr(0, colon);
-  const std::string access = colon == device.npos ? "rw" : device.substr(colon + 1);
-  if (access != "rw" && access != "rwm") {
-    return Error{Errc::unsupported, "devices: this agent cannot restrict the use of a device to '" +
-                                        access + "'; write '" + path + "'"};
-  }
-  struct stat info {};
-  if (!path.starts_with("/dev/") || path.find("/../") != path.npos ||
-      ::stat(path.c_str(), &info) != 0 || (!S_ISCHR(info.st_mode) && !S_ISBLK(info.st_mode))) {
-    return Error{Errc::not_found, "devices: this machine has no device " + path};
-  }
-  plan.mounts.push_back({.target = path, .source = path, .has_devices = true});
-  return {};
+void add_sysfs(ContainerPlan& plan, const TaskSettings& settings) {
+  // The kernel refuses a new sysfs unless the task's user namespace owns its network. The
+  // supervisor then takes `source`.
+  plan.mounts.push_back({.target = "/sys",
+                         .source = "/sys",
+                         .type = plan.has_own_system_files ? "sysfs" : "bind",
+                         .read_only = true,
+                         .is_optional = plan.has_own_system_files});
+  const bool has_other_view = std::ranges::any_of(settings.volumes, [](const VolumeMount& one) {
+    return one.target == "/sys" || one.target == "/sys/" ||
+           one.target.starts_with(cgroup_view_path);
+  });
+  if (!has_other_view) add_cgroup_view(plan, own_places());
 }
 
 Result<void> add_file(ContainerPlan& plan, const std::string& directory, const std::string& name,
@@ -42,15 +44,21 @@ Result<void> add_file(ContainerPlan& plan, const std::string& directory, const s
     return Error{Errc::storage,
                  "cannot write " + directory + "/" + name + ": " + std::strerror(error)};
   }
-  plan.mounts.push_back({.target = "/etc/" + name, .source = directory + "/" + name});
+  const std::string path = directory + "/" + name;
+  if (plan.has_own_system_files && ::geteuid() == 0 &&
+      ::lchown(path.c_str(), outside_id(plan.users, 0), outside_id(plan.groups, 0)) != 0) {
+    return Error{Errc::storage, "cannot give " + path + " to the task: " + std::strerror(errno)};
+  }
+  plan.mounts.push_back({.target = "/etc/" + name,
+                         .source = path,
+                         .read_only = plan.has_own_system_files && plan.read_only});
   return {};
 }
 
 }  // namespace
 
-Result<void> add_system_mounts(ContainerPlan& plan, const std::vector<std::string>& devices) {
+Result<void> add_system_mounts(ContainerPlan& plan, const TaskSettings& settings) {
   plan.mounts.push_back({.target = "/proc", .type = "proc"});
-  plan.mounts.push_back({.target = "/sys", .source = "/sys", .read_only = true});
   plan.mounts.push_back({.target = "/dev", .type = "tmpfs", .options = "mode=755,size=64k"});
   for (const char* name : {"null", "zero", "full", "random", "urandom", "tty"}) {
     const std::string path = std::string("/dev/") + name;
@@ -69,8 +77,11 @@ Result<void> add_system_mounts(ContainerPlan& plan, const std::vector<std::strin
                 {.target = "/dev/stdin", .leads_to = "/proc/self/fd/0"},
                 {.target = "/dev/stdout", .leads_to = "/proc/self/fd/1"},
                 {.target = "/dev/stderr", .leads_to = "/proc/self/fd/2"}};
-  for (const std::string& device : devices) {
-    if (auto added = add_device(plan, device); !added) return added;
+  add_sysfs(plan, settings);
+  const auto devices = find_devices(settings.devices);
+  if (!devices) return devices.error();
+  for (const DeviceSetting& device : *devices) {
+    plan.mounts.push_back({.target = device.target, .source = device.source, .has_devices = true});
   }
   return {};
 }
@@ -88,7 +99,7 @@ void protect_system_files(ContainerPlan& plan) {
                  "/sys/firmware",
                  "/sys/devices/virtual/powercap"};
   plan.read_only_paths = {"/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"};
-  // An image has the machine's /sys, which is read-only as a whole.
+  // The /sys of an image is read-only as a whole.
   if (plan.layers.empty()) plan.read_only_paths.push_back("/sys");
 }
 
@@ -111,6 +122,7 @@ Result<void> add_network_files(ContainerPlan& plan, const ProgramDecision& decis
   const bool has_services = decision.has_service_names && !service_names.empty();
   if (has_services && !decision.project.empty()) hosts += project_mark + decision.project + "\n";
   if (has_services) hosts += service_names_mark;
+  if (has_services && plan.has_own_system_files) hosts += own_lines_mark;
   if (!decision.resolver.empty()) {
     const std::string records =
         service_names.empty() ? directory : make_dns_directory(service_names);

@@ -10,8 +10,8 @@
 
 namespace cluster::agentlib {
 
-// Adds /proc, /sys and a private /dev with the usual devices and the given ones ("/dev/fuse").
-Result<void> add_system_mounts(ContainerPlan& plan, const std::vector<std::string>& devices);
+// Adds /proc, /sys and a private /dev with the usual devices and those of the settings.
+Result<void> add_system_mounts(ContainerPlan& plan, const TaskSettings& settings);
 
 // Hides and protects the parts of /proc and /sys that concern the whole machine.
 void protect_system_files(ContainerPlan& plan);

@@ -4,6 +4,7 @@
 #include <csignal>
 #include <map>
 #include <set>
+#include <sstream>
 
 #include "agentlib/container/hosts_file.hpp"
 #include "agentlib/container/plan.hpp"
@@ -11,6 +12,7 @@
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/process/host_file.hpp"
 #include "agentlib/process/task_result.hpp"
+#include "base/bytes/sha256.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/text/signal_name.hpp"
 #include "model/stage_results.hpp"
@@ -36,17 +38,40 @@ bool is_at_or_below(std::string_view path, std::string_view directory) {
          (path.size() == directory.size() || path[directory.size()] == '/');
 }
 
+std::string hostname_of_task(const TaskSpec& task) {
+  constexpr std::size_t label_size_max = 63;
+  const TaskSettings& settings = task.settings;
+  if (settings.hostname_suffix == HostnameSuffix::none) return settings.hostname;
+  std::string suffix;
+  if (settings.hostname_suffix == HostnameSuffix::index) {
+    const auto index = task.command.environment.find("CLUSTER_INDEX");
+    suffix = index == task.command.environment.end() ? "0" : index->second.substr(0, 10);
+  } else {
+    suffix = sha256_hex(task.id.value()).substr(0, settings.hostname.empty() ? 12 : 8);
+  }
+  if (settings.hostname.empty()) return suffix;
+  return settings.hostname.substr(0, label_size_max - 1 - suffix.size()) + "-" + suffix;
+}
+
 Result<void> set_user(const ProgramRequest& request, ProgramDecision& decision) {
   std::string name = request.spec.settings.user;
   if (name.empty() && request.image != nullptr) {
     name = request.image->user.empty() ? "0" : request.image->user;
   }
   if (name.empty() && request.is_root && is_isolated(request.spec.settings)) name = nobody;
+  if (name.empty() && request.is_root && !request.spec.settings.groups.empty()) name = "0";
   if (name.empty()) return {};
   auto found = find_user(name, request.accounts);
   if (!found) return Error{Errc::invalid_argument, "user: " + found.error().context};
   decision.has_user = true;
   decision.user = *std::move(found);
+  std::vector<std::uint32_t>& all = decision.user.more_groups;
+  for (const std::string& text : request.spec.settings.groups) {
+    const auto group = find_group(text, request.accounts);
+    if (!group) return Error{Errc::invalid_argument, "groups: " + group.error().context};
+    decision.added_groups.push_back(*group);
+    if (std::ranges::count(all, *group) == 0) all.push_back(*group);
+  }
   return {};
 }
 
@@ -78,9 +103,13 @@ void set_stop_signal(const ProgramRequest& request, ProgramDecision& decision) {
 // that the image replaces.
 void set_environment(const ProgramRequest& request, ProgramDecision& decision) {
   decision.environment = request.environment;
+  const TaskSettings& settings = request.spec.settings;
+  if (settings.hostname_suffix != HostnameSuffix::none) {
+    decision.environment.push_back("CLUSTER_HOSTNAME=" + decision.hostname);
+  }
   if (request.image == nullptr) return;
   std::map<std::string, std::string> all;
-  for (const std::string& variable : request.environment) {
+  for (const std::string& variable : decision.environment) {
     const std::size_t equals = variable.find('=');
     all[variable.substr(0, equals)] = variable.substr(equals + 1);
   }
@@ -94,6 +123,7 @@ void set_environment(const ProgramRequest& request, ProgramDecision& decision) {
     if (own.contains(name) || name.starts_with("CLUSTER_")) continue;
     if (name == "PATH" || defaults.contains(name) || !all.contains(name)) all[name] = value;
   }
+  if (settings.standard_input == StandardInput::open_terminal) all.emplace("TERM", "xterm");
   if (!own.contains("CLUSTER_SANDBOX")) all["CLUSTER_SANDBOX"] = sandbox_in_image;
   using Path = std::pair<const char*, const char*>;
   for (const auto& [name, file] :
@@ -140,17 +170,23 @@ void set_hosts(const ProgramRequest& request, ProgramDecision& decision) {
                       known.insert(name);
                       return false;
                     });
-  for (const auto& [name, address] : network.hosts) {
-    decision.hosts +=
-        address == host_gateway ? host_gateway_of(request.spec, request.is_root) : address;
-    decision.hosts += " " + name + "\n";
+  for (const auto& [name, addresses] : network.hosts) {
+    std::istringstream list(
+        addresses == host_gateway ? host_gateway_of(request.spec, request.is_root) : addresses);
+    for (std::string address; std::getline(list, address, ',');) {
+      decision.hosts += address + " " + name + "\n";
+    }
     known.insert(name);
   }
   if (known.contains(decision.hostname)) return;
+  const std::string& domain = request.spec.settings.domainname;
+  // `hostname -f` prints the first name of the line.
+  const std::string names =
+      (domain.empty() ? "" : decision.hostname + "." + domain + " ") + decision.hostname;
   if (is_private) {
-    decision.name_of_address = decision.hostname;
+    decision.name_of_address = names;
   } else {
-    decision.hosts += "127.0.1.1 " + decision.hostname + "\n";
+    decision.hosts += "127.0.1.1 " + names + "\n";
   }
 }
 
@@ -175,7 +211,22 @@ void set_name_servers(const ProgramRequest& request, ProgramDecision& decision) 
   if (decision.resolv_conf.empty()) decision.resolv_conf = "\n";
 }
 
+// Resolvers take the last value of an option.
+void add_dns_options(const ProgramRequest& request, ProgramDecision& decision) {
+  const std::vector<std::string>& options = request.spec.settings.network.dns_options;
+  if (options.empty()) return;
+  std::string& text = decision.resolv_conf;
+  if (text.empty()) text = request.machine.resolv_conf;
+  text += text.ends_with('\n') ? "options" : "\noptions";
+  for (const std::string& option : options) text += " " + option;
+  text += "\n";
+}
+
 }  // namespace
+
+bool has_own_hostname(const TaskSettings& settings) {
+  return !settings.hostname.empty() || settings.hostname_suffix != HostnameSuffix::none;
+}
 
 bool has_private_network(const NetworkSettings& network) {
   return is_private_network(network.mode);
@@ -185,13 +236,13 @@ bool is_isolated(const TaskSettings& settings) {
   const NetworkSettings& network = settings.network;
   return !settings.image.empty() || !settings.isolate.empty() || settings.read_only ||
          !settings.hostname.empty() || network.mode != NetworkMode::host || !network.dns.empty() ||
-         !network.hosts.empty() || network.names;
+         !network.hosts.empty() || network.names || !network.dns_options.empty();
 }
 
 Result<ProgramDecision> decide_program(const ProgramRequest& request) {
   ProgramDecision decision;
-  const std::string& hostname = request.spec.settings.hostname;
-  decision.hostname = hostname.empty() ? request.machine.hostname : hostname;
+  decision.hostname = has_own_hostname(request.spec.settings) ? hostname_of_task(request.spec)
+                                                              : request.machine.hostname;
   if (auto set = set_user(request, decision); !set) return std::move(set).error();
   if (auto set = set_command(request, decision); !set) return std::move(set).error();
   set_stop_signal(request, decision);
@@ -199,6 +250,7 @@ Result<ProgramDecision> decide_program(const ProgramRequest& request) {
   set_volumes(request, decision);
   set_hosts(request, decision);
   set_name_servers(request, decision);
+  add_dns_options(request, decision);
   return decision;
 }
 

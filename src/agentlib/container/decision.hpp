@@ -1,5 +1,5 @@
 // Decides how a program runs in its container: from the configuration of its image, the settings of
-// its job, and the sandbox. docs/agent.md shows these rules beside Docker's.
+// its job, and the sandbox. docs/containers.md shows these rules beside Docker's.
 //
 // It only computes. The caller brings the accounts and the machine's files, and makes the plan.
 #pragma once
@@ -40,6 +40,7 @@ struct ProgramDecision {
   // False: it runs as the agent's user.
   bool has_user = false;
   TaskUser user{};
+  std::vector<std::uint32_t> added_groups{};  // The part of its groups that the job names.
   std::vector<std::string> arguments{};
   std::vector<std::string> environment{};
   std::string directory{};  // Empty: the sandbox.
@@ -65,6 +66,9 @@ Result<ProgramDecision> decide_program(const ProgramRequest& request);
 // True if the task asks for a separation from the machine, and not only for another user or
 // directory.
 bool is_isolated(const TaskSettings& settings);
+
+// False if the task has the host name of its machine.
+bool has_own_hostname(const TaskSettings& settings);
 
 // True if the task has a network of its own with a way out.
 bool has_private_network(const NetworkSettings& network);

@@ -69,7 +69,7 @@ std::string try_container(const HostQuery& question, const TaskSettings& setting
 }
 
 // Returns why a container with an empty image does not start.
-std::string try_image(const HostQuery& question, bool has_overlay) {
+std::string try_image(const HostQuery& question, bool has_overlay, bool host_users = false) {
   std::string layer = question.directory + "/layer-XXXXXX";
   if (::mkdtemp(layer.data()) == nullptr) return "cannot make a directory in " + question.directory;
   ::chmod(layer.c_str(), 0755);
@@ -77,6 +77,7 @@ std::string try_image(const HostQuery& question, bool has_overlay) {
   const Image image{.layers = {layer}};
   TaskSettings settings;
   settings.image = "probe";
+  settings.host_users = host_users;
   std::string why;
   if (has_overlay && !can_mark_opaque(layer)) {
     why = "the file system of " + question.directory + " has no extended attributes for users";
@@ -112,6 +113,25 @@ std::string why_no_cni() {
   return std::filesystem::is_empty(cni_config_directory, error) || error
              ? std::string("there is no network in ") + cni_config_directory
              : std::string();
+}
+
+void add_process_model_features(const HostQuery& question, HostSupport& support) {
+  std::vector<AgentFeature>& features = support.features;
+  // The namespaces that these apply to have needs of their own.
+  for (const char* name : {"init", "hostname_suffix", "domainname", "sysctls", "cpus_max",
+                           "network.dns_options", "network.address_lists"}) {
+    features.push_back({name, ""});
+  }
+  for (const char* name : {"devices", "devices.target", "own_system_files"}) {
+    features.push_back({name, support.no_containers});
+  }
+  features.push_back({"devices.access", why_no_controller(question, "devices")});
+  std::string no_host_users = support.no_containers;
+  if (no_host_users.empty() && ::geteuid() == 0) {
+    no_host_users = try_image(question, support.no_overlay.empty(), true);
+    if (!no_host_users.empty()) no_host_users += "; it needs the id-mapped mounts of Linux 5.19";
+  }
+  features.push_back({"host_users", no_host_users});
 }
 
 }  // namespace
@@ -156,7 +176,8 @@ HostSupport find_host_support(const HostQuery& question) {
 
   const std::string needs_root =
       ::geteuid() == 0 ? why_no_privileges : "the agent does not run as root";
-  for (const char* name : {"user", "capabilities", "new_privileges"}) add(name, needs_root);
+  for (const char* name : {"user", "groups", "capabilities", "new_privileges"})
+    add(name, needs_root);
   add("containers", {});
   add("secrets", {});
   const auto mounts =
@@ -168,7 +189,7 @@ HostSupport find_host_support(const HostQuery& question) {
 
   support.no_overlay = try_image(question, true);
   if (!support.no_overlay.empty()) support.no_containers = try_image(question, false);
-  add("devices", support.no_containers);
+  add_process_model_features(question, support);
   return support;
 }
 

@@ -1,5 +1,7 @@
 #include "agentlib/container/plan.hpp"
 
+#include <sched.h>
+
 #include <array>
 
 #include "agentlib/process/record_fields.hpp"
@@ -65,6 +67,7 @@ void put_mount(std::string& out, const MountPlan& mount) {
   put_number(out, "mount.read_only", mount.read_only);
   put_number(out, "mount.devices", mount.has_devices);
   put_number(out, "mount.optional", mount.is_optional);
+  put_number(out, "mount.shifted", mount.is_shifted);
   put_number(out, "mount.map_ids", mount.maps_ids);
   put_number(out, "mount.no_exec", mount.no_exec);
   put_part(out, "mount.sub_path", mount.sub_path);
@@ -83,6 +86,7 @@ bool take_mount_field(std::vector<MountPlan>& mounts, std::string_view name,
   if (name == "mount.read_only") mount.read_only = true;
   if (name == "mount.devices") mount.has_devices = true;
   if (name == "mount.optional") mount.is_optional = true;
+  if (name == "mount.shifted") mount.is_shifted = true;
   if (name == "mount.map_ids") mount.maps_ids = true;
   if (name == "mount.no_exec") mount.no_exec = true;
   if (name == "mount.sub_path") mount.sub_path = value;
@@ -91,6 +95,14 @@ bool take_mount_field(std::vector<MountPlan>& mounts, std::string_view name,
 }
 
 }  // namespace
+
+bool has_init(const ContainerPlan& plan) {
+  return (plan.namespaces & CLONE_NEWPID) != 0 && !plan.omits_init;
+}
+
+bool has_host_users(const ContainerPlan& plan) {
+  return !plan.users.empty() && (plan.namespaces & CLONE_NEWUSER) == 0;
+}
 
 void put_plan(std::string& out, const ContainerPlan& plan) {
   put_number(out, "namespaces", plan.namespaces);
@@ -120,11 +132,16 @@ void put_plan(std::string& out, const ContainerPlan& plan) {
   for (const std::string& path : plan.masked) put_part(out, "masked", path);
   for (const std::string& path : plan.read_only_paths) put_part(out, "read_only_path", path);
   put_part(out, "hostname", plan.hostname);
+  put_part(out, "domainname", plan.domainname);
+  for (const std::string& setting : plan.sysctls) put_part(out, "sysctl", setting);
+  put_number(out, "omits_init", plan.omits_init);
+  put_number(out, "own_system_files", plan.has_own_system_files);
   put_part(out, "directory", plan.directory);
   put_number(out, "sets_user", plan.sets_user);
   put_number(out, "user", plan.user);
   put_number(out, "group", plan.group);
   for (std::uint32_t group : plan.more_groups) put_part(out, "more_group", std::to_string(group));
+  for (std::uint32_t group : plan.added_groups) put_part(out, "added_group", std::to_string(group));
   put_number(out, "capabilities", plan.capabilities);
   put_number(out, "ambient_capabilities", plan.ambient_capabilities);
   put_number(out, "new_privileges", plan.new_privileges);
@@ -162,11 +179,16 @@ bool take_plan_field(ContainerPlan& plan, std::string_view name, std::string_vie
   if (name == "masked") plan.masked.emplace_back(value);
   if (name == "read_only_path") plan.read_only_paths.emplace_back(value);
   if (name == "hostname") plan.hostname = value;
+  if (name == "domainname") plan.domainname = value;
+  if (name == "sysctl") plan.sysctls.emplace_back(value);
+  if (name == "omits_init") plan.omits_init = true;
+  if (name == "own_system_files") plan.has_own_system_files = true;
   if (name == "directory") plan.directory = value;
   if (name == "sets_user") plan.sets_user = true;
   if (name == "user") return parse_number(value, plan.user);
   if (name == "group") return parse_number(value, plan.group);
   if (name == "more_group") return parse_number(value, plan.more_groups.emplace_back());
+  if (name == "added_group") return parse_number(value, plan.added_groups.emplace_back());
   if (name == "capabilities") return parse_number(value, plan.capabilities);
   if (name == "ambient_capabilities") return parse_number(value, plan.ambient_capabilities);
   if (name == "new_privileges") plan.new_privileges = true;

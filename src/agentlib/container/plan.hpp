@@ -33,11 +33,13 @@ struct MountPlan {
   std::string options{};      // The file system's options: "size=65536,mode=1777".
   bool read_only = false;
   bool has_devices = false;  // Device files in `source` can be used.
-  bool is_optional = false;  // Skipped if `source` does not exist.
+  bool is_optional = false;  // Skipped if `source` or the file system is unavailable.
   bool maps_ids = false;     // Its files have the same owners inside the user namespace as outside.
   bool no_exec = false;
   std::string sub_path{};  // Only this part of `source` is mounted. It is created if it is missing.
   std::optional<std::uint32_t> group{};  // All of `source` is first shared with this group.
+  // With `has_host_users`: its files are stored with the outside ids of the plan's maps.
+  bool is_shifted = false;
   friend bool operator==(const MountPlan&, const MountPlan&) = default;
 };
 
@@ -105,8 +107,20 @@ struct ContainerPlan {
   std::string seccomp{};        // A program of `sock_filter` instructions; empty: no filter.
   std::vector<ResourceLimit> limits{};
 
+  bool omits_init = false;            // The command itself is PID 1 of its pid namespace.
+  bool has_own_system_files = false;  // See `TaskSettings::own_system_files`.
+  // The part of `more_groups` that commands of other users in the task get, too.
+  std::vector<std::uint32_t> added_groups{};
+  std::string domainname{};
+  std::vector<std::string> sysctls{};  // "NAME=VALUE"
+
   friend bool operator==(const ContainerPlan&, const ContainerPlan&) = default;
 };
+
+// True if PID 1 of the container is a process of the supervisor, and the command is its child.
+bool has_init(const ContainerPlan& plan);
+// True if the container has an image but no user namespace. Its id maps then apply only to files.
+bool has_host_users(const ContainerPlan& plan);
 
 // Appends the plan's fields to a launch order.
 void put_plan(std::string& out, const ContainerPlan& plan);

@@ -1,28 +1,28 @@
 #include "agentlib/container/translate.hpp"
 
-#include <linux/capability.h>
 #include <sched.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <climits>
 #include <cstring>
 #include <filesystem>
-#include <map>
 
 #include "agentlib/container/capabilities.hpp"
 #include "agentlib/container/container_files.hpp"
 #include "agentlib/container/decision.hpp"
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/network.hpp"
+#include "agentlib/container/process_limits.hpp"
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/seccomp.hpp"
+#include "agentlib/container/task_devices.hpp"
 #include "agentlib/container/users.hpp"
 #include "agentlib/image/image_codec.hpp"
 #include "agentlib/network/task_link.hpp"
-#include "agentlib/process/record_fields.hpp"
+#include "base/task/process_model.hpp"
 
 namespace cluster::agentlib {
 
@@ -30,17 +30,6 @@ namespace {
 
 // Stops fork bombs long before the machine runs out of process numbers.
 constexpr std::uint32_t processes_max_of_containers = 4096;
-
-const std::map<std::string, int, std::less<>>& limit_numbers() {
-  static const std::map<std::string, int, std::less<>> numbers{
-      {"as", RLIMIT_AS},           {"core", RLIMIT_CORE},         {"cpu", RLIMIT_CPU},
-      {"data", RLIMIT_DATA},       {"fsize", RLIMIT_FSIZE},       {"locks", RLIMIT_LOCKS},
-      {"memlock", RLIMIT_MEMLOCK}, {"msgqueue", RLIMIT_MSGQUEUE}, {"nice", RLIMIT_NICE},
-      {"nofile", RLIMIT_NOFILE},   {"nproc", RLIMIT_NPROC},       {"rss", RLIMIT_RSS},
-      {"rtprio", RLIMIT_RTPRIO},   {"rttime", RLIMIT_RTTIME},     {"sigpending", RLIMIT_SIGPENDING},
-      {"stack", RLIMIT_STACK}};
-  return numbers;
-}
 
 std::uint32_t flag_of(LinuxNamespace name) {
   switch (name) {
@@ -78,9 +67,11 @@ class Translator {
                                     .machine = read_machine_files()});
     if (!decision) return std::move(decision).error();
     decision_ = *std::move(decision);
-    for (auto step : {&Translator::set_namespaces, &Translator::set_network, &Translator::set_user,
-                      &Translator::set_capabilities, &Translator::set_limits, &Translator::set_root,
-                      &Translator::set_files, &Translator::give_files}) {
+    for (auto step :
+         {&Translator::set_namespaces, &Translator::set_kernel_settings, &Translator::set_network,
+          &Translator::set_user, &Translator::set_capabilities, &Translator::set_limits,
+          &Translator::set_root, &Translator::set_files, &Translator::mark_shifted_mounts,
+          &Translator::give_files}) {
       if (auto done = (this->*step)(); !done) return done;
     }
     plan_.directory = decision_.directory;
@@ -100,6 +91,9 @@ class Translator {
  private:
   bool has(std::uint32_t space) const { return (plan_.namespaces & space) != 0; }
 
+  // The files of an image are stored with mapped ids, also if the task has no user namespace.
+  bool has_id_maps() const { return has(CLONE_NEWUSER) || image_ != nullptr; }
+
   const std::vector<std::string>& layers() const {
     static const std::vector<std::string> none;
     return image_ != nullptr ? image_->layers : none;
@@ -109,15 +103,30 @@ class Translator {
     std::uint32_t& spaces = plan_.namespaces;
     for (LinuxNamespace name : settings_.isolate) spaces |= flag_of(name);
     if (image_ != nullptr) spaces |= CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS;
-    if (!settings_.hostname.empty()) spaces |= CLONE_NEWUTS;
-    plan_.hostname = settings_.hostname;
+    if (has_own_hostname(settings_)) plan_.hostname = decision_.hostname;
+    // A longer name is only in /etc/hosts.
+    if (settings_.domainname.size() <= HOST_NAME_MAX) plan_.domainname = settings_.domainname;
+    if (!plan_.hostname.empty() || !plan_.domainname.empty()) spaces |= CLONE_NEWUTS;
+    plan_.omits_init = !settings_.init && settings_.builtin == BuiltinCommand::none;
     const bool has_files = settings_.read_only || !request_.volumes.empty() ||
                            has_secret_files(settings_) || !decision_.hosts.empty() ||
                            !decision_.resolv_conf.empty();
     // A new pid namespace needs its own /proc.
     if (has(CLONE_NEWPID) || has_files) spaces |= CLONE_NEWNS;
     if (settings_.network.mode != NetworkMode::host) spaces |= CLONE_NEWNET;
-    if (spaces != 0 && (!is_root_ || image_ != nullptr)) spaces |= CLONE_NEWUSER;
+    const bool hides_users = image_ != nullptr && !settings_.host_users;
+    if (spaces != 0 && (!is_root_ || hides_users)) spaces |= CLONE_NEWUSER;
+    return {};
+  }
+
+  Result<void> set_kernel_settings() {
+    for (const auto& [name, value] : settings_.sysctls) {
+      // The supervisor writes them with the agent's privileges.
+      if (auto problem = problem_of_sysctl(name, settings_); !problem.empty()) {
+        return Error{Errc::invalid_argument, std::move(problem)};
+      }
+      plan_.sysctls.push_back(name + "=" + value);
+    }
     return {};
   }
 
@@ -146,12 +155,16 @@ class Translator {
                     "'; that needs an agent that runs as root");
     }
     if (!is_root_) user.more_groups.clear();
+    if (!is_root_ && image_ == nullptr && !settings_.groups.empty()) {
+      return refuse("groups: without an image, that needs an agent that runs as root");
+    }
     plan_.user = user.user;
     plan_.group = user.group;
+    plan_.added_groups = decision_.added_groups;
     plan_.sets_user = has(CLONE_NEWUSER) ||
                       (is_root_ && (decision_.has_user || !settings_.add_capabilities.empty() ||
                                     !settings_.drop_capabilities.empty()));
-    if (has(CLONE_NEWUSER)) map_ids();
+    if (has_id_maps()) map_ids();
     for (const std::uint32_t group : user.more_groups) {
       if (has_id(plan_.groups, group)) plan_.more_groups.push_back(group);
     }
@@ -181,13 +194,16 @@ class Translator {
     if (!dropped) {
       return Error{Errc::invalid_argument, "drop_capabilities: " + dropped.error().context};
     }
+    const auto has_all = [](const auto& names) { return std::ranges::count(names, "ALL") > 0; };
+    const bool adds_all = has_all(settings_.add_capabilities);
+    if (adds_all && !has_all(settings_.drop_capabilities)) *added &= ~*dropped;
     plan_.capabilities = (default_capabilities() & ~*dropped) | *added;
     if (!is_root_ && image_ == nullptr && *added != 0) {
       return refuse("add_capabilities: this agent does not run as root, so it has none to give");
     }
     if (!has(CLONE_NEWUSER)) {
       const std::uint64_t own = own_capabilities();
-      if ((*added & ~own) != 0 && settings_.add_capabilities != std::vector<std::string>{"ALL"}) {
+      if ((*added & ~own) != 0 && !adds_all && image_ == nullptr) {
         return refuse("add_capabilities: the agent does not have all of them itself");
       }
       plan_.capabilities &= own;
@@ -206,42 +222,10 @@ class Translator {
     return {};
   }
 
-  // Returns the highest limit that the agent can give to a task.
-  static std::uint64_t highest_limit(int resource) {
-    std::uint64_t highest = UINT64_MAX;
-    rlimit own{};
-    const bool may_raise = (own_capabilities() >> CAP_SYS_RESOURCE & 1) != 0;
-    if (!may_raise && ::getrlimit(static_cast<__rlimit_resource>(resource), &own) == 0) {
-      highest = own.rlim_max;
-    }
-    std::string files = read_file("/proc/sys/fs/nr_open").value_or("");
-    files.resize(std::min(files.find('\n'), files.size()));
-    if (std::uint64_t most = 0; resource == RLIMIT_NOFILE && parse_number(files, most)) {
-      highest = std::min(highest, most);
-    }
-    return highest;
-  }
-
   Result<void> set_limits() {
-    for (const auto& [name, limit] : settings_.limits) {
-      auto number = limit_numbers().find(name);
-      if (number == limit_numbers().end()) {
-        return Error{Errc::invalid_argument,
-                     "limits: there is no limit '" + name + "'; setrlimit(2) lists them"};
-      }
-      const std::uint64_t highest = highest_limit(number->second);
-      const auto resolved = [&](std::uint64_t value) {
-        return value == unlimited_process_limit ? highest : value;
-      };
-      if (resolved(limit.hard) > highest) {
-        return Error{Errc::invalid_argument, "limits: " + name + " can be at most " +
-                                                 std::to_string(highest) + " on this agent, not " +
-                                                 std::to_string(limit.hard)};
-      }
-      plan_.limits.push_back({.resource = number->second,
-                              .soft = std::min(resolved(limit.soft), highest),
-                              .hard = resolved(limit.hard)});
-    }
+    auto limits = resolve_process_limits(settings_);
+    if (!limits) return std::move(limits).error();
+    plan_.limits = *std::move(limits);
     return {};
   }
 
@@ -268,9 +252,13 @@ class Translator {
 
   Result<void> set_files() {
     if (!has(CLONE_NEWNS)) return {};
+    plan_.has_own_system_files = settings_.own_system_files && image_ != nullptr;
     protect_system_files(plan_);
     if (image_ != nullptr) {
-      if (auto added = add_system_mounts(plan_, settings_.devices); !added) return added;
+      if (auto added = add_system_mounts(plan_, settings_); !added) return added;
+      if (order_.input == OrderedInput::terminal || order_.input == OrderedInput::open_terminal) {
+        plan_.links.push_back({.target = "/dev/console", .leads_to = "pts/0"});
+      }
       plan_.mounts.push_back({.target = sandbox_in_image, .source = order_.sandbox});
     } else {
       if (has(CLONE_NEWPID)) plan_.mounts.push_back({.target = "/proc", .type = "proc"});
@@ -283,6 +271,18 @@ class Translator {
       return added;
     }
     plan_.mounts.insert(plan_.mounts.end(), request_.volumes.begin(), request_.volumes.end());
+    return {};
+  }
+
+  // Files keep the owners that they would have in a user namespace. So the task is root on a host
+  // volume only with `map_ids`, which the agent's operator must allow.
+  Result<void> mark_shifted_mounts() {
+    if (!has_host_users(plan_)) return {};
+    const auto shared_memory = std::filesystem::path(order_.sandbox).parent_path() / "run/volumes/";
+    for (MountPlan& mount : plan_.mounts) {
+      mount.is_shifted = mount.type == "bind" && !mount.maps_ids && !mount.has_devices &&
+                         !mount.source.starts_with(shared_memory.string());
+    }
     return {};
   }
 
@@ -326,7 +326,8 @@ class Translator {
 bool needs_container(const TaskSettings& settings) {
   return is_isolated(settings) || !settings.user.empty() || !settings.directory.empty() ||
          !settings.add_capabilities.empty() || !settings.drop_capabilities.empty() ||
-         !settings.limits.empty() || !settings.volumes.empty() || has_secret_files(settings);
+         !settings.limits.empty() || !settings.groups.empty() || !settings.volumes.empty() ||
+         has_secret_files(settings);
 }
 
 TaskLimits limits_of(const TaskSpec& spec) {
@@ -337,6 +338,16 @@ TaskLimits limits_of(const TaskSpec& spec) {
     limits.processes_max = processes_max_of_containers;
   }
   limits.cpuset = spec.settings.cpuset;
+  limits.cpus_max = Scalar::from_double(spec.settings.cpus_max);
+  if (spec.settings.image.empty()) return limits;
+  for (const std::string& setting : spec.settings.devices) {
+    const auto devices = find_devices({setting});
+    if (!devices) continue;  // Then it cannot be mounted either.
+    for (const DeviceSetting& device : *devices) {
+      if (!device.may_read) limits.unreadable_devices.push_back(device.source);
+      if (!device.may_write) limits.unwritable_devices.push_back(device.source);
+    }
+  }
   return limits;
 }
 

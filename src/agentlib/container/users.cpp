@@ -63,6 +63,14 @@ std::vector<std::uint32_t> groups_with(std::string_view user, const Accounts& ac
 
 }  // namespace
 
+Result<std::uint32_t> find_group(std::string_view text, const Accounts& accounts) {
+  const auto id = id_of_group(text, accounts);
+  if (id && *id <= id_max) return *id;
+  return Error{Errc::not_found, "there is no group '" + std::string(text) +
+                                    (id ? "': the highest number is " + std::to_string(id_max)
+                                        : "' in its /etc/group")};
+}
+
 Result<TaskUser> find_user(std::string_view text, const Accounts& accounts) {
   if (text.empty()) return Error{Errc::not_found, "there is no user without a name"};
   const std::size_t colon = std::min(text.find(':'), text.size());
@@ -88,11 +96,8 @@ Result<TaskUser> find_user(std::string_view text, const Accounts& accounts) {
                  "there is no user '" + std::string(name) + "' in its /etc/passwd"};
   }
   if (!group.empty()) {
-    const auto id = id_of_group(group, accounts);
-    if (!id) {
-      return Error{Errc::not_found,
-                   "there is no group '" + std::string(group) + "' in its /etc/group"};
-    }
+    const auto id = find_group(group, accounts);
+    if (!id) return id.error();
     user.group = *id;
     user.more_groups.clear();
   }

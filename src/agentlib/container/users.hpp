@@ -35,4 +35,7 @@ Accounts read_accounts(const std::vector<std::string>& layers);
 // fit, the first one counts. Fails with `not_found` if there is no such name.
 Result<TaskUser> find_user(std::string_view text, const Accounts& accounts);
 
+// Understands a name or an id. Fails with `not_found`.
+Result<std::uint32_t> find_group(std::string_view text, const Accounts& accounts);
+
 }  // namespace cluster::agentlib

@@ -15,8 +15,12 @@ Result<void> ProcessLauncher::limit(const TaskKey& key, Run& run, const TaskSpec
   order.cgroups.clear();  // An order of an earlier agent has the groups of that time.
   order.agent_cgroups.clear();
   order.oom_file.clear();
+  const TaskLimits limits = limits_of(spec);
+  if (!options_.cgroups && limits.restricts_devices()) {
+    return Error{Errc::unsupported, "devices: without cgroups, the agent can only allow \"rw\""};
+  }
   if (!options_.cgroups) return describe_to_guard(options_.directory, key, spec, order);
-  auto cgroup = options_.cgroups->make(cgroup_name(key), limits_of(spec));
+  auto cgroup = options_.cgroups->make(cgroup_name(key), limits);
   if (!cgroup) return std::move(cgroup).error();
   run.cgroup = std::move(*cgroup);
   groups_.spare(run.cgroup);  // An earlier task with this id may have left them to be removed.

@@ -3,6 +3,9 @@
 #include <fcntl.h>
 #include <signal.h>
 
+#include <algorithm>
+#include <utility>
+
 #include "agentlib/process/record_fields.hpp"
 
 namespace cluster::agentlib {
@@ -93,6 +96,17 @@ bool take_other(LaunchOrder& order, std::string_view name, std::string_view valu
 }
 
 }  // namespace
+
+// An init process also adopts orphans, but the command is its oldest child.
+pid_t command_process(const LaunchOrder& order, pid_t first) {
+  if (!order.container || !has_init(*order.container)) return first;
+  std::pair<std::uint64_t, pid_t> oldest{UINT64_MAX, first};
+  for (const pid_t pid : all_processes()) {
+    const auto stat = stat_of(pid);
+    if (stat && stat->parent == first) oldest = std::min(oldest, {stat->start_time, pid});
+  }
+  return oldest.second;
+}
 
 std::string encode(const LaunchOrder& order) {
   std::string out;

@@ -146,6 +146,9 @@ inline bool starts_later(const LaunchOrder& order) {
          order.input == OrderedInput::terminal;
 }
 
+// Returns the process of the order's command. `first` is the one that the supervisor has started.
+pid_t command_process(const LaunchOrder& order, pid_t first);
+
 struct ExitRecord {
   enum class Kind { exited, signaled, launch_failed };
   Kind kind = Kind::exited;

@@ -358,7 +358,12 @@ void kill_leftovers(const std::string& run_directory, const std::string& sandbox
   if (is_of_now) {
     const std::string variable = '\0' + std::string("CLUSTER_SANDBOX=") + sandbox + '\0';
     // Plugins that still connect the network are in the supervisor's session.
-    kill_all_of({started, has_plugins ? supervisor : std::nullopt}, variable, cgroup);
+    std::vector leaders{started, has_plugins ? supervisor : std::nullopt};
+    // A PID 1 that has changed its user no longer dies with the supervisor.
+    for (const auto& one : order ? order->containers : std::vector<OrderedContainer>()) {
+      leaders.push_back(read_mark(container_directory(run_directory, one.name), started_file));
+    }
+    kill_all_of(leaders, variable, cgroup);
   }
   TaskGuard(run_directory).leave();
   if (!has_plugins || !uses_cni(*order->container)) return;

@@ -177,7 +177,9 @@ void TemplateUpdater::send_signals() {
     const auto program = read_mark(signal.run, started_file);
     // One that starts later reads the new file.
     if (!program || !is_alive(*program)) return true;
-    return waits_for(program->pid, signal.number) && send_to(*program, signal.number);
+    const auto order = read_order(signal.run);
+    const ProcessMark command = order ? mark_of(command_process(*order, program->pid)) : *program;
+    return waits_for(command.pid, signal.number) && send_to(command, signal.number);
   });
 }
 

@@ -4,6 +4,7 @@
 #include <set>
 #include <type_traits>
 
+#include "base/task/device_setting.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "base/task/task_settings_json.hpp"
@@ -42,7 +43,7 @@ std::string_view need_of_setting(std::string_view setting) {
 // Every agent that runs images can give a task these inside its image, which has its own user
 // namespace.
 bool comes_with_image(std::string_view need) {
-  return need == "user" || need == "capabilities" || need == "new_privileges";
+  return need == "user" || need == "groups" || need == "capabilities" || need == "new_privileges";
 }
 
 template <HasWords T>
@@ -64,6 +65,24 @@ bool is_set_in_any(const TaskSettings& settings) {
   });
 }
 
+bool renames_devices(const TaskSettings& settings) {
+  return std::ranges::any_of(settings.devices,
+                             [](const std::string& text) { return text.find(":/") != text.npos; });
+}
+
+bool restricts_devices(const TaskSettings& settings) {
+  return !settings.image.empty() && std::ranges::any_of(settings.devices, [](const auto& text) {
+    const auto device = parse_device_setting(text);
+    return device && !(device->may_read && device->may_write);
+  });
+}
+
+bool has_address_lists(const TaskSettings& settings) {
+  return std::ranges::any_of(settings.network.hosts, [](const auto& host) {
+    return host.second.find(',') != std::string::npos;
+  });
+}
+
 // A key inside a setting that earlier agents know without this key.
 struct InnerNeed {
   const char* name;
@@ -78,6 +97,9 @@ constexpr InnerNeed inner_needs[] = {
     {"network.links", [](const TaskSettings& settings) { return !settings.network.links.empty(); }},
     {"network.mac_address",
      [](const TaskSettings& settings) { return !settings.network.mac_address.empty(); }},
+    {"devices.access", restricts_devices},
+    {"devices.target", renames_devices},
+    {"network.address_lists", has_address_lists},
     {"network.dns_options",
      [](const TaskSettings& settings) { return !settings.network.dns_options.empty(); }},
     {"secrets.containers", is_set_in_any<&TaskSettings::secrets, &SecretUse::containers>},

@@ -117,6 +117,8 @@ std::vector<AccessNeed> needs_of(const TaskSettings& settings, const AccessObjec
     needs.push_back({Right::run_as, std::move(as_user)});
   };
   add_user(settings.user);
+  // Groups of the machine, such as "disk", are as powerful as root.
+  if (settings.host_users || (settings.image.empty() && !settings.groups.empty())) add_user("root");
   for (const TaskContainer& container : settings.containers) add_user(container.user);
   for (const SecretUse& secret : settings.secrets) {
     needs.push_back({Right::secrets, object_of_secret(secret.name)});

@@ -39,7 +39,7 @@ TEST_CASE("a task with an image sees only its own processes and files", "[contai
   CHECK(for_both("ls /; cd /proc; set -- [0-9]*; echo $#") ==
         "bin\ndev\netc\nproc\nsandbox\nsys\ntmp\n2\n");  // Init and the shell.
   CHECK(for_both("kill -9 -1 2>/dev/null; kill -9 1; kill -0 1 && echo alive") == "alive\n");
-  CHECK(for_both("ls /proc/1/fd") == "3\n");  // Where init reports how the command ended.
+  CHECK(for_both("ls /proc/1/fd") == "1\n2\n3\n");  // The output, and the pipe for the exit status.
 }
 
 TEST_CASE("a task with an image cannot change the machine's settings", "[container]") {

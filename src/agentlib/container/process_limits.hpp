@@ -1,0 +1,15 @@
+// Resolves a task's `limits` for setrlimit(2).
+#pragma once
+
+#include <vector>
+
+#include "agentlib/container/plan.hpp"
+#include "cluster/result.hpp"
+#include "cluster/task_settings.hpp"
+
+namespace cluster::agentlib {
+
+// Fails with `invalid_argument` if a limit is unknown, or higher than this agent can set it.
+Result<std::vector<ResourceLimit>> resolve_process_limits(const TaskSettings& settings);
+
+}  // namespace cluster::agentlib
