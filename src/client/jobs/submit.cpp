@@ -65,6 +65,18 @@ Result<JobSpec> spec_to_submit(const Call& call, JobSpec given, const ChangeOpti
   return spec;
 }
 
+Op<bool> leader_knows_await_reader(Call call) {
+  const wire::AdminBody request = wire::GetStatus{};
+  const auto status = co_await call.ask<wire::MasterStatus>(request);
+  if (!status) co_return status.error();
+  const auto leader = std::ranges::find(status->members, status->leader, &wire::MasterRow::id);
+  if (status->leader == status->self || leader == status->members.end())
+    co_return status->knows_await_reader;
+  const auto own =
+      co_await call.ask_at<wire::MasterStatus>(leader->endpoint, request, std::chrono::seconds(1));
+  co_return own ? own->knows_await_reader : status->knows_await_reader;
+}
+
 }  // namespace
 
 Op<JobSpec> upload_files(Call call, JobSpec spec, std::string name) {
@@ -111,12 +123,9 @@ Op<JobHandle> submit_job(Call call, JobSpec given, ChangeOptions options) {
   }
   // An earlier leader would wait for an agent that knows this optional setting.
   if (std::ranges::any_of(spec->stages, &TaskSettings::await_reader, &StageSpec::settings)) {
-    const wire::AdminBody get_status = wire::GetStatus{};
-    const auto status = co_await call.ask<wire::MasterStatus>(get_status);
-    if (!status && status.error().code != Errc::permission) co_return status.error();
-    if (status && !status->knows_await_reader) {
-      for (StageSpec& stage : spec->stages) stage.settings.await_reader = false;
-    }
+    const auto is_known = co_await leader_knows_await_reader(call);
+    if (!is_known) co_return is_known.error();
+    for (StageSpec& stage : spec->stages) stage.settings.await_reader &= *is_known;
   }
   auto uploaded = co_await upload_files(call, *std::move(spec), handle.id);
   if (!uploaded) co_return uploaded.error();
