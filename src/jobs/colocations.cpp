@@ -32,6 +32,15 @@ std::optional<StoredGroups> read_groups(const ClusterState& state, const std::st
   return StoredGroups{.record = *std::move(record), .revision = document->revision};
 }
 
+// The scheduler asks for every mount, and few have an entry, so it rarely parses the document.
+std::optional<StoredGroups> groups_naming(const ClusterState& state, const std::string& volume) {
+  const std::string project(project_of_name(volume));
+  const DocumentRecord* document = state.documents().get(document_of_groups(project));
+  if (document == nullptr || document->value.view().find(volume) == ByteView::npos)
+    return std::nullopt;
+  return read_groups(state, project);
+}
+
 SetDocument store_groups(const std::string& project, const ColocationRecord& record,
                          std::uint64_t revision) {
   return {.name = document_of_groups(project),
@@ -49,11 +58,6 @@ AgentId recorded_agent(const ClusterState& state, const std::map<std::string, st
   const AgentRecord* agent = state.find(AgentId(found->second));
   if (agent != nullptr && agent->state == AgentRecord::State::gone) return {};
   return AgentId(found->second);
-}
-
-// A writable layer is never shared, so it needs no entry.
-bool is_on_agent_disk(const VolumeMount& volume) {
-  return volume.kind == VolumeKind::persistent && !is_external(volume) && !is_root_volume(volume);
 }
 
 std::set<std::string> groups_in_use(const ClusterState& state, const std::string& project) {
@@ -137,6 +141,36 @@ std::optional<SetDocument> record_group_home(const ClusterState& state,
   return store_groups(settings.project, next, stored->revision);
 }
 
+bool is_on_agent_disk(const VolumeMount& volume) {
+  return volume.kind == VolumeKind::persistent && !is_external(volume) && !is_root_volume(volume);
+}
+
+AgentId find_volume_agent(const ClusterState& state, const std::string& volume) {
+  const auto stored = groups_naming(state, volume);
+  return stored ? recorded_agent(state, stored->record.volumes, volume) : AgentId();
+}
+
+AgentId find_main_volume_agent(const ClusterState& state, const std::string& project) {
+  const auto stored = read_groups(state, project);
+  if (!stored || stored->record.volumes.empty()) return {};
+  std::map<std::string, std::size_t> counts;
+  for (const auto& [volume, agent] : stored->record.volumes) ++counts[agent];
+  return AgentId(
+      std::ranges::max_element(counts, {}, [](const auto& one) { return one.second; })->first);
+}
+
+std::optional<SetDocument> record_volume_agents(const ClusterState& state,
+                                                const std::string& project,
+                                                const std::map<std::string, AgentId>& volumes) {
+  if (volumes.empty()) return std::nullopt;
+  const auto stored = read_groups(state, project);
+  if (!stored) return std::nullopt;
+  ColocationRecord next = stored->record;
+  for (const auto& [volume, agent] : volumes) next.volumes[volume] = agent.value();
+  if (next == stored->record) return std::nullopt;
+  return store_groups(project, next, stored->revision);
+}
+
 std::optional<SetDocument> forget_group_volume(const ClusterState& state, const std::string& volume,
                                                const std::string& agent) {
   const std::string project(project_of_name(volume));
@@ -183,12 +217,7 @@ std::map<std::string, ColocationRecord> colocations_on(const ClusterState& state
 }
 
 std::optional<FollowedVolume> find_followed(const ClusterState& state, const std::string& volume) {
-  const std::string project(project_of_name(volume));
-  // The scheduler asks for every mount, and few are followed, so it rarely parses the document.
-  const DocumentRecord* document = state.documents().get(document_of_groups(project));
-  if (document == nullptr || document->value.view().find(volume) == ByteView::npos)
-    return std::nullopt;
-  const auto stored = read_groups(state, project);
+  const auto stored = groups_naming(state, volume);
   if (!stored || !stored->record.followed.contains(volume)) return std::nullopt;
   return stored->record.followed.at(volume);
 }

@@ -25,6 +25,17 @@ std::optional<GroupHome> find_group_home(const ClusterState&, const TaskSettings
 std::optional<SetDocument> record_group_home(const ClusterState&, const TaskSettings&,
                                              const AgentId& agent);
 
+// True if groups record the agent of this mount's volume. A writable layer is never shared, so it
+// needs no entry.
+bool is_on_agent_disk(const VolumeMount&);
+// Returns an empty id if no group has used the volume, or its agent is gone.
+AgentId find_volume_agent(const ClusterState&, const std::string& volume);
+// Returns the agent with most of the project's recorded volumes, or an empty id.
+AgentId find_main_volume_agent(const ClusterState&, const std::string& project);
+// Returns the command that records the agents of existing volumes, if that changes anything.
+std::optional<SetDocument> record_volume_agents(const ClusterState&, const std::string& project,
+                                                const std::map<std::string, AgentId>& volumes);
+
 // Returns the document without a volume that was deleted on `agent`, so that a new one of that name
 // may be anywhere. The agent's last volume takes its idle groups along. None: nothing changes.
 std::optional<SetDocument> forget_group_volume(const ClusterState&, const std::string& volume,

@@ -141,6 +141,7 @@ class JobCore {
   // `is_reserved`: the instance's resources were held for it, so nobody else comes first.
   std::optional<Place> claim_place(Time now, const StageKey&, std::uint32_t index, bool is_reserved,
                                    Round&);
+  bool has_located_volumes(Time now, const StageKey&, const std::optional<AgentId>& home, Round&);
   void update_reservations(const Market&);
   // True if the task needs an address there; agents without the task network map ports instead.
   bool needs_address(const StageSpec&, const AgentRecord&) const;

@@ -251,10 +251,14 @@ void JobScheduler::place(master::Timestamp at, master::Core& core, master::Effec
                       .can_evict = core.can_evict(id)};
   };
   JobEffects wanted;
-  const Market market{.allocator = core.allocator(), .facts_of = facts_of, .has_time = [&] {
-                        const bool is_full = wanted.launches.size() >= launches_of_full_round;
-                        return host_.now() < begun + (is_full ? full_round_max : round_max);
-                      }};
+  const Market market{.allocator = core.allocator(),
+                      .facts_of = facts_of,
+                      .has_time =
+                          [&] {
+                            const bool is_full = wanted.launches.size() >= launches_of_full_round;
+                            return host_.now() < begun + (is_full ? full_round_max : round_max);
+                          },
+                      .volumes = &core.volume_reports()};
   core_.place(at.now, market, wanted);
   for (const AgentId& agent : wanted.withdrawn) core.withdraw_offers(at, agent, effects);
   for (const JobLaunch* one : by_agent(wanted.launches)) {

@@ -51,6 +51,23 @@ std::vector<std::string> volumes_to_follow(const JobSpec& job, std::uint32_t ins
   return names;
 }
 
+// A task without a group goes to the volume of a group, unless its rules ask for other agents.
+std::optional<AgentId> home_of_group_volume(const ClusterState& state, const JobSpec& job,
+                                            std::uint32_t instance, std::size_t stage) {
+  const TaskSettings& settings = job.stages[stage].settings;
+  const bool spreads =
+      std::ranges::count(settings.placement, PlacementOperator::spread, &PlacementRule::rule) > 0;
+  if (settings.ordered || is_kept_apart(settings, instance) ||
+      (instance > 0 && (spreads || std::ranges::any_of(settings.volumes, is_lone))))
+    return std::nullopt;
+  for (const VolumeMount& mount : settings.volumes) {
+    if (!is_on_agent_disk(mount)) continue;
+    const AgentRecord* agent = state.find(find_volume_agent(state, mount.source));
+    if (agent != nullptr && PlacementRules::why_never(job, stage, *agent).empty()) return agent->id;
+  }
+  return std::nullopt;
+}
+
 // Returns an evacuated agent that may have a volume of the task, but has no list yet; or no id.
 AgentId find_unlisted(const ClusterState& state, const Evacuations& evacuations, const JobSpec& job,
                       std::uint32_t instance, std::size_t stage) {
@@ -112,7 +129,9 @@ std::optional<AgentId> Homes::recorded_home_of(const JobSpec& job, std::uint32_t
   const auto group = find_group_home(state_, job.stages[stage].settings);
   if (group && group->agent.empty()) return AgentId();
   if (auto own = own_home_of(job, instance)) return own;
-  return group ? group->agent : followed_home_of(job, instance, stage);
+  if (group) return group->agent;
+  const auto followed = followed_home_of(job, instance, stage);
+  return followed ? followed : home_of_group_volume(state_, job, instance, stage);
 }
 
 std::optional<AgentId> Homes::followed_home_of(const JobSpec& job, std::uint32_t instance,

@@ -251,7 +251,9 @@ std::string JobCore::why_not_home(const StageKey& key, std::uint32_t index, cons
     return missing;
   }
   std::vector<std::string> own = volumes_of(job, index);
-  if (own.empty() && spec.settings.colocate.empty()) own = ties_of(job, key.second, index).volumes;
+  const std::string& group_name = spec.settings.colocate;
+  if (own.empty() && (group_name.empty() || group_name.starts_with(volume_group_prefix)))
+    own = ties_of(job, key.second, index).volumes;
   const std::string waits =
       "waits for agent " + home.value() + ", which has its " +
       (own.empty() ? "co-location group " + spec.settings.colocate : "volume " + own.front());

@@ -13,6 +13,7 @@
 #include "jobs/group_rooms.hpp"
 #include "jobs/streak.hpp"
 #include "jobs/task.hpp"
+#include "jobs/volume_locations.hpp"
 #include "registry/state/task_secrets.hpp"
 
 namespace cluster::jobs {
@@ -354,6 +355,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     return std::nullopt;
   }
   const std::optional<AgentId> home = homes_.home_of(record.spec, index, stage.second);
+  if (!has_located_volumes(now, stage, home, round)) return std::nullopt;
   std::vector<AgentRoom*> without_address;
   const auto next_agent = [&] {
     return home ? choose_home(stage, *home)
@@ -429,6 +431,30 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
                  .launch = {agent->id, std::move(task), account}};
   }
   return std::nullopt;
+}
+
+// Returns false if the task has to wait, for example until the agents of its volumes are committed.
+bool JobCore::has_located_volumes(Time now, const StageKey& stage,
+                                  const std::optional<AgentId>& home, Round& round) {
+  constexpr Duration reconnect_time = std::chrono::seconds(10);
+  if (home && home->empty()) return true;  // It is held back for another reason.
+  const JobSpec& job = instances_.record(stage.first).spec;
+  const std::string& project = job.stages[stage.second].settings.project;
+  VolumeLocations locations = locate_volumes({.state = registry_,
+                                              .market = round.market,
+                                              .job = job,
+                                              .stage = stage.second,
+                                              .home = home.value_or(AgentId()),
+                                              .is_new_leader = now < begun_ + reconnect_time});
+  if (auto groups = record_volume_agents(registry_, project, locations.found)) {
+    round.groups.emplace(project, *std::move(groups));
+  } else if (locations.problem.empty()) {
+    return true;
+  } else {
+    refused_[stage] = std::move(locations.problem);
+  }
+  round.next = std::min(round.next, now + std::chrono::seconds(1));
+  return false;
 }
 
 bool JobCore::needs_address(const StageSpec& stage, const AgentRecord& agent) const {
@@ -544,13 +570,15 @@ const AgentRecord* JobCore::choose_anywhere(Time now, const StageKey& stage, con
                                             const std::vector<AgentRoom*>& excluded, Round& round) {
   const StageSpec& spec = job.spec.stages[stage.second];
   const StageProgress& progress = instances_.jobs().at(stage.first).stages[stage.second];
+  const AgentId preferred = preferred_volume_agent(registry_, spec.settings);
   const auto choose_without = [&](std::vector<AgentRoom*> kept) {
     std::ranges::copy(rooms_of_absent(job, progress, index, homes_, rooms_),
                       std::back_inserter(kept));
     kept.insert(kept.end(), excluded.begin(), excluded.end());
     for (AgentRoom* room : kept) room->is_closed = true;
-    const AgentRecord* best =
-        choose_apart_from(progress.instances[index].avoided, now, stage, round);
+    const AgentRecord* best = preferred ? choose_home(stage, preferred) : nullptr;
+    if (best == nullptr)
+      best = choose_apart_from(progress.instances[index].avoided, now, stage, round);
     for (AgentRoom* room : kept) open_again(*room, stage, round);
     return best;
   };
