@@ -39,7 +39,7 @@ Result<ImportRequest> import_request_of(const ImportInput& input) {
   auto request = read_import_files(paths);
   if (!request) return request;
   if (has_standard_input) {
-    auto bytes = read_bytes("-");
+    auto bytes = input.piped ? Result<std::string>(*input.piped) : read_bytes("-");
     if (!bytes) return std::move(bytes).error();
     std::error_code ignored;
     request->files.insert(

@@ -14,9 +14,11 @@ void add_parameters(CliCommand command, JobFileOptions& given) {
       .assignment();
 }
 
-Result<JobSpec> read_job_file(const std::string& path, JobFileOptions options) {
+Result<JobSpec> read_job_file(const std::string& path, JobFileOptions options,
+                              const std::optional<std::string>& piped) {
   options.file_name = file_name_of(path);
-  const auto input = path == "-" ? read_bytes(path) : Result<std::string>(std::string());
+  const auto input =
+      path == "-" && !piped ? read_bytes(path) : Result<std::string>(piped.value_or(""));
   if (!input) return input.error();
   auto spec = path == "-" ? JobSpec::parse(*input, options) : JobSpec::read(path, options);
   if (!spec) return spec;

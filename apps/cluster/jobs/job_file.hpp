@@ -1,6 +1,7 @@
 // Reads the job file that a command names.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "cli.hpp"
@@ -12,7 +13,8 @@ namespace cluster::app {
 // Adds the option that gives parameters their values.
 void add_parameters(CliCommand, JobFileOptions& given);
 
-// Also prints the file's warnings. "-" is standard input.
-Result<JobSpec> read_job_file(const std::string& path, JobFileOptions);
+// Also prints the file's warnings. "-" is standard input, or `piped` if that has been read.
+Result<JobSpec> read_job_file(const std::string& path, JobFileOptions,
+                              const std::optional<std::string>& piped = {});
 
 }  // namespace cluster::app

@@ -1,6 +1,7 @@
 // The part of `cluster deploy` for whole applications. It needs the importers.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,7 @@ struct ImportInput {
   std::vector<std::string> env_files;
   std::vector<std::string> profiles;
   bool no_override = false;
+  std::optional<std::string> piped;  // The standard input, if it has been read.
 };
 
 struct DeployOptions {

@@ -3,9 +3,11 @@
 #include <cstdio>
 #include <filesystem>
 #include <memory>
+#include <sstream>
 
 #include "application.hpp"
 #include "cluster/client/json.hpp"
+#include "input_file.hpp"
 #include "jobs/job_file.hpp"
 #include "jobs/schedules.hpp"
 #include "service_wait.hpp"
@@ -16,7 +18,8 @@ namespace cluster::app {
 namespace {
 
 int deploy_job_file(const DeployOptions& options) {
-  const auto spec = read_job_file(options.input.files.front(), options.parameters);
+  const auto spec =
+      read_job_file(options.input.files.front(), options.parameters, options.input.piped);
   if (!spec) return fail(spec.error());
   if (options.check) {
     if (const auto checked = spec->check(); !checked) return fail(checked.error());
@@ -45,7 +48,19 @@ int deploy_job_file(const DeployOptions& options) {
   return options.wait ? wait_for(**client, *deployed, options.wait.limit) : 0;
 }
 
+// True if the text begins like YAML, JSON or HCL, and unlike TOML.
+bool has_foreign_syntax(const std::string& text) {
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) {
+    const std::size_t mark = line.find_first_of("#=[:{");
+    if (mark != line.npos && line[mark] != '#') return line[mark] == ':' || line[mark] == '{';
+  }
+  return false;
+}
+
 bool names_application(const DeployOptions& options) {
+  if (const auto& text = options.input.piped)
+    return has_foreign_syntax(*text) && !JobSpec::parse(*text, options.parameters);
   const std::filesystem::path first = options.input.files.front();
   std::error_code ignored;
   if (options.input.files.size() > 1 || std::filesystem::is_directory(first, ignored)) return true;
@@ -56,7 +71,12 @@ bool names_application(const DeployOptions& options) {
          !JobSpec::read(first.string(), options.parameters);  // A job file may have any name.
 }
 
-int deploy_to_cluster(const DeployOptions& options) {
+int deploy_to_cluster(DeployOptions options) {
+  if (options.input.files.size() == 1 && options.input.files.front() == "-") {
+    auto bytes = read_bytes("-");
+    if (!bytes) return fail(bytes.error());
+    options.input.piped = *std::move(bytes);
+  }
   if (names_application(options)) return deploy_application(options);
   const ImportInput& input = options.input;
   const bool has_unused =
@@ -112,7 +132,7 @@ void add_deploy(CliCommand program) {
                   [options] { return cmd_deploy(*options); });
   command
       .option("file", options->input.files,
-              "A job file (-: standard input), or an application's files or folder")
+              "A job file, or an application's files or folder; -: standard input")
       .required();
   add_parameters(command, options->parameters);
   command.flag("--force", options->change.force,
