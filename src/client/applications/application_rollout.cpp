@@ -21,6 +21,13 @@
 namespace cluster::calls {
 namespace {
 
+// Returns the container that has ended the task. Empty: it was the task's own command.
+std::string failed_container(const TaskInfo& task) {
+  constexpr std::string_view title = "the container ";
+  if (task.reason != "container_failed" || !task.message.starts_with(title)) return {};
+  return task.message.substr(title.size(), task.message.find(' ', title.size()) - title.size());
+}
+
 constexpr Duration rollout_poll_interval = std::chrono::milliseconds(150);
 constexpr Duration rollout_explain_interval = std::chrono::seconds(10);
 constexpr Duration rollout_hint_time = std::chrono::seconds(30);
@@ -349,7 +356,8 @@ class ApplicationRollout {
 
   Bytes log_of(const TaskInfo& task) const {
     std::string log;
-    auto events = client_.logs(task.id, {.tail = failure_log_lines});
+    auto events =
+        client_.logs(task.id, {.tail = failure_log_lines, .container = failed_container(task)});
     for (auto event = events.next().get(); event && *event && log.size() < failure_log_size_max;
          event = events.next().get()) {
       log += (*event)->data.view();

@@ -36,4 +36,13 @@ Result<void> prepare_application(ApplicationRun&);
 // Deploys all jobs, each as soon as its dependencies allow, and reports their addresses.
 Result<void> roll_out_application(ApplicationRun&);
 
+// earlier_deployments.cpp
+
+// Replaces a `sub_path` by the separate volume in which an earlier version has stored its data.
+Result<void> keep_separate_volumes(ApplicationRun&);
+// Applies `install_only` and `upgrade_only`.
+Result<void> select_due_jobs(ApplicationRun&);
+// Makes further deployments count as upgrades.
+Result<void> complete_installation(ApplicationRun&);
+
 }  // namespace cluster::calls

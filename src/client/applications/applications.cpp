@@ -83,7 +83,8 @@ Stream<ApplicationEvent> Client::deploy_application(ApplicationSpec application,
         calls::ApplicationRun run{context.client, context.call, spec, options, context.report};
         Result<void> done = spec.check();
         if (done) done = calls::prepare_application(run);
-        return done ? calls::roll_out_application(run) : done;
+        if (done) done = calls::roll_out_application(run);
+        return done ? calls::complete_installation(run) : done;
       });
 }
 

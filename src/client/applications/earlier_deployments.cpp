@@ -1,0 +1,107 @@
+// Adapts an application's jobs to what earlier deployments have left in its project.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include "client/applications/application_run.hpp"
+#include "model/colocation.hpp"
+
+namespace cluster::calls {
+namespace {
+
+// The project has this note until its first deployment has succeeded.
+constexpr const char* installing_note = "application.installing";
+
+// Finds the separate volumes that earlier versions made for the `subPath`s of Kubernetes' claims.
+class SeparateVolumes {
+ public:
+  explicit SeparateVolumes(const ApplicationRun& run) : run_(run) {}
+
+  Result<void> adopt(const JobSpec& job, VolumeMount& mount) {
+    const std::string name = volume_named_after(mount.source + "/" + mount.sub_path);
+    const auto deployed = run_.client.service_spec(job.name).get();
+    if (!deployed && deployed.error().code != Errc::not_found) return deployed.error();
+    bool is_in_use = false;
+    for (const VolumeMount& one :
+         deployed ? deployed->stages.front().settings.volumes : std::vector<VolumeMount>()) {
+      const std::string_view source = unqualified_name(one.source);
+      if (source == mount.source && one.sub_path == mount.sub_path) return {};
+      is_in_use |= source == name;
+    }
+    if (!is_in_use && !exists(job.name, name)) return {};
+    run_.report(
+        {.name = job.name,
+         .text = fmt::format("{} keeps its data in the separate volume {}", mount.target, name)});
+    mount.source = name;
+    mount.sub_path.clear();
+    return {};
+  }
+
+ private:
+  bool exists(const std::string& job, const std::string& name) {
+    if (!volumes_) list_volumes();
+    return std::ranges::any_of(*volumes_, [&](const VolumeInfo& one) {
+      return one.name == run_.key(name) ||
+             (one.name.starts_with(run_.key(job) + ".") && one.name.ends_with("." + name));
+    });
+  }
+
+  void list_volumes() {
+    const auto list = run_.client.volumes().get();
+    volumes_ = list ? list->volumes : std::vector<VolumeInfo>();
+    if (list && list->skipped.empty()) return;
+    run_.report(
+        {.kind = ApplicationEventKind::warning,
+         .text = "could not check whether a subPath has earlier data in a separate volume: " +
+                 (list ? "some agents did not respond" : list.error().context)});
+  }
+
+  const ApplicationRun& run_;
+  std::optional<std::vector<VolumeInfo>> volumes_;
+};
+
+}  // namespace
+
+Result<void> keep_separate_volumes(ApplicationRun& run) {
+  SeparateVolumes separate(run);
+  for (ApplicationJob& job : run.spec.jobs) {
+    for (VolumeMount& mount : job.spec.stages.front().settings.volumes) {
+      if (mount.kind != VolumeKind::persistent || mount.sub_path.empty()) continue;
+      if (auto adopted = separate.adopt(job.spec, mount); !adopted) return adopted;
+    }
+  }
+  return {};
+}
+
+Result<void> select_due_jobs(ApplicationRun& run) {
+  const bool is_installing =
+      run.notes.contains(installing_note) || std::ranges::none_of(run.notes, [](const auto& note) {
+        return note.first.starts_with(job_note_prefix);
+      });
+  std::set<std::string> left_out;
+  for (const ApplicationJob& job : run.spec.jobs) {
+    const auto note = run.notes.find(std::string(job_note_prefix) + job.spec.name);
+    const bool has_succeeded =
+        note != run.notes.end() && note->second.find(" succeeded ") != std::string::npos;
+    if (!(job.upgrade_only && is_installing) && !(job.install_only && has_succeeded)) continue;
+    left_out.insert(job.spec.name);
+    run.spec.inactive.push_back(job.spec.name);
+    run.report({.kind = ApplicationEventKind::unchanged,
+                .name = job.spec.name,
+                .text = has_succeeded ? "has run at the installation" : "runs only at upgrades"});
+  }
+  std::erase_if(run.spec.jobs, [&](const auto& job) { return left_out.contains(job.spec.name); });
+  for (ApplicationJob& job : run.spec.jobs)
+    std::erase_if(job.after, [&](const auto& other) { return left_out.contains(other.name); });
+  if (!is_installing || left_out.empty()) return {};
+  return run.set_notes({{installing_note, "true"}});
+}
+
+Result<void> complete_installation(ApplicationRun& run) {
+  if (!run.notes.contains(installing_note)) return {};
+  return run.set_notes({{installing_note, ""}});
+}
+
+}  // namespace cluster::calls
