@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/task_settings.hpp"
+
 namespace cluster {
 
 inline constexpr const char* main_container = ".";  // The task's own command.
@@ -32,5 +34,8 @@ void add_for_container(std::vector<Entry>& entries, Entry entry, const std::stri
   entry.containers = {name};
   entries.push_back(std::move(entry));
 }
+
+// Empties the selections that name all containers, and drops tmpfs names that are not needed.
+void simplify_selections(TaskSettings&);
 
 }  // namespace cluster

@@ -173,7 +173,8 @@ inline constexpr FieldTable pod_fields{
     {{{converted,
        "containers initContainers volumes restartPolicy terminationGracePeriodSeconds hostNetwork "
        "nodeSelector affinity topologySpreadConstraints nodeName hostAliases dnsConfig "
-       "securityContext hostname activeDeadlineSeconds enableServiceLinks"},
+       "securityContext hostname activeDeadlineSeconds enableServiceLinks hostPID hostIPC "
+       "hostUsers runtimeClassName"},
       {without_effect, "tolerations", "agents have no taints"},
       {without_effect, "priority priorityClassName preemptionPolicy",
        "services have no priorities"},
@@ -182,20 +183,21 @@ inline constexpr FieldTable pod_fields{
        "there is no API of Kubernetes"},
       {without_effect, "schedulerName dnsPolicy os readinessGates", "the cluster has only one way"},
       {unsupported,
-       "hostPID hostIPC hostUsers shareProcessNamespace runtimeClassName subdomain "
-       "setHostnameAsFQDN "
+       "shareProcessNamespace subdomain setHostnameAsFQDN "
        "overhead resourceClaims ephemeralContainers schedulingGates resources"}}}};
 inline constexpr FieldTable pod_security_fields{
     "securityContext of a Pod",
-    {{{converted, "runAsUser runAsGroup seccompProfile"},
+    {{{converted,
+       "runAsUser runAsGroup seccompProfile appArmorProfile fsGroup supplementalGroups sysctls"},
       {without_effect, "runAsNonRoot", "the job file names the user"},
-      {without_effect, "fsGroup fsGroupChangePolicy", "volumes belong to the task's user"},
+      {without_effect, "fsGroupChangePolicy", "it is always OnRootMismatch"},
       {unsupported,
-       "supplementalGroups supplementalGroupsPolicy sysctls seLinuxOptions seLinuxChangePolicy "
-       "appArmorProfile windowsOptions"}}}};
+       "supplementalGroupsPolicy seLinuxOptions seLinuxChangePolicy windowsOptions"}}}};
+inline constexpr FieldTable named_value_fields{"sysctls, options of dnsConfig",
+                                               {{{converted, "name value"}}}};
 inline constexpr FieldTable host_alias_fields{"hostAliases", {{{converted, "ip hostnames"}}}};
-inline constexpr FieldTable dns_config_fields{
-    "dnsConfig", {{{converted, "nameservers searches"}, {unsupported, "options"}}}};
+inline constexpr FieldTable dns_config_fields{"dnsConfig",
+                                              {{{converted, "nameservers searches options"}}}};
 inline constexpr FieldTable spread_fields{
     "topologySpreadConstraints",
     {{{converted, "topologyKey whenUnsatisfiable"},
@@ -227,11 +229,11 @@ inline constexpr FieldTable container_fields{
     "container",
     {{{converted,
        "name image command args workingDir ports env envFrom resources volumeMounts livenessProbe "
-       "readinessProbe startupProbe lifecycle securityContext restartPolicy"},
+       "readinessProbe startupProbe lifecycle securityContext restartPolicy tty stdin"},
       {without_effect, "imagePullPolicy", "agents look up each tag again"},
       {without_effect, "terminationMessagePath terminationMessagePolicy",
        "`cluster logs` shows all output"},
-      {unsupported, "tty stdin stdinOnce", "tasks have no terminal"},
+      {unsupported, "stdinOnce", "the input stays open"},
       {unsupported, "volumeDevices resizePolicy restartPolicyRules"}}}};
 inline constexpr FieldTable container_port_fields{
     "ports of a container", {{{converted, "name containerPort protocol hostPort hostIP"}}}};
@@ -260,12 +262,12 @@ inline constexpr FieldTable container_security_fields{
     "securityContext of a container",
     {{{converted,
        "runAsUser runAsGroup readOnlyRootFilesystem allowPrivilegeEscalation privileged "
-       "capabilities seccompProfile"},
+       "capabilities seccompProfile appArmorProfile"},
       {without_effect, "runAsNonRoot", "the job file names the user"},
-      {unsupported, "procMount seLinuxOptions appArmorProfile windowsOptions"}}}};
+      {unsupported, "procMount seLinuxOptions windowsOptions"}}}};
 inline constexpr FieldTable capabilities_fields{"capabilities", {{{converted, "add drop"}}}};
 inline constexpr FieldTable seccomp_fields{
-    "seccompProfile", {{{converted, "type"}, {unsupported, "localhostProfile"}}}};
+    "seccompProfile, appArmorProfile", {{{converted, "type"}, {unsupported, "localhostProfile"}}}};
 
 inline constexpr FieldTable probe_fields{
     "probes",
@@ -354,6 +356,7 @@ inline constexpr const FieldTable* all[] = {&list_fields,
                                             &pod_template_fields,
                                             &pod_fields,
                                             &pod_security_fields,
+                                            &named_value_fields,
                                             &host_alias_fields,
                                             &dns_config_fields,
                                             &spread_fields,

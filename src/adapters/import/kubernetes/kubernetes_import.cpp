@@ -8,10 +8,12 @@
 
 #include "adapters/import/application_volumes.hpp"
 #include "adapters/import/formats.hpp"
+#include "adapters/import/kubernetes/helm_hooks.hpp"
 #include "adapters/import/kubernetes/kubernetes_cron.hpp"
 #include "adapters/import/kubernetes/kubernetes_failures.hpp"
 #include "adapters/import/kubernetes/kubernetes_ingress.hpp"
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
+#include "adapters/import/kubernetes/kubernetes_policies.hpp"
 #include "adapters/import/kubernetes/kubernetes_services.hpp"
 #include "adapters/import/kubernetes/kubernetes_storage.hpp"
 #include "base/task/spec_rules.hpp"
@@ -162,7 +164,9 @@ class WorkloadReader {
       stage_.settings.ordered = true;
     });
     // Only the instances of an ordered service have DNS names of their own.
-    if (!in.text("serviceName").empty()) stage_.settings.ordered = true;
+    pod_.subdomain = in.text("serviceName");
+    pod_.is_indexed = true;
+    if (!pod_.subdomain.empty()) stage_.settings.ordered = true;
     // Instances that are not ordered start together in any case.
     const bool is_parallel = in.text("podManagementPolicy") == "Parallel";
     workload_.job.settings.parallel_start = is_parallel && stage_.settings.ordered;
@@ -199,11 +203,9 @@ class WorkloadReader {
       suspend(stage_, in.place_of(at_once == 0 ? "parallelism" : "suspend"), findings_);
     if (at_once < stage_.instances) stage_.settings.running_max = at_once;
     read_failures(in, stage_);
-    const std::string mode = in.text("completionMode");
+    pod_.is_indexed = in.text("completionMode") == "Indexed";
     read_template(in);
     workload_.job.job.settings.job_time_max = in.seconds("activeDeadlineSeconds", 0);
-    if (mode != "Indexed") return;
-    stage_.command.environment["JOB_COMPLETION_INDEX"] = "$(CLUSTER_INDEX)";
   }
 
   void read_periodic(FieldReader<cron_job_fields>& in) {
@@ -255,7 +257,8 @@ class HelperReader {
 
   void read(const Object& object) {
     static const std::set<std::string, std::less<>> read_elsewhere = {
-        "ConfigMap", "Secret", "Ingress", "StorageClass", "Namespace", "Kustomization"};
+        "ConfigMap", "Secret",        "Ingress",      "StorageClass",
+        "Namespace", "Kustomization", "NetworkPolicy"};
     if (read_elsewhere.contains(object.kind)) return;
     const std::string place = pointer(object.place, "kind");
     if (object.kind == "Service") {
@@ -266,11 +269,6 @@ class HelperReader {
       FieldReader<object_fields> in(*object.value, object.place, *object.findings);
       WorkloadReader::skip_head(in);
       FieldReader<claim_fields>(in, "spec").take("accessModes");
-    } else if (object.kind == "NetworkPolicy") {
-      object.findings->push_back(
-          fatal_finding(place,
-                        "is NetworkPolicy, which was not converted: all tasks of the project could "
-                        "connect; write allow_from"));
     } else if (object.kind.empty()) {
       object.findings->push_back({object.place, "has no kind, and was left out"});
     } else {
@@ -351,7 +349,6 @@ void set_ports(Workload& workload) {
     network.ports.push_back(
         {.name = std::move(name), .port = port.port, .protocol = port.protocol});
   }
-  network.mode = NetworkMode::cluster;
 }
 
 }  // namespace
@@ -367,6 +364,8 @@ void import_kubernetes(std::vector<Source*>& sources, std::vector<ImportedJob>& 
   }
   helpers.read_ingresses();
   report_foreign_services(objects);
+  check_network_policies(objects);
+  order_helm_hooks(objects.workloads());
   std::vector<JobSpec*> specs;
   for (Workload& workload : objects.workloads()) specs.push_back(&workload.job.job);
   colocate_volume_users(specs);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/import/formats.hpp"
+#include "adapters/import/kubernetes/helm_hooks.hpp"
 #include "adapters/import/kubernetes/kubernetes_storage.hpp"
 #include "base/text/base64.hpp"
 #include "base/text/lower_case.hpp"
@@ -74,11 +75,13 @@ void Objects::add(const Json& value, const std::string& place, Source& source) {
     FieldReader<metadata_fields> in(value["metadata"], pointer(place, "metadata"), findings);
     object.name = in.text("name", in.text("generateName"));
     object.space = in.text("namespace");
+    if (is_helm_hook(value)) in.ObjectReader::take("annotations");
     in.take("labels");  // Services select pods by the labels of their template.
     while (object.name.ends_with('-')) object.name.pop_back();
   }
   if (object.space.empty()) object.space = "default";
-  all_.push_back(std::move(object));
+  if (runs_pods(object.kind)) pod_spaces_.insert(object.space);
+  if (read_helm_hook(object)) all_.push_back(std::move(object));
 }
 
 void Objects::add_values(const Object& object) {
@@ -191,13 +194,7 @@ void Objects::add_workload(const Object& object) {
 }
 
 void Objects::name_jobs() {
-  std::set<std::string> spaces;
-  for (const Object& object : all_) spaces.insert(object.space);
-  std::erase_if(spaces, [&](const std::string& space) {
-    return std::ranges::none_of(workloads_,
-                                [&](const Workload& one) { return one.object->space == space; });
-  });
-  has_namespaces_ = spaces.size() > 1;
+  has_namespaces_ = pod_spaces_.size() > 1;
   for (Workload& one : workloads_) {
     const Object& object = *one.object;
     if (!has_namespaces_ && object.space != "default") object.source->project = object.space;

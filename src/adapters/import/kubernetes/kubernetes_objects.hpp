@@ -16,6 +16,12 @@
 
 namespace cluster::importing::kubernetes {
 
+// The annotations of an object that Helm creates only at certain events.
+struct HelmHook {
+  std::set<std::string> events{};  // "pre-install" ... Empty: the object is no hook.
+  int weight = 0;
+};
+
 struct Object {
   const Json* value = nullptr;
   std::string place{};  // Within its document.
@@ -24,6 +30,7 @@ struct Object {
   std::string kind{};
   std::string name{};
   std::string space{};  // Its namespace.
+  HelmHook hook{};
 };
 
 struct PodPort {
@@ -89,7 +96,8 @@ class Objects {
   std::map<std::string, bool> shared_claims_;
   std::map<std::string, ExternalVolume> storage_classes_;  // They have no namespace.
   std::unordered_map<std::string, std::vector<std::size_t>> by_label_;
-  bool has_namespaces_ = false;  // There are several, so names need them.
+  std::set<std::string> pod_spaces_;  // Also of hooks that are left out.
+  bool has_namespaces_ = false;       // There are several, so names need them.
 };
 
 // Reads "selector": either labels, or an object with matchLabels. None: it has conditions that are

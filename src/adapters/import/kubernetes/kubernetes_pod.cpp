@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "adapters/import/formats.hpp"
+#include "base/task/container_selection.hpp"
 #include "base/task/spec_rules.hpp"
 #include "base/task/usual_resources.hpp"
 #include "base/text/json_text.hpp"
@@ -53,61 +54,27 @@ class PodReader {
     collect_port_names(object, pod_);
     read_volumes(in, pod_);
     read_placement(in, pod_);
-    read_network(in);
-    read_security(in);
+    if (!pod_.workload.is_on_host) settings_.network.mode = NetworkMode::cluster;
+    if (in.truth("enableServiceLinks", true)) pod_.links = pod_.objects.service_links(pod_.space());
+    PodOptions options(in, pod_);
     // The containers that start first stand first in the list.
     in.each("initContainers", [&](const Json& item, const std::string& at) {
-      read_container(item, at, ContainerKind::init);
+      read_container(item, at, ContainerKind::init, options);
     });
     std::size_t count = 0;
     in.each("containers", [&](const Json& item, const std::string& at) {
-      if (count++ == 0) return read_main(item, at);
-      read_container(item, at, ContainerKind::sidecar);
+      if (count++ == 0) return read_main(item, at, options);
+      read_container(item, at, ContainerKind::sidecar, options);
     });
     if (count == 0) in.refuse("containers", "is missing");
     set_resources(in.place_of("containers"));
+    set_cpu_limit(in);
+    simplify_selections(settings_);
+    options.apply();
     stay_with_volumes(stage_);
   }
 
  private:
-  void read_network(FieldReader<pod_fields>& in) {
-    settings_.hostname = in.text("hostname");
-    in.each("hostAliases", [&](const Json& item, const std::string& at) {
-      FieldReader<host_alias_fields> alias(item, at, pod_.findings);
-      const std::string address = alias.text("ip");
-      for (const std::string& name : alias.texts("hostnames")) {
-        settings_.network.hosts[name] = address;
-      }
-    });
-    if (in.truth("enableServiceLinks", true)) pod_.links = pod_.objects.service_links(pod_.space());
-    FieldReader<dns_config_fields> dns(in, "dnsConfig");
-    settings_.network.dns = dns.texts("nameservers");
-    if (pod_.workload.is_on_host) return;
-    std::vector<std::string>& search = settings_.network.search;
-    search = dns.texts("searches");
-    if (pod_.objects.has_namespaces())
-      search.insert(search.begin(), pod_.space() + ".svc.cluster.local");
-  }
-
-  template <const FieldTable& table>
-  static std::string read_user(FieldReader<table>& context) {
-    const std::string user = context.text("runAsUser");
-    const std::string group = context.text("runAsGroup");
-    return user.empty() || group.empty() ? user : user + ":" + group;
-  }
-
-  template <const FieldTable& table>
-  void read_seccomp(FieldReader<table>& context) {
-    FieldReader<seccomp_fields> profile(context, "seccompProfile");
-    if (profile.text("type") == "Unconfined") settings_.seccomp = "none";
-  }
-
-  void read_security(FieldReader<pod_fields>& in) {
-    FieldReader<pod_security_fields> context(in, "securityContext");
-    settings_.user = read_user(context);
-    read_seccomp(context);
-  }
-
   Amounts read_amounts(FieldReader<container_fields>& in) {
     FieldReader<resources_fields> resources(in, "resources");
     Amounts amounts;
@@ -141,7 +108,8 @@ class PodReader {
     };
     const double cpu = amount_of(amounts.requests, "cpu");
     cpus_ += cpu > 0 ? cpu : amount_of(amounts.limits, "cpu");
-    if (amount_of(amounts.limits, "cpu") <= 0) settings_.cpu_burst = true;
+    cpu_limit_ += amount_of(amounts.limits, "cpu");
+    if (amount_of(amounts.limits, "cpu") <= 0) lacks_cpu_limit_ = true;
     const double limit = amount_of(amounts.limits, "memory");
     const double request = amount_of(amounts.requests, "memory");
     memory_ += limit / mebibyte;
@@ -187,6 +155,19 @@ class PodReader {
          has_limit});
   }
 
+  void set_cpu_limit(FieldReader<pod_fields>& in) {
+    settings_.cpu_burst = true;
+    if (cpu_limit_ <= 0) return;
+    if (lacks_cpu_limit_) {
+      return in.refuse("containers",
+                       "share one CPU limit, which is not enforced, because one of them has none; "
+                       "set limits.cpu for each");
+    }
+    constexpr double least_limit = 0.01;  // The kernel has no smaller quota.
+    settings_.cpus_max =
+        Scalar::from_double(std::max({cpu_limit_, cpus_, least_limit})).to_double();
+  }
+
   void read_ports(FieldReader<container_fields>& in) {
     constexpr std::uint32_t most = std::numeric_limits<std::uint16_t>::max();
     in.each("ports", [&](const Json& item, const std::string& at) {
@@ -210,30 +191,10 @@ class PodReader {
     });
   }
 
-  void read_container_security(FieldReader<container_fields>& in, std::string& user, bool is_main) {
-    FieldReader<container_security_fields> context(in, "securityContext");
-    if (context.is_missing()) return;
-    if (std::string own = read_user(context); !own.empty()) user = std::move(own);
-    if (!is_main) return;
-    settings_.read_only = context.truth("readOnlyRootFilesystem", false);
-    settings_.new_privileges = context.truth("allowPrivilegeEscalation", false);
-    if (context.truth("privileged", false)) {
-      settings_.add_capabilities = {"ALL"};
-      settings_.seccomp = "none";
-    }
-    read_seccomp(context);
-    FieldReader<capabilities_fields> lists(context, "capabilities");
-    for (const std::string& one : lists.texts("add")) {
-      add_once(settings_.add_capabilities, capability_name(one));
-    }
-    for (const std::string& one : lists.texts("drop")) {
-      add_once(settings_.drop_capabilities, capability_name(one));
-    }
-  }
-
-  void read_main(const Json& object, const std::string& place) {
+  void read_main(const Json& object, const std::string& place, PodOptions& options) {
     FieldReader<container_fields> in(object, place, pod_.findings);
     in.take("name");
+    pod_.container = main_container;
     in.take("restartPolicy");
     const Amounts amounts = read_amounts(in);
     add(amounts, place);
@@ -248,13 +209,15 @@ class PodReader {
     settings_.directory = in.text("workingDir");
     read_mounts(in, pod_);
     settings_.checks = read_probes(in, pod_);
-    read_container_security(in, settings_.user, true);
+    settings_.user = options.read(in, true);
     read_lifecycle(in, pod_, true);
   }
 
-  void read_container(const Json& object, const std::string& place, ContainerKind kind) {
+  void read_container(const Json& object, const std::string& place, ContainerKind kind,
+                      PodOptions& options) {
     FieldReader<container_fields> in(object, place, pod_.findings);
     TaskContainer container{.name = in.text("name"), .kind = kind};
+    pod_.container = container.name;
     container.image = image_name(in.text("image"), in.place_of("image"), pod_.findings);
     if (in.text("restartPolicy") == "Always") container.kind = ContainerKind::sidecar;
     const Amounts amounts = read_amounts(in);
@@ -264,11 +227,12 @@ class PodReader {
     bool replaces_entrypoint = false;
     container.command = read_command(in, variables, replaces_entrypoint, pod_);
     container.environment = std::move(variables.values);
+    container.environment.merge(variables.links);
     container.image_entrypoint = !replaces_entrypoint;
     container.directory = in.text("workingDir");
     read_mounts(in, pod_);
     if (container.kind == ContainerKind::sidecar) container.checks = read_probes(in, pod_);
-    read_container_security(in, container.user, false);
+    container.user = options.read(in, false);
     read_lifecycle(in, pod_, false);
     settings_.containers.push_back(std::move(container));
   }
@@ -277,9 +241,11 @@ class PodReader {
   StageSpec& stage_;
   TaskSettings& settings_;
   double cpus_ = 0;
+  double cpu_limit_ = 0;
   double memory_ = 0;
   double disk_ = 0;
   double gpus_ = 0;
+  bool lacks_cpu_limit_ = false;
   bool lacks_memory_ = false;
   bool is_memory_unlimited_ = false;
 };

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/container/container_options.hpp"
 #include "adapters/import/kubernetes/kubernetes_objects.hpp"
 
 namespace cluster::importing::kubernetes {
@@ -16,6 +17,7 @@ struct PodVolume {
   // The files of a ConfigMap or Secret: the path within the volume, and the secret with the value.
   std::map<std::string, SecretUse> files{};
   bool is_converted = true;
+  bool has_values = false;  // It consists of `files`.
 };
 
 struct PodContext {
@@ -25,7 +27,10 @@ struct PodContext {
   Findings& findings;
   std::map<std::string, PodVolume> volumes{};
   std::map<std::string, std::uint16_t> port_names{};
-  Texts links{};  // See `Objects::service_links`.
+  Texts links{};            // See `Objects::service_links`.
+  bool is_indexed = false;  // Its name ends in its number.
+  std::string subdomain{};  // The Service of its StatefulSet.
+  std::string container{};  // The one that is being read, as mounts name it.
   const std::string& space() const { return workload.object->space; }
 };
 
@@ -37,7 +42,7 @@ struct Amounts {
 
 struct Variables {
   Texts values{};
-  std::set<std::string> secrets{};  // Variables whose values only the task will know.
+  Texts secrets{};  // Variables whose values only the task will know, with their secrets.
   Texts links{};
 };
 
@@ -56,6 +61,40 @@ std::vector<std::string> read_command(FieldReader<container_fields>&, const Vari
 // kubernetes_volumes.cpp
 void read_volumes(FieldReader<pod_fields>&, PodContext&);
 void read_mounts(FieldReader<container_fields>&, PodContext&);
+
+// kubernetes_options.cpp. Collects the options of a pod's containers, for which the pod has
+// defaults.
+class PodOptions {
+ public:
+  PodOptions(FieldReader<pod_fields>&, PodContext&);
+  // Call it for each container in the order of the task's list. Returns the container's user.
+  std::string read(FieldReader<container_fields>&, bool is_main);
+  // Call it when the task has all its containers and mounts.
+  void apply();
+
+ private:
+  struct Identity {
+    std::string user{};
+    std::string group{};
+    Texts profiles{};  // For "seccomp" and "apparmor".
+  };
+  struct OfContainer {
+    container::ContainerOptions options{};
+    std::string place{};  // Below the pod's spec.
+  };
+
+  template <const FieldTable& table>
+  static void read_identity(FieldReader<table>& context, Identity&);
+  void read_host_name();
+  void read_name_resolution();
+  void report(const container::Losses&, const OfContainer&);
+
+  FieldReader<pod_fields>& in_;
+  PodContext& pod_;
+  Identity defaults_;
+  OfContainer main_;  // It also has the options of the whole pod.
+  std::vector<OfContainer> others_;
+};
 
 // kubernetes_placement.cpp
 void read_placement(FieldReader<pod_fields>&, PodContext&);

@@ -6,6 +6,7 @@
 
 #include "adapters/import/formats.hpp"
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
+#include "base/task/container_selection.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {
@@ -60,8 +61,13 @@ class VariableReader {
 
   Variables read(FieldReader<container_fields>& in) {
     variables_.links = pod_.links;
+    if (pod_.is_indexed && pod_.workload.job.job.kind == JobKind::batch)
+      set("JOB_COMPLETION_INDEX", "$(CLUSTER_INDEX)");
     in.each("envFrom", [&](const Json& item, const std::string& at) { read_all_of(item, at); });
     in.each("env", [&](const Json& item, const std::string& at) { read_one(item, at); });
+    for (const auto& [name, secret] : variables_.secrets)
+      add_for_container(pod_.stage.settings.secrets, {.name = secret, .variable = name},
+                        pod_.container);
     return std::move(variables_);
   }
 
@@ -77,10 +83,9 @@ class VariableReader {
     } else {
       pod_.workload.job.private_values[stored] = values->at(key);
     }
-    add_once(pod_.stage.settings.secrets, SecretUse{.name = stored, .variable = name});
     variables_.values.erase(name);
     variables_.links.erase(name);
-    variables_.secrets.insert(name);
+    variables_.secrets[name] = stored;
   }
 
   void read_all_of(const Json& item, const std::string& place) {
@@ -93,7 +98,7 @@ class VariableReader {
         config.fatal("name", "names no ConfigMap of these files; add its variables");
       }
       if (values != nullptr) {
-        for (const auto& [key, value] : *values) variables_.values[prefix + key] = value;
+        for (const auto& [key, value] : *values) set(prefix + key, value);
       }
     }
     if (FieldReader<name_reference_fields> secret(in, "secretRef"); !secret.is_missing()) {
@@ -163,12 +168,17 @@ class VariableReader {
     constexpr std::string_view of_labels = "metadata.labels['";
     if (path == "metadata.name" && pod_.stage.settings.ordered)
       return set(name, pod_.workload.job_name + "-$(CLUSTER_INDEX)");
+    if (path == "metadata.name" && pod_.workload.object->kind == "Pod")
+      return set(name, pod_.workload.job_name);
+    if (path == "metadata.name" && pod_.stage.settings.hostname_suffix != HostnameSuffix::none)
+      return set(name, "$(CLUSTER_HOSTNAME)");
     if (path.starts_with("status.podIP") && !pod_.workload.is_on_host)
       return set(name, "$(CLUSTER_ADDRESS)");
     if (path == "metadata.name" || path == "metadata.uid") return set(name, "$(CLUSTER_TASK)");
     if (path == "metadata.namespace") return set(name, pod_.space());
     if (path == "spec.nodeName") return set(name, "$(CLUSTER_AGENT)");
-    if (path.find("job-completion-index") != path.npos) return set(name, "$(CLUSTER_INDEX)");
+    if (path.find("job-completion-index") != path.npos || path.ends_with("/pod-index']"))
+      return set(name, "$(CLUSTER_INDEX)");
     if (path.starts_with(of_labels)) {
       const std::string label = path.substr(of_labels.size(), path.size() - of_labels.size() - 2);
       const auto known = pod_.workload.labels.find(label);

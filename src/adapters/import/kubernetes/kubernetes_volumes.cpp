@@ -4,12 +4,15 @@
 
 #include "adapters/import/formats.hpp"
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
+#include "base/task/container_selection.hpp"
+#include "base/task/setting_checks.hpp"
 #include "model/colocation.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {
 
 constexpr const char* usual_file_mode = "0644";
+constexpr const char* empty_dir_mode = "0777";
 
 // Manifests write 0644, 0o644 or 420.
 std::string file_mode_of(std::string text, const std::string& otherwise) {
@@ -29,6 +32,7 @@ void read_files(FieldReader<value_files_fields>& in, bool is_secret, PodVolume& 
   const std::string mode = file_mode_of(in.text("defaultMode"), usual_mode);
   const Texts* values =
       is_secret ? pod.objects.secret(pod.space(), source) : pod.objects.config(pod.space(), source);
+  known.has_values = true;
   std::string missing;
   const auto add = [&](const std::string& key, const std::string& path,
                        const std::string& its_mode) {
@@ -78,7 +82,8 @@ void read_volume(const Json& item, const std::string& place, PodContext& pod) {
   } else if (FieldReader<empty_dir_fields> empty(in, "emptyDir"); in.has("emptyDir")) {
     const bool is_memory = empty.text("medium") == "Memory";
     known.mount.kind = is_memory ? VolumeKind::tmpfs : VolumeKind::sandbox;
-    if (!is_memory) known.mount.source = "volumes/" + job_name(name);
+    known.mount.source = (is_memory ? "" : "volumes/") + job_name(name);
+    if (!is_memory) known.mount.mode = empty_dir_mode;
     const Json* limit = empty.take("sizeLimit");
     const auto size = limit == nullptr ? Result<double>(0.0) : read_quantity(*limit);
     if (!size) empty.refuse("sizeLimit", size.error().context);
@@ -108,6 +113,7 @@ void read_volume(const Json& item, const std::string& place, PodContext& pod) {
     read_files(secret, true, known, pod);
   } else if (FieldReader<projected_fields> sources(in, "projected"); !sources.is_missing()) {
     const std::string mode = file_mode_of(sources.text("defaultMode"), usual_file_mode);
+    known.has_values = true;
     sources.each("sources", [&](const Json& one, const std::string& at) {
       FieldReader<projection_fields> source(one, at, pod.findings);
       if (FieldReader<value_files_fields> map(source, "configMap"); !map.is_missing()) {
@@ -121,36 +127,79 @@ void read_volume(const Json& item, const std::string& place, PodContext& pod) {
     const auto is_given = [](const auto& field) { return !field.is_null(); };
     // The reader reports its kind. One without any is an empty directory.
     known.is_converted = std::count_if(item.begin(), item.end(), is_given) <= 1;
-    known.mount = {.kind = VolumeKind::sandbox, .source = "volumes/" + job_name(name)};
+    known.mount = {
+        .kind = VolumeKind::sandbox, .source = "volumes/" + job_name(name), .mode = empty_dir_mode};
   }
 }
 
+// The files of ConfigMaps and Secrets that one container sees, by their paths.
+using ValueFiles = std::map<std::string, SecretUse>;
+
 void mount_files(const PodVolume& volume, const std::string& path, const std::string& sub_path,
-                 PodContext& pod) {
-  for (const auto& [file, use] : volume.files) {
-    const bool is_folder = file.starts_with(sub_path + "/");
-    if (!sub_path.empty() && sub_path != file && !is_folder) continue;
-    const std::string below = sub_path.empty() ? "/" + file
-                              : is_folder      ? file.substr(sub_path.size())
-                                               : "";
-    add_once(pod.stage.settings.secrets,
-             SecretUse{.name = use.name, .file = path + below, .mode = use.mode});
+                 ValueFiles& files, PodContext& pod) {
+  if (const auto single = volume.files.find(sub_path); single != volume.files.end()) {
+    files[path] = single->second;
+    return;
   }
+  // An empty directory hides what the image has there.
+  add_for_container(pod.stage.settings.volumes,
+                    {.kind = VolumeKind::tmpfs, .target = path, .read_only = true, .mode = "0755"},
+                    pod.container);
+  const std::string folder = sub_path.empty() ? "" : sub_path + "/";
+  for (const auto& [file, use] : volume.files) {
+    if (file.starts_with(folder)) files.emplace(path + "/" + file.substr(folder.size()), use);
+  }
+}
+
+void set_sub_path(FieldReader<mount_fields>& in, const std::string& sub_path, VolumeMount& mount) {
+  if (mount.kind == VolumeKind::host) {
+    mount.source += "/" + sub_path;
+  } else if (!mount.csi.driver.empty()) {
+    // Deployed applications have their data at the top of such a volume.
+    in.refuse("subPath", "was not converted: the whole volume appears at " + mount.target);
+  } else {
+    mount.sub_path = sub_path;
+    if (mount.kind != VolumeKind::persistent) return;
+    in.note("subPath",
+            "is a part of its claim's volume; if an earlier import has put its data into " +
+                volume_named_after(mount.source + "/" + sub_path) + ", keep that source");
+  }
+}
+
+std::set<std::string> mounted_volume_names(FieldReader<pod_fields>& pod) {
+  std::set<std::string> names;
+  Findings reported_later;
+  for (const Json* list : {pod.take("initContainers"), pod.take("containers")}) {
+    if (list == nullptr) continue;
+    for (const Json& container : *list) {
+      ObjectReader(container, "", reported_later)
+          .each("volumeMounts", [&](const Json& item, const std::string& at) {
+            names.insert(ObjectReader(item, at, reported_later).text("name"));
+          });
+    }
+  }
+  return names;
 }
 
 }  // namespace
 
 void read_volumes(FieldReader<pod_fields>& in, PodContext& pod) {
-  in.each("volumes", [&](const Json& item, const std::string& at) { read_volume(item, at, pod); });
+  const std::set<std::string> mounted = mounted_volume_names(in);
+  in.each("volumes", [&](const Json& item, const std::string& at) {
+    if (mounted.contains(ObjectReader(item, at, pod.findings).text("name")))
+      return read_volume(item, at, pod);
+    pod.findings.push_back({at, "has no effect: no container mounts it", false});
+  });
 }
 
 void read_mounts(FieldReader<container_fields>& in, PodContext& pod) {
-  auto& mounts = pod.stage.settings.volumes;
+  ValueFiles files;
   in.each("volumeMounts", [&](const Json& item, const std::string& at) {
     FieldReader<mount_fields> one(item, at, pod.findings);
     const auto volume = pod.volumes.find(one.text("name"));
     std::string path = one.text("mountPath");
     while (path.size() > 1 && path.ends_with('/')) path.pop_back();
+    if (!path.empty() && !path.starts_with('/')) path.insert(0, "/");
     std::string sub_path = one.text("subPath");
     const bool is_read_only = one.truth("readOnly", false);
     if (volume == pod.volumes.end()) return one.refuse("name", "names no volume of the pod");
@@ -158,29 +207,19 @@ void read_mounts(FieldReader<container_fields>& in, PodContext& pod) {
       return one.fatal("name", "names a volume that was not converted, so " + path + " is missing");
     }
     while (sub_path.ends_with('/')) sub_path.pop_back();
-    if (!volume->second.files.empty()) return mount_files(volume->second, path, sub_path, pod);
-    VolumeMount target = volume->second.mount;
-    if (target.source.empty() && target.kind != VolumeKind::tmpfs) return;  // It has no files.
-    target.target = path;
-    target.read_only = target.read_only || is_read_only;
-    const bool has_path = target.kind == VolumeKind::host || target.kind == VolumeKind::sandbox;
-    if (!sub_path.empty() && has_path) target.source += "/" + sub_path;
-    if (!sub_path.empty() && target.kind == VolumeKind::persistent && target.csi.driver.empty()) {
-      target.source = volume_named_after(target.source + "/" + sub_path);
-      one.refuse("subPath", "became the separate volume " + target.source);
-    } else if (!sub_path.empty() && !has_path) {
-      one.refuse("subPath", "was not converted: the whole volume appears at " + path);
-    }
-    // All containers of a task see its volumes at the same paths.
-    const auto same = std::ranges::find(mounts, path, &VolumeMount::target);
-    if (same == mounts.end()) return mounts.push_back(std::move(target));
-    if (same->kind != target.kind || same->source != target.source) {
-      return one.fatal("mountPath", "is " + path +
-                                        ", where another container has another volume; all "
-                                        "containers of a task see the same ones");
-    }
-    same->read_only = same->read_only && target.read_only;
+    if (sub_path.starts_with('/') || rules::has_step_up(sub_path))
+      return one.fatal("subPath", "must be a relative path without \"..\"");
+    if (volume->second.has_values) return mount_files(volume->second, path, sub_path, files, pod);
+    VolumeMount mount = volume->second.mount;
+    mount.target = path;
+    mount.read_only = mount.read_only || is_read_only;
+    if (!sub_path.empty()) set_sub_path(one, sub_path, mount);
+    add_for_container(pod.stage.settings.volumes, std::move(mount), pod.container);
   });
+  for (auto& [path, use] : files) {
+    use.file = path;
+    add_for_container(pod.stage.settings.secrets, std::move(use), pod.container);
+  }
 }
 
 }  // namespace cluster::importing::kubernetes
