@@ -639,4 +639,6 @@ type TaskSettings struct {
 	RestartLimit int `json:"restart_limit"`
 	// A reader will attach to the output from its start. The task is slowed rather than losing any.
 	AwaitReader bool `json:"await_reader"`
+	// The task's `mem` is reserved, but is no limit.
+	MemBurst bool `json:"mem_burst"`
 }

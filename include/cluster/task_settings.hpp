@@ -497,6 +497,7 @@ struct TaskSettings {
   std::uint32_t restart_limit = 0;  // For services: the most restarts of an instance; 0: no limit.
   // A reader will attach to the output from its start. The task is slowed rather than losing any.
   bool await_reader = false;
+  bool mem_burst = false;  // The task's `mem` is reserved, but is no limit.
 
   friend bool operator==(const TaskSettings&, const TaskSettings&) = default;
 };

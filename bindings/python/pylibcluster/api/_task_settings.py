@@ -630,3 +630,5 @@ class TaskSettings:
     restart_limit: int = 0
     #: A reader will attach to the output from its start. The task is slowed rather than losing any.
     await_reader: bool = False
+    #: The task's `mem` is reserved, but is no limit.
+    mem_burst: bool = False

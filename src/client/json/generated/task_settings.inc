@@ -556,4 +556,5 @@ static void describe(Type& type, const TaskSettings& plain) {
   add(type, plain.await_reader, "await_reader",
       "A reader will attach to the output from its start. The task is slowed rather than "
       "losing any.");
+  add(type, plain.mem_burst, "mem_burst", "The task's `mem` is reserved, but is no limit.");
 }
