@@ -6,11 +6,13 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/input_socket.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/output_times.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/access/stage_outputs.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/container/borrowed_thread.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/hosts_file.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/network_plugins.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/packet_rules.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/plan.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/run_tool.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/container/subordinate_ids.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/container/users.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/files/tar_reader.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/files/tar_writer.cpp
@@ -25,6 +27,7 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/reserved_file.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/run_files.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/file_stamps.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/tar_listing.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/volumes/task_pause.cpp
   ${PROJECT_SOURCE_DIR}/src/base/check.cpp
   ${PROJECT_SOURCE_DIR}/src/base/result.cpp

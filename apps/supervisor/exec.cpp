@@ -40,6 +40,7 @@
 #include "terminal.hpp"
 #include "volumes/volume_archive.hpp"
 #include "volumes/volume_files.hpp"
+#include "volumes/volume_owners.hpp"
 #include "volumes/volume_sync.hpp"
 
 namespace {
@@ -133,6 +134,7 @@ int copy_files(const Request& request) {
 // There is no task to enter. All signals are blocked, so a write only fails once the agent reads no
 // more.
 void send_outputs(const Request& request) {
+  enter_portable_ids();
   const std::string task = request.run.substr(0, request.run.rfind('/'));
   const bool is_complete = request.way == exec_read_sandbox
                                ? send_from_sandbox(task, request.arguments[0], 1, complain)
@@ -445,9 +447,6 @@ int run_in_task(int count, char** arguments) {
     fill_in_references(of_check);
     request.arguments = std::move(of_check.arguments);
   }
-  for (std::string& variable : secret_variables(*order, task->pid)) {
-    order->environment.push_back(std::move(variable));
-  }
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   TaskNamespaces namespaces;
   // Processes of the task must not get at this one while it enters their namespaces.
@@ -460,6 +459,10 @@ int run_in_task(int count, char** arguments) {
   }
   if (request.way == exec_inspect && request.arguments[0] == "changes")
     return report_exit(list_file_changes(*order));
+  // An ordinary user can read the environment of a subordinate id only in its namespace.
+  for (std::string& variable : secret_variables(*order, task->pid)) {
+    order->environment.push_back(std::move(variable));
+  }
   if (is_isolated && !order->container->layers.empty()) namespaces.ignore_chroot();
   // In a pid namespace, background processes end with the task.
   const bool spares_children = is_isolated && (order->container->namespaces & CLONE_NEWPID) != 0 &&

@@ -42,7 +42,8 @@ std::string choose_exec_user(const std::string& name, LaunchOrder& order) {
       find_user(name, {.users = account_file("/etc/passwd"), .groups = account_file("/etc/group")});
   if (!user) return user.error().context;
   if (!is_mapped_id(plan.users, user->user) || !is_mapped_id(plan.groups, user->group))
-    return "the task's user namespace has no user '" + name + "'; a rootless agent maps only one";
+    return "the task's user namespace has no user '" + name +
+           "'; see image.users in `cluster agents --features`";
   if (user->user != plan.user) {
     std::erase_if(order.environment, [](const auto& one) { return one.starts_with("HOME="); });
     order.environment.push_back("HOME=" + user->home);

@@ -53,7 +53,8 @@ const char* set_user(const ContainerPlan& plan) {
   if (!limit_capabilities(plan)) return "limit its capabilities";
   std::vector<gid_t> groups(plan.more_groups.begin(), plan.more_groups.end());
   // A user namespace with a single id does not allow it, and there is nothing to set.
-  if (::setgroups(groups.size(), groups.data()) != 0 && (errno != EPERM || !groups.empty())) {
+  if (!plan.keeps_groups && ::setgroups(groups.size(), groups.data()) != 0 &&
+      (errno != EPERM || !groups.empty())) {
     return "set its user's groups";
   }
   ::prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0);
@@ -84,7 +85,7 @@ const char* become_namespace_root(const ContainerPlan& plan) {
   if ((plan.namespaces & CLONE_NEWUSER) == 0) return nullptr;
   const uid_t user = plan.users.empty() ? 0 : plan.users.front().inside;
   const gid_t group = plan.groups.empty() ? 0 : plan.groups.front().inside;
-  ::setgroups(0, nullptr);  // Not allowed, and not needed, in a namespace with a single id.
+  if (!plan.keeps_groups) ::setgroups(0, nullptr);  // A namespace with a single id forbids it.
   if (::setresgid(group, group, group) != 0 || ::setresuid(user, user, user) != 0) {
     return "take an id of its user namespace";
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "agentlib/container/host_features.hpp"
+#include "agentlib/container/subordinate_ids.hpp"
 #include "agentlib/copied_directory.hpp"
 #include "agentlib/files/subprocess.hpp"
 #include "agentlib/files/whole_file.hpp"
@@ -272,6 +273,7 @@ AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
   support.features.push_back({.name = std::string(feature_image_digests),
                               .missing = options.images ? "the agent has an image store of its own"
                                                         : unmet_need({"image"}, support.features)});
+  support.features.push_back({.name = "image.users", .missing = subordinate_ids().missing});
   support.files = {.images = {.registry = options.registry,
                               .auth_file = options.registry_auth_file,
                               .insecure_registries = options.insecure_registries,

@@ -132,6 +132,7 @@ DaemonProcesses::DaemonProcesses() {
       if (!output || pid == ::getpid()) continue;
       entry.files = {*output};
     } else if (entry.command == "master" || entry.command == "agent") {
+      if (read_proc_file(pid, "comm") == "cluster-files\n") continue;  // A helper of an agent.
       auto files = open_files_of(pid);
       entry.is_hidden = !files;
       if (files) entry.files = *std::move(files);

@@ -10,6 +10,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include "agentlib/container/subordinate_ids.hpp"
 
 using cluster::agentlib::IdRange;
 
@@ -54,6 +55,14 @@ std::string why_no_namespaces(int error) {
 bool write_id_maps(pid_t process, const std::vector<IdRange>& users,
                    const std::vector<IdRange>& groups) {
   const std::string directory = "/proc/" + std::to_string(process);
+  if (::geteuid() != 0 && users.size() > 1) {
+    // Within a user namespace that has these ids, this process may map them itself.
+    if (write_text(directory + "/gid_map", map_text(groups)))
+      return write_text(directory + "/uid_map", map_text(users));
+    const bool is_mapped = cluster::agentlib::map_subordinate_ids(process, users, groups).empty();
+    errno = EPERM;
+    return is_mapped;
+  }
   // The kernel demands this of users who map only their own id.
   if (::geteuid() != 0 && !write_text(directory + "/setgroups", "deny")) return false;
   return write_text(directory + "/gid_map", map_text(groups)) &&

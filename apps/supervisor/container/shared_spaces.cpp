@@ -10,6 +10,7 @@
 
 #include <cerrno>
 
+#include "agentlib/container/ids.hpp"
 #include "container/file_systems.hpp"
 #include "container/kernel_settings.hpp"
 #include "container/new_namespaces.hpp"
@@ -150,10 +151,10 @@ pid_t SharedSpaces::clone_inside(const ContainerPlan& plan) {
   std::vector<IdRange> groups = plan.groups;
   const bool has_shared_ids = (flags_ & CLONE_NEWUSER) != 0;
   if (has_shared_ids && (users != plan_->users || groups != plan_->groups)) {
-    // An agent of an ordinary user has one id, which may have another number in each container.
+    // The id of a rootless agent may have another number in each container.
     own |= CLONE_NEWUSER;
-    users.front().outside = plan_->users.front().inside;
-    groups.front().outside = plan_->groups.front().inside;
+    users = compose_ids(users, reverse_ids(plan_->users));
+    groups = compose_ids(groups, reverse_ids(plan_->groups));
   }
   const pid_t first = clone_process(own | CLONE_PARENT);
   if (first <= 0 || (own & CLONE_NEWUSER) == 0 || write_id_maps(first, users, groups)) return first;

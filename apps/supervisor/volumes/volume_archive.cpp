@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "volumes/volume_files.hpp"
+#include "volumes/volume_owners.hpp"
 
 namespace {
 
@@ -23,18 +24,21 @@ bool run_tar(const std::vector<std::string>& options) {
 }  // namespace
 
 int write_archive(const std::string& volume) {
+  enter_portable_ids();
   if (::access(volume.c_str(), F_OK) != 0) return copy_failed("read the volume");
   return run_tar({"--create", "--sparse", "--directory=" + volume, "."}) ? 0 : 1;
 }
 
 int unpack_archive(const std::string& fresh) {
+  enter_portable_ids();
   if (::mkdir(fresh.c_str(), 0700) != 0) return copy_failed("create " + fresh);
   // tar accepts zeros, and anything shorter than one block, as an archive without members.
   const std::string index = fresh.substr(0, fresh.rfind('/')) + "/members,";
-  if (!run_tar({"--extract", "--preserve-permissions", "--verbose", "--index-file=" + index,
-                "--directory=" + fresh})) {
+  if (!run_tar({"--extract", "--preserve-permissions", "-vv", "--quoting-style=c",
+                "--index-file=" + index, "--directory=" + fresh})) {
     return 1;
   }
+  if (!set_listed_owners(fresh, index)) return copy_failed("set the owners of the files");
   struct stat info {};
   if (::stat(index.c_str(), &info) != 0 || ::unlink(index.c_str()) != 0)
     return copy_failed("read " + index);

@@ -13,6 +13,7 @@
 
 #include "agentlib/access/exec_link.hpp"
 #include "agentlib/volumes/volume_names.hpp"
+#include "volumes/volume_owners.hpp"
 
 namespace {
 
@@ -103,5 +104,6 @@ int put_in_place(const std::string& fresh, const std::string& volume) {
 }
 
 void remove_place(const std::string& place) {
+  enter_portable_ids();
   ::nftw(place.c_str(), remove_entry, open_directories_max, FTW_PHYS | FTW_DEPTH);
 }

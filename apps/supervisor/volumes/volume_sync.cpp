@@ -22,6 +22,7 @@
 #include "agentlib/volumes/task_pause.hpp"
 #include "agentlib/volumes/volume_names.hpp"
 #include "volumes/volume_files.hpp"
+#include "volumes/volume_owners.hpp"
 
 namespace {
 
@@ -112,6 +113,7 @@ int check_still_paused(const std::vector<std::string>& runs) {
 }
 
 int secure_copy(const std::string& copy) {
+  enter_portable_ids();
   if (!make_harmless(copy)) return copy_failed("check the files of the copy");
   return sync_files(copy) ? 0 : copy_failed("write the files to the disk");
 }
@@ -128,6 +130,7 @@ bool take_trust(const std::string& copy) {
 
 // The caller secures the last copy.
 int run_receiver(const std::string& copy, bool is_last) {
+  enter_portable_ids();
   const auto stamps = read_stamps_of_sender();
   if (!stamps) return 1;  // The sender has said why.
   // rsync talks to a remote shell. This one passes everything on to our own input and output,
@@ -151,6 +154,7 @@ int run_receiver(const std::string& copy, bool is_last) {
       "--rsh=sh -c 'exec 7<&0 2>/dev/null; cat <&7 >&9 & exec cat <&8' relay",
       "agent::volume/",
       copy + "/"};
+  for (std::string& option : rsync_owner_options()) words.push_back(std::move(option));
   const auto before = decode_stamps(read_file(name_of_trust_mark(copy)).value_or(""));
   if (!take_trust(copy) || !before || !mark_changed_files(copy, *before, *stamps)) {
     words.emplace_back("--ignore-times");
@@ -218,6 +222,7 @@ std::string write_sender_settings() {
 
 int serve_volume(const std::string& settings, const std::string& volume, bool is_last,
                  bool sends_stamps) {
+  enter_portable_ids();
   const std::string now = std::to_string(std::time(nullptr));
   const std::time_t horizon = stamp_horizon(volume);
   if (!is_last && !sync_files(volume)) return copy_failed("sync the volume");

@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "agentlib/files/confined_directory.hpp"
+#include "agentlib/files/file_access.hpp"
 #include "agentlib/model.hpp"
 #include "agentlib/process/log_reader.hpp"
 #include "agentlib/process/task_directory.hpp"
@@ -106,8 +107,9 @@ Result<OwnedFile> SandboxFiles::open(const Place& place, int flags) {
   how.flags = static_cast<std::uint64_t>(flags | O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   how.resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS;
   const std::string below = place.below.empty() ? "." : place.below;
-  OwnedFile file(
-      static_cast<int>(::syscall(SYS_openat2, root.get(), below.c_str(), &how, sizeof how)));
+  OwnedFile file(with_file_access([&] {
+    return static_cast<int>(::syscall(SYS_openat2, root.get(), below.c_str(), &how, sizeof how));
+  }));
   if (file) return file;
   if (errno == ENOENT || errno == ENOTDIR || errno == ENXIO) return no_such_file(path);
   return system_error("open " + path, errno);
@@ -127,8 +129,10 @@ Result<std::vector<SandboxFile>> SandboxFiles::list(const std::string& path) con
   while (const dirent* entry = ::readdir(entries.get())) {
     const std::string name = entry->d_name;
     struct stat status {};
-    const bool is_there = name != "." && name != ".." &&
-                          ::fstatat(descriptor, entry->d_name, &status, AT_SYMLINK_NOFOLLOW) == 0;
+    const auto examine = [&] {
+      return ::fstatat(descriptor, entry->d_name, &status, AT_SYMLINK_NOFOLLOW) == 0;
+    };
+    const bool is_there = name != "." && name != ".." && (examine() || with_file_access(examine));
     if (is_there) files.push_back(describe_file(prefix + name, status));
   }
   std::ranges::sort(files, {}, &SandboxFile::path);

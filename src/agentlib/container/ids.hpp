@@ -12,14 +12,16 @@
 
 namespace cluster::agentlib {
 
+// systemd reserves this range for containers, so no account has these ids.
+inline constexpr IdRange root_image_ids{.inside = 0, .outside = 0x3b9a0000, .count = 131072};
+
 // Returns which ids of this machine the ids in an image stand for: an image's root is no root
 // outside. Files of image layers must belong to these ids: see `outside_id`.
 //
-// The superuser uses a range that systemd reserves for containers, so no account has these ids.
-// Other users can only use their own id, to which every file then belongs.
+// For an ordinary user this is only the own id; rootless_ids.hpp adds the subordinate ones.
 inline IdRange image_ids() {
   if (::geteuid() != 0) return {.inside = 0, .outside = ::geteuid(), .count = 1};
-  return {.inside = 0, .outside = 0x3b9a0000, .count = 131072};
+  return root_image_ids;
 }
 
 // Returns the id of this machine that the files of an image's user have. Ids above the range of
@@ -32,10 +34,10 @@ inline std::uint32_t outside_id(const IdRange& image, std::uint64_t id) {
   return image.outside + half + static_cast<std::uint32_t>(id % half);
 }
 
-// Returns the ids of a container's user namespace, for an agent of the superuser. All files of an
+// Returns the ids of a container's user namespace, within the range `image`. All files of an
 // image have an owner there, and `users` have their own numbers, however high.
-inline std::vector<IdRange> map_image_ids(const std::vector<std::uint32_t>& users) {
-  const IdRange image = image_ids();
+inline std::vector<IdRange> map_image_ids(const std::vector<std::uint32_t>& users,
+                                          const IdRange& image = image_ids()) {
   std::map<std::uint32_t, std::uint32_t> high;  // From the distance in the range to the user.
   for (const std::uint32_t user : users) {
     if (user >= image.count) high.emplace(outside_id(image, user) - image.outside, user);
@@ -70,6 +72,34 @@ inline bool has_id(const std::vector<IdRange>& ranges, std::uint32_t id) {
   return ranges.empty() || std::any_of(ranges.begin(), ranges.end(), [&](const IdRange& range) {
            return id >= range.inside && id - range.inside < range.count;
          });
+}
+
+inline std::uint32_t count_ids(const std::vector<IdRange>& ranges) {
+  std::uint32_t count = 0;
+  for (const IdRange& range : ranges) count += range.count;
+  return count;
+}
+
+inline std::vector<IdRange> reverse_ids(std::vector<IdRange> ranges) {
+  for (IdRange& range : ranges) std::swap(range.inside, range.outside);
+  return ranges;
+}
+
+// Returns the map that applies `inner` and then `outer`. No range of it spans two of `outer`.
+inline std::vector<IdRange> compose_ids(const std::vector<IdRange>& inner,
+                                        const std::vector<IdRange>& outer) {
+  std::vector<IdRange> ranges;
+  for (const IdRange& from : inner) {
+    for (const IdRange& to : outer) {
+      const std::uint32_t first = std::max(from.outside, to.inside);
+      const std::uint32_t end = std::min(from.outside + from.count, to.inside + to.count);
+      if (first >= end) continue;
+      ranges.push_back({.inside = from.inside + (first - from.outside),
+                        .outside = to.outside + (first - to.inside),
+                        .count = end - first});
+    }
+  }
+  return ranges;
 }
 
 }  // namespace cluster::agentlib

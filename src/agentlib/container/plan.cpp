@@ -144,6 +144,7 @@ void put_plan(std::string& out, const ContainerPlan& plan) {
   for (std::uint32_t group : plan.added_groups) put_part(out, "added_group", std::to_string(group));
   put_number(out, "capabilities", plan.capabilities);
   put_number(out, "ambient_capabilities", plan.ambient_capabilities);
+  put_number(out, "keeps_groups", plan.keeps_groups);
   put_number(out, "new_privileges", plan.new_privileges);
   put_part(out, "seccomp", to_hex(plan.seccomp));
   for (const ResourceLimit& limit : plan.limits) {
@@ -191,6 +192,7 @@ bool take_plan_field(ContainerPlan& plan, std::string_view name, std::string_vie
   if (name == "added_group") return parse_number(value, plan.added_groups.emplace_back());
   if (name == "capabilities") return parse_number(value, plan.capabilities);
   if (name == "ambient_capabilities") return parse_number(value, plan.ambient_capabilities);
+  if (name == "keeps_groups") plan.keeps_groups = true;
   if (name == "new_privileges") plan.new_privileges = true;
   if (name == "seccomp") return from_hex(value, plan.seccomp);
   if (name == "limit") return take_limit(value, plan.limits);

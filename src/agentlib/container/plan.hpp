@@ -100,6 +100,7 @@ struct ContainerPlan {
   std::uint32_t user = 0;  // Inside the user namespace, if there is one.
   std::uint32_t group = 0;
   std::vector<std::uint32_t> more_groups{};
+  bool keeps_groups = false;               // It has the agent's supplementary groups instead.
   std::uint64_t capabilities = 0;          // The most that any process of the task can get.
   std::uint64_t ambient_capabilities = 0;  // A task that is not root starts with these.
 

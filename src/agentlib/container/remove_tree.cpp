@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <string_view>
+#include "agentlib/files/file_access.hpp"
 
 namespace cluster::agentlib {
 
@@ -56,13 +57,15 @@ bool remove_tree(const std::string& path) {
   std::error_code error;
   std::filesystem::remove_all(path, error);
   if (!error) return true;
-  allow_all(AT_FDCWD, path.c_str());
-  std::filesystem::remove_all(path, error);
+  run_with_file_access([&] {
+    allow_all(AT_FDCWD, path.c_str());
+    std::filesystem::remove_all(path, error);
+  });
   return !error;
 }
 
 int give_tree(const std::string& path, unsigned user, unsigned group) {
-  return give(AT_FDCWD, path.c_str(), user, group);
+  return with_file_access([&] { return give(AT_FDCWD, path.c_str(), user, group); });
 }
 
 }  // namespace cluster::agentlib

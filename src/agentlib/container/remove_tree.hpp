@@ -6,7 +6,8 @@
 namespace cluster::agentlib {
 
 // Deletes `path` with everything in it, also directories whose permissions forbid it as long as
-// they belong to this user. Never follows links. Returns false if something is left.
+// they belong to this user or its subordinate ids. Never follows links. Returns false if something
+// is left.
 bool remove_tree(const std::string& path);
 
 // Gives `path` and everything in it to a user. Never follows links. Returns 0 or an errno.

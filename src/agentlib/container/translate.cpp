@@ -20,6 +20,7 @@
 #include "agentlib/container/seccomp.hpp"
 #include "agentlib/container/task_devices.hpp"
 #include "agentlib/container/users.hpp"
+#include "agentlib/files/file_access.hpp"
 #include "agentlib/image/image_codec.hpp"
 #include "agentlib/network/task_link.hpp"
 #include "base/task/process_model.hpp"
@@ -154,7 +155,7 @@ class Translator {
                     " and cannot run tasks as '" + settings_.user +
                     "'; that needs an agent that runs as root");
     }
-    if (!is_root_) user.more_groups.clear();
+    if (!can_set_owners() || (!is_root_ && image_ == nullptr)) user.more_groups.clear();
     if (!is_root_ && image_ == nullptr && !settings_.groups.empty()) {
       return refuse("groups: without an image, that needs an agent that runs as root");
     }
@@ -173,8 +174,7 @@ class Translator {
 
   void map_ids() {
     if (!is_root_) {
-      plan_.users = {{.inside = plan_.user, .outside = ::geteuid()}};
-      plan_.groups = {{.inside = plan_.group, .outside = ::getegid()}};
+      plan_rootless_ids(plan_, settings_, decision_.user, request_.kept);
     } else if (image_ != nullptr) {
       std::vector<std::uint32_t> groups{plan_.group};
       const auto& more = decision_.user.more_groups;
@@ -239,10 +239,14 @@ class Translator {
     const std::string& place = request_.root_volume.empty() ? request_.run : request_.root_volume;
     plan_.upper = place + "/upper";
     plan_.work = place + "/work";
+    return with_file_access([this] { return make_writable_layer(); });
+  }
+
+  Result<void> make_writable_layer() const {
     for (const std::string& directory : {plan_.upper, plan_.work}) {
       const bool is_made = ::mkdir(directory.c_str(), 0755) == 0 || errno == EEXIST;
-      if (is_made && (!is_root_ || ::lchown(directory.c_str(), outside_id(plan_.users, 0),
-                                            outside_id(plan_.groups, 0)) == 0)) {
+      if (is_made && (!can_set_owners() || ::lchown(directory.c_str(), outside_id(plan_.users, 0),
+                                                    outside_id(plan_.groups, 0)) == 0)) {
         continue;
       }
       return Error{Errc::storage, "cannot make " + directory + ": " + std::strerror(errno)};
@@ -302,11 +306,11 @@ class Translator {
   }
 
   Result<void> give_files() {
-    if (!is_root_ || !plan_.sets_user || !request_.owns_sandbox) return {};
+    if (!can_set_owners() || !plan_.sets_user || !request_.owns_sandbox) return {};
     const std::uint32_t user = outside_id(plan_.users, plan_.user);
     const std::uint32_t group = outside_id(plan_.groups, plan_.group);
-    if (user == 0 && group == 0) return {};
-    const int error = give_tree(order_.sandbox, user, group);
+    if (is_root_ ? user == 0 && group == 0 : user == ::geteuid()) return {};
+    const int error = (is_root_ ? give_tree : share_sandbox)(order_.sandbox, user, group);
     if (error == 0) return {};
     return Error{Errc::storage,
                  "cannot give " + order_.sandbox + " to the task's user: " + std::strerror(error)};

@@ -7,6 +7,7 @@
 
 #include "agentlib/container/network.hpp"
 #include "agentlib/container/plan.hpp"
+#include "agentlib/container/rootless_ids.hpp"
 #include "agentlib/image/image.hpp"
 #include "agentlib/limits/cgroup.hpp"
 #include "agentlib/process/run_files.hpp"
@@ -27,6 +28,7 @@ struct ContainerRequest {
   std::string service_names{};  // The file with the names of services; empty: none.
   NetworkContext network{};
   std::string root_volume{};  // Replaces `run` as the place of the writable layer.
+  KeptIds kept{};             // For a rootless agent. The image's layers must fit them.
 };
 
 // Adds a container to an order that `make_order` has composed. It also changes the order's command

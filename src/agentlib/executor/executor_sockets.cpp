@@ -8,6 +8,7 @@
 #include <cstring>
 #include <utility>
 
+#include "agentlib/container/subordinate_ids.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "cluster/text.hpp"
 
@@ -20,6 +21,8 @@ namespace {
 Result<void> give_socket(const std::string& socket, const std::string& sandbox) {
   struct stat owner {};
   const std::string place = sandbox + "/" + wire::executor_socket;
+  // Its user may be a subordinate id. The task's directory keeps other users away.
+  if (has_subordinate_ids()) ::chmod(socket.c_str(), 0666);
   if (::stat(sandbox.c_str(), &owner) == 0 &&
       (owner.st_uid == ::geteuid() || ::lchown(socket.c_str(), owner.st_uid, owner.st_gid) == 0) &&
       ::rename(socket.c_str(), place.c_str()) == 0) {

@@ -9,6 +9,8 @@
 #include <filesystem>
 #include <map>
 
+#include "agentlib/files/file_access.hpp"
+#include "agentlib/files/file_capabilities.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/whiteout.hpp"
 
@@ -21,11 +23,40 @@ namespace fs = std::filesystem;
 // Nobody else changes the layers or the copy, so paths are safe as long as no link is followed.
 class LayerCopy {
  public:
-  explicit LayerCopy(const std::stop_token& cancel) : cancel_(cancel) {}
+  // With `change`, the copy is a layer again.
+  explicit LayerCopy(const std::stop_token& cancel, OwnerChange change = {})
+      : cancel_(cancel), change_(std::move(change)) {}
+
+  Result<void> copy_root(const std::string& layer, const std::string& root) {
+    struct stat info {};
+    if (::lstat(layer.c_str(), &info) != 0) return system_error("read " + layer, errno);
+    root_owner_ = owner_for(info).user;
+    const Result<void> copied = copy_directory(layer, root);
+    return copied ? set_owner_and_mode(root, info) : copied;
+  }
+
+ private:
+  FileOwner owner_for(const struct stat& info) const {
+    const FileOwner owner{.user = info.st_uid, .group = info.st_gid};
+    return change_ ? change_(owner) : owner;
+  }
+
+  Result<void> set_owner_and_mode(const std::string& to, const struct stat& info) const {
+    const FileOwner owner = owner_for(info);
+    // A rootless agent keeps the files of users whose ids it does not have.
+    if (can_set_owners() && ::lchown(to.c_str(), owner.user, owner.group) != 0 &&
+        (errno != EINVAL || ::geteuid() == 0)) {
+      return system_error("set the owner of " + to, errno);
+    }
+    if (S_ISLNK(info.st_mode) || ::chmod(to.c_str(), info.st_mode & 07777) == 0) return {};
+    return system_error("set the mode of " + to, errno);
+  }
 
   Result<void> copy_directory(const std::string& from, const std::string& to) {
     std::error_code error;
     if (is_opaque(from)) {
+      if (auto marked = change_ ? make_opaque(AT_FDCWD, to) : Result<void>(); !marked)
+        return marked;
       for (fs::directory_iterator at(to, error), last; !error && at != last; at.increment(error)) {
         std::error_code ignored;
         fs::remove_all(at->path(), ignored);
@@ -41,7 +72,6 @@ class LayerCopy {
     return {};
   }
 
- private:
   Result<void> copy_one(const std::string& from, const std::string& to) {
     struct stat info {};
     if (::lstat(from.c_str(), &info) != 0) return system_error("read " + from, errno);
@@ -52,27 +82,26 @@ class LayerCopy {
       fs::remove_all(to, error);
       if (error) return system_error("replace " + to, error.value());
     }
-    if (is_whiteout(info)) return {};
+    if (is_whiteout(info)) {
+      if (!change_ || ::mknod(to.c_str(), S_IFCHR, info.st_rdev) == 0) return {};
+      return system_error("create " + to, errno);
+    }
     if (auto made = make(from, to, info); !made) return made;
-    if (::geteuid() == 0 && ::lchown(to.c_str(), info.st_uid, info.st_gid) != 0) {
-      return system_error("set the owner of " + to, errno);
-    }
-    if (S_ISLNK(info.st_mode)) return {};
-    if (::chmod(to.c_str(), info.st_mode & 07777) != 0) {
-      return system_error("set the mode of " + to, errno);
-    }
+    if (auto set = set_owner_and_mode(to, info); !set) return set;
     if (S_ISREG(info.st_mode)) copy_capabilities(from, to);
     const timespec times[2] = {info.st_mtim, info.st_mtim};
     ::utimensat(AT_FDCWD, to.c_str(), times, AT_SYMLINK_NOFOLLOW);
     return {};
   }
 
-  static void copy_capabilities(const std::string& from, const std::string& to) {
-    char value[64];
-    const ssize_t size = ::lgetxattr(from.c_str(), "security.capability", value, sizeof value);
-    if (size > 0) {
-      ::lsetxattr(to.c_str(), "security.capability", value, static_cast<std::size_t>(size), 0);
-    }
+  void copy_capabilities(const std::string& from, const std::string& to) const {
+    std::string value(64, '\0');
+    const ssize_t size =
+        ::lgetxattr(from.c_str(), capabilities_attribute, value.data(), value.size());
+    if (size <= 0) return;
+    value.resize(static_cast<std::size_t>(size));
+    if (change_) value = capabilities_for(value, root_owner_);
+    ::lsetxattr(to.c_str(), capabilities_attribute, value.data(), value.size(), 0);
   }
 
   Result<void> make(const std::string& from, const std::string& to, const struct stat& info) {
@@ -106,6 +135,8 @@ class LayerCopy {
   }
 
   const std::stop_token& cancel_;
+  const OwnerChange change_;
+  uid_t root_owner_ = 0;
   // The first copy of each file with several names.
   std::map<std::pair<dev_t, ino_t>, std::string> links_;
   std::string unlinked_;
@@ -117,18 +148,16 @@ Result<void> copy_layers(const std::vector<std::string>& layers, const std::stri
                          const std::stop_token& cancel) {
   if (::mkdir(root.c_str(), 0755) != 0) return system_error("create " + root, errno);
   for (const std::string& layer : layers) {
-    LayerCopy copy(cancel);
-    if (auto copied = copy.copy_directory(layer, root); !copied) return copied;
-    struct stat info {};
-    if (::lstat(layer.c_str(), &info) != 0) return system_error("read " + layer, errno);
-    if (::geteuid() == 0 && ::lchown(root.c_str(), info.st_uid, info.st_gid) != 0) {
-      return system_error("set the owner of " + root, errno);
-    }
-    if (::chmod(root.c_str(), info.st_mode & 07777) != 0) {
-      return system_error("set the mode of " + root, errno);
-    }
+    auto copied = with_file_access([&] { return LayerCopy(cancel).copy_root(layer, root); });
+    if (!copied) return copied;
   }
   return {};
+}
+
+Result<void> copy_layer(const std::string& layer, const std::string& to, const OwnerChange& change,
+                        const std::stop_token& cancel) {
+  if (::mkdir(to.c_str(), 0755) != 0) return system_error("create " + to, errno);
+  return with_file_access([&] { return LayerCopy(cancel, change).copy_root(layer, to); });
 }
 
 }  // namespace cluster::agentlib

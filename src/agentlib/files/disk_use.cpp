@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "agentlib/files/file_access.hpp"
 #include "agentlib/files/owned_file.hpp"
 
 namespace cluster::agentlib {
@@ -93,7 +94,7 @@ class DiskMeasure {
 }  // namespace
 
 std::uint64_t disk_use(const std::string& directory, const std::stop_token& cancel) {
-  return DiskMeasure().run(directory, cancel);
+  return with_file_access([&] { return DiskMeasure().run(directory, cancel); });
 }
 
 }  // namespace cluster::agentlib

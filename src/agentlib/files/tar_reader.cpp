@@ -117,12 +117,12 @@ struct TarReader::Extension {
 
 Result<std::optional<TarEntry>> TarReader::next() {
   Extension extension;
-  for (;;) {
+  for (bool is_announced = false;;) {
     if (auto skipped = skip_rest(); !skipped) return std::move(skipped).error();
     TarBlock block;
     auto count = fill(block.data(), block.size());
     if (!count) return std::move(count).error();
-    if (*count == 0) return std::optional<TarEntry>();
+    if (*count == 0 && !is_announced) return std::optional<TarEntry>();
     if (*count < block.size()) return tar_error("it is cut off");
     if (std::all_of(block.begin(), block.end(), [](char c) { return c == 0; })) {
       return std::optional<TarEntry>();
@@ -141,6 +141,7 @@ Result<std::optional<TarEntry>> TarReader::next() {
       if (type == 'x' && !extension.add(*record)) return tar_error("an extended header is invalid");
       if (type == 'L') extension.path = record->substr(0, record->find('\0'));
       if (type == 'K') extension.link = record->substr(0, record->find('\0'));
+      if (type != 'g') is_announced = true;
       continue;  // Global headers say nothing about files that matters here.
     }
     TarEntry entry{.size = extension.size.value_or(*size),
@@ -200,11 +201,14 @@ Result<std::size_t> TarReader::fill(char* to, std::size_t size) {
 }
 
 Result<void> TarReader::skip_rest() {
-  rest_ += std::exchange(padding_, 0);
   std::array<char, 16 << 10> buffer;
   while (rest_ > 0) {
     if (auto count = read(buffer.data(), buffer.size()); !count) return std::move(count).error();
   }
+  const auto padding = static_cast<std::size_t>(std::exchange(padding_, 0));
+  const auto count = fill(buffer.data(), padding);
+  if (!count) return count.error();
+  if (*count < padding && end_ == TarEnd::padded) return tar_error("it is cut off");
   return {};
 }
 

@@ -35,12 +35,16 @@ struct TarEntry {
   bool is_opaque = false;      // Has the attribute with which overlayfs hides lower directories.
 };
 
+// Some tools end an archive right after the contents of its last file. Accept that only if a digest
+// shows that nothing was cut off.
+enum class TarEnd : std::uint8_t { padded, maybe_unpadded };
+
 class TarReader {
  public:
   // Reads at least one byte; 0: the end.
   using Read = std::function<Result<std::size_t>(char* to, std::size_t size)>;
 
-  explicit TarReader(Read read) : read_(std::move(read)) {}
+  explicit TarReader(Read read, TarEnd end = TarEnd::padded) : read_(std::move(read)), end_(end) {}
 
   // Goes to the next entry; none: the archive is at its end.
   Result<std::optional<TarEntry>> next();
@@ -55,6 +59,7 @@ class TarReader {
   Result<std::string> read_record(std::uint64_t size);
 
   Read read_;
+  TarEnd end_;
   std::uint64_t rest_ = 0;     // Unread bytes of the current entry.
   std::uint64_t padding_ = 0;  // Bytes between it and the next block.
 };

@@ -9,9 +9,14 @@
 #include <cerrno>
 #include <vector>
 
+#include <map>
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/remove_tree.hpp"
+#include "agentlib/container/rootless_ids.hpp"
+#include "agentlib/container/subordinate_ids.hpp"
 #include "agentlib/files/confined_directory.hpp"
+#include "agentlib/files/file_access.hpp"
+#include "agentlib/files/file_capabilities.hpp"
 #include "agentlib/files/whiteout.hpp"
 
 namespace cluster::agentlib {
@@ -29,18 +34,6 @@ FileOwner owner_of(const UnpackOptions& options, std::uint64_t user, std::uint64
           .group = outside_id(*options.layer_ids, group)};
 }
 
-// Converts the capabilities of a file for a user namespace whose root is `root` outside of it. The
-// result is a `vfs_ns_cap_data` of linux/capability.h.
-std::string capabilities_for(std::string value, std::uint32_t root) {
-  constexpr std::size_t plain_size = 20;
-  constexpr std::size_t size = 24;
-  if (value.size() != plain_size && value.size() != size) return {};
-  value.resize(size);
-  value[3] = 3;  // The revision.
-  for (unsigned i = 0; i < 4; ++i) value[plain_size + i] = static_cast<char>(root >> (8 * i));
-  return value;
-}
-
 class Unpacking {
  public:
   Unpacking(TarReader& archive, ConfinedDirectory root, const UnpackOptions& options)
@@ -54,8 +47,13 @@ class Unpacking {
       if (!entry) return std::move(entry).error();
       if (!*entry) break;
       if (auto taken = take(**entry); !taken) return fail(std::move(taken).error(), **entry);
+      if (options_.layer_ids && has_subordinate_ids()) defer_owner(**std::move(entry));
     }
     if (options_.layer_ids) finish_layer();
+    if (!deferred_.empty()) {
+      if (auto set = with_file_access([this] { return set_deferred_owners(); }); !set)
+        return std::move(set).error();
+    }
     return Unpacked{.bytes = bytes_, .implied = root_.implied()};
   }
 
@@ -133,7 +131,7 @@ class Unpacking {
     if (options_.layer_ids && !entry.capabilities.empty()) {
       // Only the superuser can set them, and not every file system has them.
       const std::string value = capabilities_for(entry.capabilities, options_.layer_ids->outside);
-      ::fsetxattr(file.get(), "security.capability", value.data(), value.size(), 0);
+      ::fsetxattr(file.get(), capabilities_attribute, value.data(), value.size(), 0);
     }
     const timespec times[2] = {{.tv_sec = entry.modified, .tv_nsec = 0},
                                {.tv_sec = entry.modified, .tv_nsec = 0}};
@@ -277,6 +275,56 @@ class Unpacking {
     }
   }
 
+  // A rootless agent unpacks all files as its own, and gives them away at the end.
+  void defer_owner(TarEntry entry) {
+    if (entry.kind == TarKind::device || entry.kind == TarKind::whiteout) return;
+    const std::string path = path_in_archive(entry.path).value();
+    const auto place = root_.find(path);
+    const ino_t inode = place ? inode_at(*place) : 0;
+    if (inode == 0) return;
+    if (entry.kind == TarKind::hard_link) {
+      if (deferred_.contains(inode)) deferred_[inode].paths.push_back(path);
+    } else if (entry.user == 0 && entry.group == 0 && entry.mode == mode_of(entry) &&
+               entry.capabilities.empty()) {
+      deferred_.erase(inode);
+    } else {
+      deferred_[inode] = {.entry = std::move(entry), .paths = {path}};
+    }
+  }
+
+  static ino_t inode_at(const ConfinedDirectory::Place& place) {
+    struct stat info {};
+    ::fstatat(place.directory, place.name.c_str(), &info, AT_SYMLINK_NOFOLLOW);
+    return info.st_ino;
+  }
+
+  Result<void> set_deferred_owners() {
+    for (const auto& [inode, file] : deferred_) {
+      for (const std::string& path : file.paths) {
+        const auto place = root_.find(path);
+        if (!place || inode_at(*place) != inode) continue;  // A later entry has replaced it.
+        if (!set_subordinate_owner(file.entry, *place))
+          return system_error("set the owner of " + path, errno);
+      }
+    }
+    return {};
+  }
+
+  static bool set_subordinate_owner(const TarEntry& entry, const ConfinedDirectory::Place& place) {
+    const SubordinateIds& ids = subordinate_ids();
+    const std::string path = "/proc/self/fd/" + std::to_string(place.directory) + "/" + place.name;
+    struct stat info {};
+    if (::lstat(path.c_str(), &info) != 0 ||
+        ::lchown(path.c_str(), rootless_owner(ids.users, entry.user),
+                 rootless_owner(ids.groups, entry.group)) != 0) {
+      return false;
+    }
+    const std::string value = capabilities_for(entry.capabilities, ::geteuid());
+    if (!value.empty())
+      ::lsetxattr(path.c_str(), capabilities_attribute, value.data(), value.size(), 0);
+    return S_ISLNK(info.st_mode) || ::chmod(path.c_str(), entry.mode) == 0;
+  }
+
   mode_t mode_of(const TarEntry& entry) const {
     // Outside of a container, set-id bits would give the rights of the agent's user.
     const mode_t layer_bits = ::geteuid() == 0 ? 07777 : 01777;
@@ -299,6 +347,11 @@ class Unpacking {
   };
   std::vector<Directory> directories_;  // The layer's directories.
   std::set<std::string> notes_;         // Names in the layer that only aufs needs.
+  struct Deferred {
+    TarEntry entry;
+    std::vector<std::string> paths;
+  };
+  std::map<ino_t, Deferred> deferred_;
 };
 
 }  // namespace

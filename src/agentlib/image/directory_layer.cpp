@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <map>
 
+#include "agentlib/files/file_access.hpp"
 #include "agentlib/files/layered_files.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/whole_file.hpp"
@@ -80,7 +81,7 @@ class DirectoryLayer {
     }
     is_made_ = true;
     const struct stat info = description_of(files_.find_described(path));
-    if ((::geteuid() == 0 && ::lchown(directory.c_str(), info.st_uid, info.st_gid) != 0) ||
+    if ((can_set_owners() && ::lchown(directory.c_str(), info.st_uid, info.st_gid) != 0) ||
         ::chmod(directory.c_str(), info.st_mode & mode_bits) != 0) {
       return system_error("set the owner of " + directory, errno);
     }
@@ -104,7 +105,7 @@ Result<void> write_implied(const std::string& layer, const std::set<std::string>
 }
 
 Result<bool> make_directory_layer(const std::vector<std::string>& layers, const std::string& to) {
-  return DirectoryLayer(layers, to).make();
+  return with_file_access([&] { return DirectoryLayer(layers, to).make(); });
 }
 
 }  // namespace cluster::agentlib

@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "agentlib/built_images/image_replicas.hpp"
+#include "agentlib/container/subordinate_ids.hpp"
 #include "agentlib/files/decompressed.hpp"
 #include "agentlib/files/host_file.hpp"
 #include "agentlib/files/unpack.hpp"
@@ -67,11 +68,25 @@ ImageCache::ImageCache(ImageCacheOptions options, Logger logger)
   if (::geteuid() == 0 && ::chown(options_.directory.c_str(), 0, options_.ids.outside) != 0) {
     logger_.warning("cannot set the group of the images", "directory", options_.directory);
   }
-  ::chmod(options_.directory.c_str(), 0710);
+  ::chmod(options_.directory.c_str(), ::geteuid() == 0 ? 0710 : 0700);
 }
 
 Result<Image> ImageCache::get(const std::string& text, const PrepareCall& call,
                               std::string_view secret) {
+  auto image = get_current(text, call, secret);
+  if (image || call.cancel.stop_requested() || !has_subordinate_ids()) return image;
+  // A pinned image that was unpacked with a single id must not need its source again.
+  std::string digest = text.substr(text.rfind('@') + 1);
+  if (!is_digest(digest)) return image;
+  if (const auto name = parse_image_name(text, options_.registry); name && name->is_remote()) {
+    if (const auto known = records_.find_name(*name)) digest = known->digest;
+  }
+  if (auto earlier = records_.load_any(digest)) return *std::move(earlier);
+  return image;
+}
+
+Result<Image> ImageCache::get_current(const std::string& text, const PrepareCall& call,
+                                      std::string_view secret) {
   if (text.starts_with(built_image_prefix)) return get_built(text, call);
   const std::size_t at = text.rfind('@');
   const std::string digest = at == text.npos ? "" : text.substr(at + 1);
@@ -331,7 +346,8 @@ Result<LayerStore::Hold> ImageCache::fetch_layer(const std::shared_ptr<SkopeoIma
     Decompressed& stream = **opened;
     return layers_.add(layer.digest, [&](const std::string& root) -> Result<std::uint64_t> {
       TarReader archive(
-          [&](char* to, std::size_t size) { return stream.read(to, size, call.cancel); });
+          [&](char* to, std::size_t size) { return stream.read(to, size, call.cancel); },
+          TarEnd::maybe_unpadded);
       const UnpackOptions unpacking{.bytes_max = options_.bytes_max,
                                     .layer_ids = options_.ids,
                                     .look = [this] { return make_room(); }};

@@ -79,6 +79,8 @@ class ImageCache final : public ImageStore {
 
   // Fails if the name is wrong, or names a file that tasks may not read.
   Result<ImageName> checked_name(const std::string& text) const;
+  Result<Image> get_current(const std::string& text, const PrepareCall& call,
+                            std::string_view secret);
   Result<Image> get_built(const std::string& text, const PrepareCall& call);
   Result<Image> get_named(const std::string& text, const PrepareCall& call,
                           std::string_view secret);

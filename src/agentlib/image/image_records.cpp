@@ -15,6 +15,7 @@
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/image/directory_layer.hpp"
 #include "agentlib/image/image_codec.hpp"
+#include "agentlib/image/kept_layers.hpp"
 #include "agentlib/process/record_fields.hpp"
 #include "base/bytes/sha256.hpp"
 
@@ -121,6 +122,7 @@ std::optional<Image> ImageRecords::read(const std::string& digest, bool accepts_
   auto holds = std::make_shared<std::vector<LayerStore::Hold>>();
   bool has_config = false;
   std::string_view directories;  // Earlier versions did not write this field.
+  std::string ids;               // The `subordinate_layer_suffix` of its directories.
   FieldReader fields(*record);
   for (std::string_view key, value; fields.next(key, value);) {
     if (key == "manifest") {
@@ -135,11 +137,13 @@ std::optional<Image> ImageRecords::read(const std::string& digest, bool accepts_
       has_config = true;
     }
     if (key == "directories") directories = value;
+    if (key == "ids") ids = value;
   }
   if (!fields.is_whole() || !has_config) return std::nullopt;
-  if (directories.empty() && !accepts_earlier) return std::nullopt;
+  if ((directories.empty() || ids != subordinate_layer_suffix()) && !accepts_earlier)
+    return std::nullopt;
   if (directories == "own") {
-    image.layers.push_back(directories_of(digest));
+    image.layers.push_back(directories_of(digest) + (ids.empty() ? "" : ids + "/root"));
     if (::access(image.layers.back().c_str(), F_OK) != 0) return std::nullopt;
   }
   image.hold = std::move(holds);
@@ -171,18 +175,21 @@ Result<void> ImageRecords::save_image(const PulledImage& image) const {
   std::vector<LayerStore::Hold> holds;
   const auto layers = layers_in(image.manifest, false, holds);
   if (!layers) return Error{Errc::failed, "its files were removed by somebody else"};
-  const std::string directories = directories_of(image.digest);
+  const std::string ids = subordinate_layer_suffix();
+  const std::string directories = directories_of(image.digest) + ids;
   // Tasks may use the directories of an earlier record, so they are never changed.
   std::string made = directories + ".XXXXXX";
   if (::mkdtemp(made.data()) == nullptr) return system_error("create " + made, errno);
   const auto has_own = make_directory_layer(*layers, made + "/root");
-  if (has_own && *has_own) std::rename((made + "/root").c_str(), directories.c_str());
+  if (has_own && *has_own)
+    std::rename((ids.empty() ? made + "/root" : made).c_str(), directories.c_str());
   remove_tree(made);
   if (!has_own) return has_own.error();
   std::string record;
   put_field(record, "manifest", image.manifest);
   put_field(record, "config", image.config);
   put_field(record, "directories", *has_own ? "own" : "none");
+  if (!ids.empty()) put_field(record, "ids", ids);
   const int code =
       write_file(directory_ + "/manifests", without_algorithm(image.digest), record, {});
   return code == 0 ? Result<void>() : system_error("write to " + directory_, code);
@@ -233,7 +240,9 @@ void ImageRecords::forget_incomplete(Clock::time_point now, Clock::duration age_
       const bool is_manifest = folder == std::string_view("/manifests");
       if (is_manifest ? is_complete(name) : names_complete_image(at->path().string())) continue;
       ::unlink(at->path().c_str());
-      if (is_manifest) remove_tree(directories_of(name));
+      if (!is_manifest) continue;
+      remove_tree(directories_of(name));
+      remove_tree(directories_of(name) + subordinate_layer_suffix());
     }
   }
 }

@@ -8,8 +8,11 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "agentlib/container/remove_tree.hpp"
+#include "agentlib/container/subordinate_ids.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/whole_file.hpp"
+#include "agentlib/image/kept_layers.hpp"
 #include "agentlib/process/record_fields.hpp"
 #include "base/check.hpp"
 
@@ -27,11 +30,21 @@ constexpr const char* abandoned_prefix = "abandoned-";
 
 // Returns the name of a layer's directory.
 std::string directory_of(const std::string& digest) {
-  return digest.substr(digest.find(':') + 1) + form;
+  return digest.substr(digest.find(':') + 1) + form + subordinate_layer_suffix();
 }
 
 std::string abandoned(const std::string& directory, int number) {
   return directory + "/" + abandoned_prefix + std::to_string(number);
+}
+
+// See kept_layers.hpp.
+std::uint64_t count_layer_copies(const fs::path& layer) {
+  std::uint64_t count = 0;
+  std::error_code error;
+  for (fs::directory_iterator at(layer, error), last; !error && at != last; at.increment(error)) {
+    if (original_layer(at->path().string()) != at->path().string()) ++count;
+  }
+  return count;
 }
 
 void touch(const std::string& path) { ::utimensat(AT_FDCWD, path.c_str(), nullptr, 0); }
@@ -54,7 +67,10 @@ std::string LayerStore::path_of(const std::string& digest) const {
 }
 
 std::string LayerStore::earlier_path_of(const std::string& digest) const {
-  return directory_ + "/layers/" + digest.substr(digest.find(':') + 1) + "/root";
+  const std::string first = directory_ + "/layers/" + digest.substr(digest.find(':') + 1);
+  const std::string with_one_id = first + form + "/root";
+  return has_subordinate_ids() && ::access(with_one_id.c_str(), F_OK) == 0 ? with_one_id
+                                                                           : first + "/root";
 }
 
 LayerStore::Hold LayerStore::hold(const std::string& digest) {
@@ -113,7 +129,7 @@ Result<LayerStore::Hold> LayerStore::add(
     return Error{Errc::failed, "the layer " + name + " was removed by somebody else"};
   };
   auto added = finish();
-  fs::remove_all(partial, error);
+  remove_tree(partial);
   return added;
 }
 
@@ -121,9 +137,8 @@ void LayerStore::remove_abandoned() const {
   std::error_code error;
   for (fs::directory_iterator at(directory_, error), last; !error && at != last;
        at.increment(error)) {
-    std::error_code ignored;
     const std::string name = at->path().filename().string();
-    if (name.starts_with(abandoned_prefix)) fs::remove_all(at->path(), ignored);
+    if (name.starts_with(abandoned_prefix)) remove_tree(at->path().string());
   }
 }
 
@@ -144,6 +159,7 @@ std::size_t LayerStore::clean(Clock::time_point now, const Limits& limits) {
     if (::stat(at->path().c_str(), &info) != 0) continue;
     layer.used_at = Clock::from_time_t(info.st_mtime);
     parse_number(read_file(at->path().string() + "/" + size_file).value_or("0"), layer.bytes);
+    layer.bytes *= 1 + count_layer_copies(at->path());
     total += layer.bytes;
     layers.push_back(std::move(layer));
   }
@@ -159,7 +175,7 @@ std::size_t LayerStore::clean(Clock::time_point now, const Limits& limits) {
       if (holds_->counts.contains(layer.name)) continue;
       if (::rename((directory_ + "/layers/" + layer.name).c_str(), doomed.c_str()) != 0) continue;
     }
-    fs::remove_all(doomed, error);
+    remove_tree(doomed);
     total -= layer.bytes;
     ++removed;
   }

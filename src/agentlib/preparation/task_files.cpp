@@ -15,8 +15,11 @@
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/copy_layers.hpp"
 #include "agentlib/files/disk_use.hpp"
+#include "agentlib/files/file_access.hpp"
+#include "agentlib/image/kept_layers.hpp"
 #include "agentlib/limits/machine_watch.hpp"
 #include "agentlib/network/task_link.hpp"
+#include "agentlib/preparation/kept_ids.hpp"
 #include "agentlib/preparation/master_inputs.hpp"
 #include "agentlib/preparation/task_access.hpp"
 #include "agentlib/process/mesos_variables.hpp"
@@ -63,7 +66,7 @@ std::vector<std::string> layers_of_task(const std::string& run, const LaunchOrde
   std::vector<std::string> layers;
   const auto add = [&](const std::optional<LaunchOrder>& one) {
     if (!one || !one->container) return;
-    layers.insert(layers.end(), one->container->layers.begin(), one->container->layers.end());
+    for (const std::string& layer : one->container->layers) layers.push_back(original_layer(layer));
   };
   add(order);
   for (const OrderedContainer& one : order.containers) {
@@ -282,7 +285,9 @@ Result<void> TaskFiles::prepare_containers(const PrepareRequest& request, Prepar
                                            const PrepareCall& call) {
   const ContainerView main = view_of(nullptr, request.spec, prepared.order, request.run);
   prepared.order = main.order;
-  const Program own{.view = main, .run = request.run, .order = prepared.order};
+  if (auto free = await_volumes(request.spec.settings, call); !free) return free;
+  KeptIdsChoice ids(request.spec.settings, options_.volumes.directory);
+  const Program own{.view = main, .run = request.run, .order = prepared.order, .ids = ids};
   if (auto done = prepare_program(own, prepared.images, call); !done) return done;
   const std::vector<TaskContainer>& containers = request.spec.settings.containers;
   std::vector<LaunchOrder> orders;
@@ -296,14 +301,15 @@ Result<void> TaskFiles::prepare_containers(const PrepareRequest& request, Prepar
     std::error_code error;
     std::filesystem::create_directories(run, error);
     if (error) return system_error("create " + run, error.value());
-    const Program program{.view = view, .run = run, .order = order, .is_container = true};
+    const Program program{
+        .view = view, .run = run, .order = order, .ids = ids, .is_container = true};
     if (auto done = prepare_program(program, prepared.images, call); !done) {
       Error why = std::move(done).error();
       why.context = "container " + container.name + ": " + why.context;
       return why;
     }
   }
-  share_ids(all);
+  if (::geteuid() == 0) share_ids(all);
   settle_volume_owners(all);
   for (std::size_t i = 0; i < containers.size(); ++i) {
     const std::string run = container_directory(request.run, containers[i].name);
@@ -325,14 +331,17 @@ Result<void> TaskFiles::prepare_program(const Program& program, const Images& im
   const TaskSettings& settings = program.view.spec.settings;
   std::optional<Image> root;
   if (!settings.image.empty()) root = images.at(settings.image);
+  const auto kept = root ? program.ids.choose(program.view.spec, *root, call) : KeptIds{};
+  if (!kept) return kept.error();
   if (auto free = await_volumes(settings, call); !free) return free;
   LaunchOrder& order = program.order;
   auto volumes = prepare_volumes(program.view.spec, order.sandbox, options_.volumes,
                                  root ? &*root : nullptr, call.cancel);
   if (!volumes) return std::move(volumes).error();
   if (root && !options_.has_overlay) {
-    auto copied = volumes->root.empty() ? copy_image(program, *root, call)
-                                        : copy_image_once(volumes->root, program.run, *root, call);
+    auto copied = volumes->root.empty() ? copy_image(program, *root, call) : with_file_access([&] {
+      return copy_image_once(volumes->root, program.run, *root, call);
+    });
     if (!copied) return copied;
   }
   auto shown = show_files(program.view.templates, program.view.spec, order.sandbox,
@@ -349,7 +358,8 @@ Result<void> TaskFiles::prepare_program(const Program& program, const Images& im
                                      .owns_sandbox = !program.is_container,
                                      .service_names = options_.service_names,
                                      .network = options_.network,
-                                     .root_volume = volumes->root});
+                                     .root_volume = volumes->root,
+                                     .kept = *kept});
   if (!added || !order.container) return added;
   for (const std::string& path : program.view.hidden) order.container->masked.push_back(path);
   return give_volumes(*volumes, *order.container);

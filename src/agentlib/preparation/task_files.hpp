@@ -62,6 +62,8 @@ struct PreparedTask {
   Images images{};
 };
 
+class KeptIdsChoice;
+
 class TaskFiles {
  public:
   TaskFiles(TaskFilesOptions options, Logger logger);
@@ -103,6 +105,7 @@ class TaskFiles {
     const ContainerView& view;
     std::string run;  // The directory of its order.
     LaunchOrder& order;
+    KeptIdsChoice& ids;
     bool is_container = false;
   };
   Result<void> prepare_program(const Program& program, const Images& images,

@@ -14,6 +14,7 @@
 #include "agentlib/csi/external_volumes.hpp"
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/copy_layers.hpp"
+#include "agentlib/files/file_access.hpp"
 #include "agentlib/files/host_file.hpp"
 #include "agentlib/files/layered_files.hpp"
 #include "agentlib/preparation/host_mounts.hpp"
@@ -92,6 +93,13 @@ bool is_unused_storage(const std::string& path) {
     if (at->path().filename() != "lost+found") return false;
   }
   return !error;
+}
+
+// Without root, it depends on the container: see kept_layers.hpp.
+uid_t id_of_image_root(const Image& image) {
+  struct stat info {};
+  const bool varies = ::geteuid() != 0 && ::stat(image.layers.front().c_str(), &info) == 0;
+  return varies ? info.st_uid : image_ids().outside;
 }
 
 class VolumePreparation {
@@ -189,6 +197,10 @@ class VolumePreparation {
         return is_external(volume) ? find_external(volume) : find_healthy(volume);
       default: break;
     }
+    return with_file_access([&] { return find_in_sandbox(volume); });
+  }
+
+  Result<std::string> find_in_sandbox(const VolumeMount& volume) {
     auto plain = plain_path(volume.source);
     if (!plain) return plain;
     if (std::error_code error; !std::filesystem::is_regular_file(sandbox_ + "/" + *plain, error)) {
@@ -224,7 +236,8 @@ class VolumePreparation {
     if (auto claimed = claim_local_volume(options_.directory, name, *claim); !claimed)
       return claimed.error();
     // The image's files at the target do not belong at the top of a volume that is mounted in part.
-    auto path = find_persistent(name, volume.sub_path.empty() ? volume.target : "/");
+    auto path = with_file_access(
+        [&] { return find_persistent(name, volume.sub_path.empty() ? volume.target : "/"); });
     if (!path) return path;
     remember_volume(options_.directory, name);
     // An operator may have replaced the directory by a link to another disk.
@@ -277,7 +290,7 @@ class VolumePreparation {
     struct stat info {};
     if (copied && ::lstat(made.c_str(), &info) != 0) copied = system_error("read " + made, errno);
     // A directory that the image gives to one of its users keeps that owner.
-    const bool is_of_root = info.st_uid == image_ids().outside;
+    const bool is_of_root = info.st_uid == id_of_image_root(*image_);
     if (copied) {
       auto completed = complete_volume(made, path);
       if (!completed) copied = completed.error();
@@ -405,10 +418,12 @@ std::string tmpfs_options(const VolumeMount& volume, const TaskSpec& task) {
 }
 
 Result<void> give_volumes(const PreparedVolumes& volumes, const ContainerPlan& plan) {
-  if (::geteuid() != 0 || !plan.sets_user) return {};
+  if (!can_set_owners() || !plan.sets_user) return {};
   const auto give = [&](const std::string& path) {
-    return ::chown(path.c_str(), outside_id(plan.users, plan.user),
-                   outside_id(plan.groups, plan.group)) == 0;
+    return with_file_access([&] {
+      return ::chown(path.c_str(), outside_id(plan.users, plan.user),
+                     outside_id(plan.groups, plan.group)) == 0;
+    });
   };
   for (const std::string& path : volumes.empty_external) give(path);
   for (const std::string& path : volumes.created) {

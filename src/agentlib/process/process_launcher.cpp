@@ -10,6 +10,7 @@
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/service_names.hpp"
 #include "agentlib/container/translate.hpp"
+#include "agentlib/files/file_access.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/worker.hpp"
 #include "agentlib/health/task_policy.hpp"
@@ -332,7 +333,9 @@ void ProcessLauncher::look_at_results(const TaskKey& key, const Run& run, TaskEn
   if (end.exit != TaskExit{} || !end.reason.empty() || run.was_told_to_end) return;
   if (run.is_of_job) add_result(sandbox_directory(options_.directory, key), end);
   if (!end.reason.empty()) return;
-  std::string problem = check_stage_outputs(task_directory(options_.directory, key));
+  const std::string directory = task_directory(options_.directory, key);
+  if (read_stage_outputs(directory).empty()) return;
+  std::string problem = with_file_access([&] { return check_stage_outputs(directory); });
   if (problem.empty()) return;
   end = {
       .exit = end.exit, .reason = "outputs", .message = std::move(problem), .totals = end.totals};

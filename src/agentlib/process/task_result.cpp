@@ -6,6 +6,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "agentlib/container/subordinate_ids.hpp"
+#include "agentlib/files/file_access.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "cluster/text.hpp"
 
@@ -18,7 +20,9 @@ namespace {
 std::string problem_of_result(const struct stat& sandbox, const struct stat& file) {
   if (!S_ISREG(file.st_mode)) return "it is not a regular file";
   if (file.st_nlink != 1) return "it has another name, too; write a file of its own";
-  if (file.st_uid != sandbox.st_uid) return "it belongs to another user than the task's sandbox";
+  // With subordinate ids, the sandbox stays with the agent's user.
+  if (file.st_uid != sandbox.st_uid && !has_subordinate_ids())
+    return "it belongs to another user than the task's sandbox";
   const auto size = static_cast<std::uint64_t>(file.st_size);
   if (size <= result_size_max) return {};
   return "it has " + std::to_string(size) + " bytes, and the most is " +
@@ -50,7 +54,8 @@ std::string read_result(const std::string& sandbox, std::string& result) {
 }  // namespace
 
 void add_result(const std::string& sandbox, TaskEnd& end) {
-  const std::string problem = read_result(sandbox, end.data);
+  const auto read = [&] { return read_result(sandbox, end.data); };
+  const std::string problem = read().empty() ? "" : with_file_access(read);
   if (problem.empty()) return;
   end.data.clear();
   end.reason = "result";

@@ -13,6 +13,7 @@
 #include <filesystem>
 
 #include "agentlib/files/disk_use.hpp"
+#include "agentlib/files/file_access.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/limits/machine_watch.hpp"
 #include "agentlib/preparation/volumes.hpp"
@@ -53,7 +54,8 @@ Result<std::string> create_staging(const std::string& directory) {
 }
 
 std::uint64_t space_for_copy(const std::string& volume_path, const std::string& staging) {
-  const OwnedFile from(::open(volume_path.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
+  const OwnedFile from(with_file_access(
+      [&] { return ::open(volume_path.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600); }));
   const OwnedFile to(::open(staging.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
   const bool has_reflinks = from && to && ::ioctl(to.get(), FICLONE, from.get()) == 0;
   return has_reflinks ? 0 : disk_use(volume_path + "/.");
@@ -80,7 +82,8 @@ Result<void> check_free_space(const std::string& directory, std::uint64_t bytes)
 }
 
 Result<void> sync_staging(const std::string& staging) {
-  const OwnedFile file(::open(staging.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const OwnedFile file(with_file_access(
+      [&] { return ::open(staging.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); }));
   if (!file || ::syncfs(file.get()) != 0) return system_error("sync " + staging, errno);
   return {};
 }
@@ -133,9 +136,10 @@ Result<std::vector<std::string>> complete_switch(const std::string& directory,
       kept.push_back(aside.substr(directory.size() + 1));
     }
     if (auto raised = raise_generation(directory, volume); !raised) return raised.error();
-    if (std::rename(staged.c_str(), path.c_str()) != 0)
+    if (with_file_access([&] { return std::rename(staged.c_str(), path.c_str()); }) != 0)
       return system_error("create " + path, errno);
-    ::utimensat(AT_FDCWD, path.c_str(), nullptr, 0);  // `cluster volumes` shows it as the last use.
+    // `cluster volumes` shows it as the last use.
+    run_with_file_access([&] { ::utimensat(AT_FDCWD, path.c_str(), nullptr, 0); });
   }
   if (::rmdir(committed.c_str()) != 0) return system_error("remove " + committed, errno);
   if (auto synced = sync_entries(directory); !synced) return synced.error();

@@ -9,12 +9,22 @@
 #include <climits>
 
 #include "agentlib/container/remove_tree.hpp"
+#include "agentlib/container/subordinate_ids.hpp"
 
 namespace cluster::agentlib {
 namespace {
 
 bool is_portable_attribute(const std::string& name) {
   return name.starts_with("user.") || name.starts_with("system.posix_acl_");
+}
+
+// A rootless agent replaces the ids that it does not have by its own.
+bool mirror_owner(const struct stat& info, const std::string& to) {
+  if (::lchown(to.c_str(), info.st_uid, info.st_gid) == 0) return true;
+  if (!has_subordinate_ids()) return ::geteuid() != 0;
+  return errno == EINVAL && (::lchown(to.c_str(), info.st_uid, ::getegid()) == 0 ||
+                             ::lchown(to.c_str(), ::geteuid(), info.st_gid) == 0 ||
+                             ::lchown(to.c_str(), ::geteuid(), ::getegid()) == 0);
 }
 
 }  // namespace
@@ -55,12 +65,13 @@ bool set_portable_attributes(int file, const FileAttributes& wanted) {
   // ACLs come last, because they may take away the permission to set the others.
   return std::all_of(wanted.rbegin(), wanted.rend(), [&](const auto& one) {
     return !is_portable_attribute(one.first) ||
-           ::fsetxattr(file, one.first.c_str(), one.second.data(), one.second.size(), 0) == 0;
+           ::fsetxattr(file, one.first.c_str(), one.second.data(), one.second.size(), 0) == 0 ||
+           (errno == EINVAL && has_subordinate_ids());  // The ACL names another account.
   });
 }
 
 bool mirror_metadata(const struct stat& info, const std::string& to) {
-  if (::lchown(to.c_str(), info.st_uid, info.st_gid) != 0 && ::geteuid() == 0) return false;
+  if (!mirror_owner(info, to)) return false;
   const mode_t mode = info.st_mode & (S_ISDIR(info.st_mode) ? 07777U : 01777U);
   if (!S_ISLNK(info.st_mode) && ::chmod(to.c_str(), mode) != 0) return false;
   const timespec times[] = {info.st_atim, info.st_mtim};

@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 
+#include "agentlib/files/file_access.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/volumes/file_stamps.hpp"
@@ -32,12 +33,12 @@ TreeMirror::TreeMirror(std::string source, std::string copy)
 
 Result<void> TreeMirror::update(const Progress& progress) {
   horizon_ = stamp_horizon(source_);
-  return pass(progress);
+  return with_file_access([&] { return pass(progress); });
 }
 
 Result<void> TreeMirror::finish(const Progress& progress) {
   is_last_ = true;
-  return pass(progress);
+  return with_file_access([&] { return pass(progress); });
 }
 
 Result<void> TreeMirror::pass(const Progress& progress) {

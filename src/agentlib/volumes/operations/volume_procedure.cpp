@@ -11,6 +11,7 @@
 
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/files/disk_use.hpp"
+#include "agentlib/files/file_access.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/operations/staging.hpp"
@@ -233,7 +234,7 @@ Result<void> VolumeProcedure::send_archive(const std::string& path) {
   if (!tar) return tar.error();
   if (auto done = with_complaint((*tar)->finish(), **tar, "archive " + path); !done) return done;
   std::error_code ignored;
-  const bool is_empty = std::filesystem::is_empty(path, ignored);
+  const bool is_empty = with_file_access([&] { return std::filesystem::is_empty(path, ignored); });
   return channel_.send({}, is_empty ? 0 : std::max<std::uint64_t>(disk_use(path + "/."), 1));
 }
 

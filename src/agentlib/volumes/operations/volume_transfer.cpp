@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "agentlib/files/disk_use.hpp"
+#include "agentlib/files/file_access.hpp"
 #include "agentlib/volumes/arrival_files.hpp"
 #include "agentlib/volumes/identity_files.hpp"
 #include "agentlib/volumes/operations/staging.hpp"
@@ -55,7 +56,7 @@ Result<void> VolumeProcedure::send_changes() {
   if (!ready) return ready;
   return run_passes(channel_, [&](bool is_last) {
     Result<void> done = is_last ? hold_exclusively(sources_) : Result<void>();
-    if (done) done = sender.pass(is_last);
+    if (done) done = with_file_access([&] { return sender.pass(is_last); }, IdView::portable);
     ByteWriter totals;
     totals.number(sender.read_bytes());
     totals.number(sender.changed_bytes());
@@ -101,10 +102,11 @@ Result<void> VolumeProcedure::receive_changes() {
   };
   SyncWriter out([this](Bytes message) { return channel_.send(std::move(message)); });
   SyncReceiver receiver(copy, part.disk_bytes, is_wanted);
-  if (auto listed = receiver.list(out); !listed) return listed;
+  if (auto listed = with_file_access([&] { return receiver.list(out); }); !listed) return listed;
   return run_passes(channel_, [&](bool is_last) {
-    Result<void> done =
-        take_messages(channel_, [&](ByteView message) { return receiver.apply(message); });
+    Result<void> done = take_messages(channel_, [&](ByteView message) {
+      return with_file_access([&] { return receiver.apply(message); }, IdView::portable);
+    });
     if (done) done = sync_staging(copy);
     if (done) done = is_wanted(0);
     // No claim of the masters will lift the stale mark that an earlier volume of this name has.

@@ -1,0 +1,96 @@
+#include "volumes/volume_owners.hpp"
+
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <linux/openat2.h>
+#include <linux/securebits.h>
+#include <sched.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <utility>
+
+#include "agentlib/container/ids.hpp"
+#include "agentlib/container/subordinate_ids.hpp"
+#include "agentlib/files/owned_file.hpp"
+#include "agentlib/volumes/tar_listing.hpp"
+#include "volumes/volume_files.hpp"
+
+using namespace cluster::agentlib;
+
+namespace {
+
+bool pass_on_file_capabilities() {
+  __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
+  __user_cap_data_struct data[2] = {};
+  data[0].effective = data[0].permitted = data[0].inheritable = (2u << CAP_FSETID) - 1;
+  if (::syscall(SYS_capset, &header, data) != 0) return false;
+  for (int one = CAP_CHOWN; one <= CAP_FSETID; ++one) {
+    if (::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, one, 0, 0) != 0) return false;
+  }
+  return true;
+}
+
+std::uint32_t arriving_id(const std::vector<IdRange>& available, std::uint32_t id) {
+  const bool is_subordinate =
+      id > root_image_ids.outside && has_id(available, id - root_image_ids.outside);
+  return is_subordinate ? id : available.front().outside;
+}
+
+bool set_listed_owner(int root, const ListedFile& listed) {
+  const uid_t user = arriving_id(subordinate_ids().users, listed.user);
+  const gid_t group = arriving_id(subordinate_ids().groups, listed.group);
+  if (user == ::geteuid() && group == ::getegid()) return true;
+  open_how how{};
+  how.flags = O_PATH | O_NOFOLLOW | O_CLOEXEC;
+  how.resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS;
+  const OwnedFile file(
+      static_cast<int>(::syscall(SYS_openat2, root, listed.path.c_str(), &how, sizeof how)));
+  return file && ::fchownat(file.get(), "", user, group, AT_EMPTY_PATH) == 0;
+}
+
+}  // namespace
+
+void enter_portable_ids() {
+  static bool has_entered = false;
+  if (!has_subordinate_ids() || std::exchange(has_entered, true)) return;
+  if (::setns(subordinate_ids().portable_namespace, CLONE_NEWUSER) != 0 ||
+      ::prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP) != 0 || !pass_on_file_capabilities()) {
+    ::_exit(copy_failed("use the subordinate ids of the agent's user"));
+  }
+}
+
+std::vector<std::string> rsync_owner_options() {
+  if (!has_subordinate_ids()) return {};
+  const auto others = [](const std::vector<IdRange>& available) {
+    const std::string own = ":" + std::to_string(available.front().outside);
+    return "0-" + std::to_string(root_image_ids.outside) + own + "," +
+           std::to_string(root_image_ids.outside + count_ids(available)) + "-" +
+           std::to_string(UINT32_MAX - 1) + own;
+  };
+  return {"--super", "--usermap=" + others(subordinate_ids().users),
+          "--groupmap=" + others(subordinate_ids().groups)};
+}
+
+bool set_listed_owners(const std::string& directory, const std::string& index) {
+  if (!has_subordinate_ids()) return true;
+  const OwnedFile root(::open(directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  FILE* const lines = root ? std::fopen(index.c_str(), "re") : nullptr;
+  if (lines == nullptr) return false;
+  char* line = nullptr;
+  std::size_t capacity = 0;
+  int error = 0;
+  while (error == 0 && ::getline(&line, &capacity, lines) > 0) {
+    const auto listed = parse_tar_listing(line);
+    if (listed && !set_listed_owner(root.get(), *listed)) error = errno;
+  }
+  if (std::ferror(lines) != 0) error = EIO;
+  std::free(line);
+  std::fclose(lines);
+  errno = error;
+  return error == 0;
+}

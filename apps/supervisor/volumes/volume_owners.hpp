@@ -1,0 +1,17 @@
+// Keeps the owners of files in the archives and moves of a rootless agent. Subordinate ids travel
+// with the numbers that a root agent uses. All other ids arrive as those of the agent's user.
+#pragma once
+
+#include <string>
+#include <vector>
+
+// Lets this process and its programs use all files of tasks, with the numbers above. It can signal
+// no task afterwards. Does nothing without subordinate ids; exits on failure.
+void enter_portable_ids();
+
+// Returns the options with which a receiving rsync sets owners.
+std::vector<std::string> rsync_owner_options();
+
+// Sets the owners that `tar -vv --quoting-style=c` has listed in the file `index`. tar itself fails
+// on an id that it cannot set. Returns false with errno.
+bool set_listed_owners(const std::string& directory, const std::string& index);
