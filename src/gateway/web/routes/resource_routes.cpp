@@ -44,7 +44,7 @@ void add_agent_routes(RouteTable& table) {
       .changes(agent_removal);
   change("agents/{agent}/labels", "label_agent", "Set or remove labels of an agent")
       .calls("labels remove")
-      .spreads("change", "labels remove");
+      .spreads("change");
   change("agents/{agent}/maintenance", "schedule_maintenance", "Set a maintenance window")
       .calls("begins ends")
       .spreads("window", "begins ends");
