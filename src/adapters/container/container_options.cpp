@@ -8,6 +8,7 @@
 
 #include "adapters/container/option_parts.hpp"
 #include "adapters/container/option_syntax.hpp"
+#include "base/task/process_model.hpp"
 #include "base/text/lower_case.hpp"
 
 namespace cluster::container {
@@ -72,23 +73,17 @@ void add_ulimits(const ContainerOptions& options, TaskSettings& settings, Losses
 }
 
 void add_sysctls(const ContainerOptions& options, TaskSettings& settings, Losses& losses) {
-  constexpr auto own_prefixes = std::to_array<std::string_view>(
-      {"kernel.msg", "kernel.sem", "kernel.shm", "fs.mqueue.", "net."});
   for (const auto& [given, value] : options.sysctls) {
     std::string name = given;
     if (name.find('.') == name.npos) std::ranges::replace(name, '/', '.');
-    const auto refuse = [&](const char* why) {
-      losses.push_back({Option::sysctls, Severity::refusal, "has " + name + ", which " + why});
-    };
     if (name == "kernel.domainname") {
       settings.domainname = value;
-    } else if (std::ranges::none_of(own_prefixes,
-                                    [&](auto one) { return name.starts_with(one); })) {
-      refuse("applies to the whole machine; set it on the agents' machines");
-    } else if (name.starts_with("net.") && settings.network.mode == NetworkMode::host) {
-      refuse("would change the host network; set it on the agents' machines");
+    } else if (const std::string problem = problem_of_sysctl(name, settings); !problem.empty()) {
+      // The adapter names the field.
+      losses.push_back({Option::sysctls, Severity::refusal, problem.substr(problem.find(' ') + 1)});
     } else if (settings.sysctls.emplace(name, value).first->second != value) {
-      refuse("another container of the task sets to a different value");
+      losses.push_back({Option::sysctls, Severity::refusal,
+                        "has " + name + ", which another container sets to a different value"});
     }
   }
 }
@@ -99,6 +94,7 @@ void add_host_names(const ContainerOptions& options, TaskSettings& settings, Los
   NetworkSettings& network = settings.network;
   add_missing(network.dns, options.dns);
   add_missing(network.search, options.dns_search);
+  std::erase(network.search, ".");  // It stands for no domain.
   add_missing(network.dns_options, options.dns_options);
   for (HostEntry entry : options.extra_hosts) {
     std::erase_if(entry.address, [](char c) { return c == '[' || c == ']'; });
@@ -123,10 +119,12 @@ void apply_namespace_modes(const ContainerOptions& options, TaskSettings& settin
       losses.push_back({option, Severity::refusal, "is " + mode + ", which is not supported"});
     return mode == "host";
   };
-  if (is_host(Option::pid_mode, options.pid_mode))
-    losses.push_back({Option::pid_mode, Severity::refusal, "is host, which is not supported"});
+  const bool has_image = !settings.image.empty();  // Other tasks share the machine's namespaces.
+  if (is_host(Option::pid_mode, options.pid_mode) && has_image)
+    losses.push_back({Option::pid_mode, Severity::refusal,
+                      "is host, but a container cannot see the machine's processes"});
   // Most containers ask for this only to get a large /dev/shm, which they have here.
-  if (is_host(Option::ipc_mode, options.ipc_mode)) {
+  if (is_host(Option::ipc_mode, options.ipc_mode) && has_image) {
     losses.push_back({Option::ipc_mode, Severity::warning,
                       "is host, but the container shares no memory with other programs"});
   }
@@ -134,7 +132,7 @@ void apply_namespace_modes(const ContainerOptions& options, TaskSettings& settin
     settings.hostname.clear();
     settings.hostname_suffix = HostnameSuffix::none;
   }
-  if (is_host(Option::userns_mode, options.userns_mode)) settings.host_users = true;
+  if (is_host(Option::userns_mode, options.userns_mode) && has_image) settings.host_users = true;
   if (is_host(Option::cgroup_mode, options.cgroup_mode) && settings.own_system_files) {
     losses.push_back({Option::cgroup_mode, Severity::warning,
                       "is host, but the container sees only its own cgroup"});
@@ -159,7 +157,7 @@ void check_runtime_and_logs(const ContainerOptions& options, Losses& losses) {
 
 // Applies what all containers of a task share.
 void apply_shared_options(const ContainerOptions& options, ProcessModel model,
-                          const Privileges& privileges, TaskSettings& settings, Losses& losses) {
+                          TaskSettings& settings, Losses& losses) {
   add_missing(settings.groups, options.groups);
   add_ulimits(options, settings, losses);
   add_devices(options, settings, losses);
@@ -167,9 +165,8 @@ void apply_shared_options(const ContainerOptions& options, ProcessModel model,
   add_host_names(options, settings, losses);
   apply_namespace_modes(options, settings, losses);
   check_runtime_and_logs(options, losses);
-  const bool uses_machine = settings.network.mode == NetworkMode::host ||
-                            !options.devices.empty() ||
-                            has_machine_capability(privileges.add_capabilities);
+  const bool uses_machine =
+      settings.network.mode == NetworkMode::host || needs_host_users(settings);
   if (model == ProcessModel::docker && uses_machine) settings.host_users = true;
 }
 
@@ -204,7 +201,7 @@ Losses apply_options(const ContainerOptions& options, TaskSettings& settings,
   const Privileges privileges = privileges_of(options, model, losses);
   set_privileges(privileges, settings);
   add_tmpfs_mounts(options, {}, settings, losses);
-  apply_shared_options(options, model, privileges, settings, losses);
+  apply_shared_options(options, model, settings, losses);
   return losses;
 }
 
@@ -217,9 +214,19 @@ Losses apply_options(const ContainerOptions& options, TaskSettings& settings,
   container.own_privileges = privileges != Privileges{settings.read_only, settings.add_capabilities,
                                                       settings.drop_capabilities,
                                                       settings.new_privileges, settings.seccomp};
+  if (model == ProcessModel::docker) {
+    container.own_environment = true;
+    // It then has the user of its image instead of the task's.
+    if (container.user.empty() && !settings.user.empty()) container.own_privileges = true;
+  }
+  if (settings.image.empty() && container.image.empty() && container.own_privileges) {
+    container.own_privileges = false;
+    losses.push_back({Option::cap_add, Severity::warning,
+                      "is that of the main program, because neither has an image"});
+  }
   if (container.own_privileges) set_privileges(privileges, container);
   add_tmpfs_mounts(options, {container.name}, settings, losses);
-  apply_shared_options(options, model, privileges, settings, losses);
+  apply_shared_options(options, model, settings, losses);
   return losses;
 }
 

@@ -27,9 +27,6 @@ struct Privileges {
 };
 Privileges privileges_of(const ContainerOptions&, ProcessModel, Losses&);
 
-// True if one of these capabilities has no effect within a user namespace.
-bool has_machine_capability(const std::vector<std::string>& capabilities);
-
 // mounts.cpp
 
 void add_devices(const ContainerOptions&, TaskSettings&, Losses&);

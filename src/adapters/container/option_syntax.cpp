@@ -133,7 +133,7 @@ std::optional<ParameterLoss> read_run_parameter(const std::string& key, const st
     options.ulimits.push_back(*limit);
   } else if (!read_plain_parameter(key, value, options, settings)) {
     return ParameterLoss{Severity::refusal,
-                         "is the option --" + key + " of docker run, which is not supported"};
+                         "is the option --" + key + " of docker run, which is not supported", true};
   }
   return std::nullopt;
 }

@@ -24,6 +24,7 @@ std::optional<Ulimit> parse_ulimit(std::string name, std::string_view text);
 struct ParameterLoss {
   Severity severity{};
   std::string what{};
+  bool is_unknown = false;  // The key is the cause, and not the value.
 };
 
 // Reads the option `--key=value` of `docker run`. Those that need no conversion, such as `user`, go

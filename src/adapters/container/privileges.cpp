@@ -1,6 +1,5 @@
 // Converts capabilities, `privileged` and security options.
 #include <algorithm>
-#include <array>
 #include <string_view>
 
 #include "adapters/container/option_parts.hpp"
@@ -64,7 +63,7 @@ Privileges privileges_of(const ContainerOptions& options, ProcessModel model, Lo
   if (options.privileged) {
     privileges.add_capabilities = {"ALL"};
     privileges.seccomp = "none";
-    if (model == ProcessModel::docker && options.userns_mode != "host" && options.devices.empty()) {
+    if (model == ProcessModel::docker && options.devices.empty()) {
       losses.push_back({Option::privileged, Severity::note,
                         "gives all capabilities, but only the devices that are listed"});
     }
@@ -77,13 +76,6 @@ Privileges privileges_of(const ContainerOptions& options, ProcessModel model, Lo
                           ", but custom security profiles are not supported"});
   }
   return privileges;
-}
-
-bool has_machine_capability(const std::vector<std::string>& capabilities) {
-  constexpr auto names = std::to_array<std::string_view>(
-      {"SYS_NICE", "SYS_TIME", "SYS_MODULE", "SYS_RAWIO", "SYS_RESOURCE", "IPC_LOCK", "SYSLOG",
-       "LINUX_IMMUTABLE", "AUDIT_CONTROL", "AUDIT_READ", "PERFMON", "BPF", "WAKE_ALARM"});
-  return std::ranges::find_first_of(capabilities, names) != capabilities.end();
 }
 
 }  // namespace cluster::container

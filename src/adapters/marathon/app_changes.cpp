@@ -78,6 +78,21 @@ bool has_same_tasks(const App& current, const JobSpec& job) {
   return stage == current.job->spec.stages.front();
 }
 
+// An earlier version of this program may have converted the current definition differently. If that
+// definition and `job` mean the same tasks, `job` gets the stored ones, so that none restarts.
+bool keep_stored_tasks(const App& current, bool is_resident, JobSpec& job) {
+  Json definition = definition_of(*current.version, app_note);
+  if (!definition.is_object()) return false;
+  ConvertedService before = convert_app(definition, assigned_ports_of(&current), is_resident);
+  add_api_defaults(definition, before);
+  StageSpec& stage = job.stages.front();
+  const std::uint32_t instances = before.job.stages.front().instances = stage.instances;
+  if (stage != before.job.stages.front()) return false;
+  stage = current.job->spec.stages.front();
+  stage.instances = instances;
+  return true;
+}
+
 // True if the app would get other volumes although the change does not add residency.
 bool loses_volumes(const App& current, const Json& definition, const StageSpec& next) {
   const bool adds_residency =
@@ -252,6 +267,7 @@ class Planner {
       ConvertedService same = with_version(version_of(*current->version));
       if (has_same_tasks(*current, same.job)) return same;
       add_api_defaults(definition, same);
+      if (!target.is_pod && keep_stored_tasks(*current, is_resident, same.job)) return same;
       if (!has_stop_delay_label(definition))
         same.job.stages.front().settings.stop_delay =
             current->job->spec.stages.front().settings.stop_delay;

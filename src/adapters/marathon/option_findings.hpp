@@ -14,19 +14,26 @@ namespace cluster::marathon {
 // An importer prints a finding with `is_refusal` as a warning, while an API rejects the request.
 enum class LossAudience : std::uint8_t { importer, api };
 
-// `fields` has paths below `in`, such as "healthcheck/test". Other losses are reported at `in`.
-inline void report_losses(const container::Losses& losses, LossAudience audience, ObjectReader& in,
-                          const std::map<container::Option, std::string_view>& fields) {
+// `fields` has paths below `place`, such as "healthcheck/test". Other losses are reported at
+// `place`.
+inline void report_losses(const container::Losses& losses, LossAudience audience,
+                          const std::string& place, Findings& findings,
+                          const std::map<container::Option, std::string_view>& fields = {}) {
   using container::Severity;
   const Severity least = audience == LossAudience::api ? Severity::refusal : Severity::warning;
   for (const container::Loss& loss : losses) {
     const auto field = fields.find(loss.option);
-    in.findings().push_back(
-        {.place = in.place() + (field == fields.end() ? "" : "/" + std::string(field->second)),
+    findings.push_back(
+        {.place = place + (field == fields.end() ? "" : "/" + std::string(field->second)),
          .what = loss.what,
          .is_refusal = loss.severity >= least,
          .is_fatal = loss.severity == Severity::refusal});
   }
+}
+
+inline void report_losses(const container::Losses& losses, LossAudience audience, ObjectReader& in,
+                          const std::map<container::Option, std::string_view>& fields) {
+  report_losses(losses, audience, in.place(), in.findings(), fields);
 }
 
 }  // namespace cluster::marathon

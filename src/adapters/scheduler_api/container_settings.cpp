@@ -1,17 +1,17 @@
 // Reads Mesos' description of a container: image, network, volumes, Linux settings.
 #include <algorithm>
-#include <limits>
 #include <utility>
 
-#include "adapters/mesos/docker_parameters.hpp"
+#include "adapters/container/option_syntax.hpp"
 #include "adapters/mesos/ids.hpp"
 #include "adapters/scheduler_api/task_spec.hpp"
 #include "base/task/task_ports.hpp"
-#include "base/text/lower_case.hpp"
 
 namespace cluster::gateway {
 namespace {
 
+using container::ContainerOptions;
+using container::Severity;
 using mesos::ContainerInfo;
 
 constexpr std::size_t ports_max = 1000;  // For one task.
@@ -96,53 +96,43 @@ Result<void> read_volume(const mesos::Volume& volume, TaskSpec& spec) {
   return {};
 }
 
-void read_linux(const mesos::LinuxInfo& linux_info, TaskSettings& settings) {
+void read_linux(const mesos::LinuxInfo& linux_info, ContainerOptions& options,
+                TaskSettings& settings) {
   const auto& wanted = linux_info.has_effective_capabilities() ? linux_info.effective_capabilities()
                                                                : linux_info.capability_info();
   if (linux_info.has_effective_capabilities() || linux_info.has_capability_info()) {
-    settings.drop_capabilities = {"ALL"};
+    options.cap_drop = {"ALL"};
     for (int one : wanted.capabilities()) {
-      settings.add_capabilities.push_back(mesos::CapabilityInfo::Capability_Name(
+      options.cap_add.push_back(mesos::CapabilityInfo::Capability_Name(
           static_cast<mesos::CapabilityInfo::Capability>(one)));
     }
   }
-  if (linux_info.seccomp().unconfined()) settings.seccomp = "none";
+  if (linux_info.seccomp().unconfined())
+    options.security_options.emplace_back("seccomp=unconfined");
   if (linux_info.ipc_mode() == mesos::LinuxInfo::PRIVATE && settings.image.empty()) {
     settings.isolate.push_back(LinuxNamespace::ipc);
   }
 }
 
-void read_limits(const mesos::RLimitInfo& limits, TaskSettings& settings) {
-  constexpr std::uint64_t unlimited = std::numeric_limits<std::uint64_t>::max();
+void read_limits(const mesos::RLimitInfo& limits, ContainerOptions& options) {
   constexpr std::size_t prefix_size = 5;  // "RLMT_"
   for (const auto& limit : limits.rlimits()) {
-    const std::string name =
-        lower_case(mesos::RLimitInfo::RLimit::Type_Name(limit.type()).substr(prefix_size));
-    settings.limits[name] = {.soft = limit.has_soft() ? limit.soft() : unlimited,
-                             .hard = limit.has_hard() ? limit.hard() : unlimited};
+    options.ulimits.push_back(
+        {.name = mesos::RLimitInfo::RLimit::Type_Name(limit.type()).substr(prefix_size),
+         .soft = limit.has_soft() ? static_cast<double>(limit.soft()) : -1,
+         .hard = limit.has_hard() ? static_cast<double>(limit.hard()) : -1});
   }
 }
 
 // The options of `docker run` that frameworks pass on.
-Result<void> read_parameters(const ContainerInfo::DockerInfo& docker, TaskSpec& spec) {
+Result<void> read_parameters(const ContainerInfo::DockerInfo& docker, ContainerOptions& options,
+                             TaskSpec& spec) {
   for (const auto& parameter : docker.parameters()) {
-    const std::string& value = parameter.value();
-    if (parameter.key() == "env") {
-      const std::size_t equals = std::min(value.find('='), value.size());
-      spec.command.environment[value.substr(0, equals)] =
-          value.substr(std::min(equals + 1, value.size()));
-    } else if (parameter.key() == "hostname") {
-      spec.settings.hostname = value;
-    } else if (parameter.key() == "workdir") {
-      spec.settings.directory = value;
-    } else if (parameter.key() == "cap-add") {
-      spec.settings.add_capabilities.push_back(value);
-    } else if (parameter.key() == "cap-drop") {
-      spec.settings.drop_capabilities.push_back(value);
-    } else if (!mesos::is_optional_docker_parameter(parameter.key())) {
-      return refuse_container("The docker parameter '" + parameter.key() +
-                              "' is not supported by this cluster");
-    }
+    const auto loss = read_run_parameter(parameter.key(), parameter.value(), options, spec.settings,
+                                         spec.command.environment);
+    if (loss && loss->severity != Severity::note)
+      return refuse_container("The docker parameter '" + parameter.key() + "' " +
+                              (loss->is_unknown ? "is not supported by this cluster" : loss->what));
   }
   return {};
 }
@@ -168,29 +158,33 @@ void mount_volumes(const AgentResources& resources,
 
 Result<void> read_container(const ContainerInfo& container, TaskSpec& spec) {
   TaskSettings& settings = spec.settings;
+  ContainerOptions options{.model = container::ProcessModel::native};
   if (container.type() == ContainerInfo::DOCKER) {
     if (!container.has_docker()) {
       return refuse_container("DockerInfo 'docker' is not set for DOCKER typed ContainerInfo");
     }
     settings.image = container.docker().image();
-    if (container.docker().privileged()) {
-      settings.add_capabilities = {"ALL"};
-      settings.seccomp = "none";
-    }
-    if (auto read = read_parameters(container.docker(), spec); !read) return read;
+    options.privileged = container.docker().privileged();
+    if (auto read = read_parameters(container.docker(), options, spec); !read) return read;
   } else if (container.mesos().has_image()) {
     if (container.mesos().image().type() != mesos::Image::DOCKER) {
       return refuse_container("Only images of the type DOCKER are supported");
     }
     settings.image = container.mesos().image().docker().name();
   }
-  if (container.has_hostname()) settings.hostname = container.hostname();
+  if (container.has_hostname()) options.hostname = container.hostname();
   for (const auto& volume : container.volumes()) {
     if (auto read = read_volume(volume, spec); !read) return read;
   }
-  read_linux(container.linux_info(), settings);
-  read_limits(container.rlimit_info(), settings);
-  return read_network(container, spec);
+  read_linux(container.linux_info(), options, settings);
+  read_limits(container.rlimit_info(), options);
+  if (auto read = read_network(container, spec); !read) return read;
+  // A framework cannot be warned.
+  for (const container::Loss& loss : apply_options(options, settings, spec.command.environment)) {
+    if (loss.severity != Severity::note)
+      return refuse_container("An option of the container " + loss.what);
+  }
+  return {};
 }
 
 }  // namespace cluster::gateway

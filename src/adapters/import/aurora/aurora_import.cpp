@@ -3,10 +3,12 @@
 #include <cmath>
 #include <utility>
 
+#include "adapters/container/option_syntax.hpp"
 #include "adapters/ecs/definition/placement.hpp"
 #include "adapters/import/aurora/aurora_fields.hpp"
 #include "adapters/import/aurora/thermos.hpp"
 #include "adapters/import/formats.hpp"
+#include "adapters/marathon/option_findings.hpp"
 #include "agentlib/container/plan.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/rules.hpp"
@@ -359,25 +361,33 @@ class AuroraJobReader {
            .target = path.starts_with('/') ? path : settings_.directory + "/" + path,
            .read_only = volume.text("mode") == "RO"});
     });
-    in.each("parameters", [&](const Json& item, const std::string& at) {
-      read_parameter(ObjectReader(item, at, in.findings()));
-    });
+    if (in.take("parameters") != nullptr) read_parameters(in);
     in.finish();
   }
 
-  void read_parameter(ObjectReader in) {
+  void read_parameters(ObjectReader& in) {
+    container::ContainerOptions options{.model = container::ProcessModel::native};
+    in.each("parameters", [&](const Json& item, const std::string& at) {
+      read_parameter(ObjectReader(item, at, in.findings()), options);
+    });
+    marathon::report_losses(apply_options(options, settings_, stage_.command.environment),
+                            marathon::LossAudience::importer, in.place_of("parameters"),
+                            in.findings());
+  }
+
+  void read_parameter(ObjectReader in, container::ContainerOptions& options) {
     const std::string name = in.text("name");
     const std::string value = in.text("value");
-    const std::size_t mark = value.find(name == "env" ? '=' : ':');
+    const std::size_t mark = value.find(':');
     const std::string rest = value.substr(mark + 1);
-    if (name == "env" && mark != value.npos) {
-      stage_.command.environment[value.substr(0, mark)] = rest;
-    } else if (name == "volume" && value.starts_with('/') && mark != value.npos) {
+    if (name == "volume" && value.starts_with('/') && mark != value.npos) {
       settings_.volumes.push_back({.source = value.substr(0, mark),
                                    .target = rest.substr(0, rest.find(':')),
                                    .read_only = rest.ends_with(":ro")});
-    } else if (name != "label") {
-      in.refuse("name", "is " + name + "; only env and volume are converted");
+    } else if (const auto loss = read_run_parameter(name, value, options, settings_,
+                                                    stage_.command.environment)) {
+      in.findings().push_back(
+          {in.place_of("name"), loss->what, loss->severity != container::Severity::note});
     }
   }
 

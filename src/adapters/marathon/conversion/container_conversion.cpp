@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "adapters/marathon/conversion/conversion_parts.hpp"
+#include "adapters/marathon/option_findings.hpp"
 #include "adapters/mesos/fetching.hpp"
 #include "base/task/task_ports.hpp"
 
@@ -194,10 +195,11 @@ void read_mappings(ObjectReader& of, Conversion& to) {
   require_ports(to);
 }
 
-void read_linux(FieldReader<container_fields>& container, Conversion& to) {
+void read_linux(FieldReader<container_fields>& container, container::ContainerOptions& options) {
   FieldReader<linux_fields> info(container, "linuxInfo");
   FieldReader<seccomp_fields> filter(info, "seccomp");
-  if (filter.truth("unconfined", false)) to.stage.settings.seccomp = "none";
+  if (filter.truth("unconfined", false))
+    options.security_options.emplace_back("seccomp=unconfined");
 }
 
 }  // namespace
@@ -256,18 +258,19 @@ void read_container(FieldReader<app_fields>& app, Conversion& to) {
   if (settings.image.empty() && (has_docker || type == "DOCKER")) {
     docker.refuse("image", "is missing");
   }
-  if (docker.truth("privileged", false)) {
-    settings.add_capabilities = {"ALL"};
-    settings.seccomp = "none";
-  }
-  read_parameters(docker, to);
+  container::ContainerOptions options{.model = container::ProcessModel::native,
+                                      .privileged = docker.truth("privileged", false)};
+  read_parameters(docker, options, to);
   VolumeReader volumes(to);
   container.each("volumes",
                  [&](const Json& item, const std::string& place) { volumes.read(item, place); });
   volumes.join_paths();
-  read_linux(container, to);
+  read_linux(container, options);
 
   choose_mode(app, docker, to);
+  // Marathon's responses have no warnings, so the API rejects what the importer warns about.
+  report_losses(apply_options(options, settings, to.stage.command.environment),
+                LossAudience::importer, docker.place_of("parameters"), to.findings);
   const Json* mappings = container.take("portMappings");
   const Json* old_mappings = docker.take("portMappings");
   if (settings.network.mode == NetworkMode::host) {

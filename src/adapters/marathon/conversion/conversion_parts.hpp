@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "adapters/container/container_options.hpp"
 #include "adapters/marathon/conversion/app_conversion.hpp"
 #include "adapters/marathon/fields.hpp"
 
@@ -59,7 +60,7 @@ void read_client_port(ObjectReader& port, std::uint32_t service_port, Conversion
 
 // Reads "container", "networks", and the definitions of ports.
 void read_container(FieldReader<app_fields>&, Conversion&);
-void read_parameters(FieldReader<docker_fields>&, Conversion&);
+void read_parameters(FieldReader<docker_fields>&, container::ContainerOptions&, Conversion&);
 void read_downloads(ObjectReader&, std::string_view field, Conversion&);
 // Requires these ports of the machine, if any is given.
 void require_ports(Conversion&);

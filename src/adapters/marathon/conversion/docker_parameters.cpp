@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "adapters/container/option_syntax.hpp"
 #include "adapters/marathon/conversion/conversion_parts.hpp"
-#include "adapters/mesos/docker_parameters.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::marathon {
@@ -19,50 +19,10 @@ std::optional<std::uint64_t> limit_in(std::string_view text) {
   return number ? std::optional(*number) : std::nullopt;
 }
 
-// Returns what is wrong with the parameter, or "".
-std::string apply_parameter(const std::string& key, const std::string& value, StageSpec& stage) {
-  TaskSettings& settings = stage.settings;
-  const std::size_t split = std::min(value.find_first_of("=:"), value.size());
-  const std::string first = value.substr(0, split);
-  const std::string rest = value.substr(std::min(split + 1, value.size()));
-  if (key == "env") {
-    stage.command.environment[first] = rest;
-  } else if (key == "hostname") {
-    settings.hostname = value;
-  } else if (key == "workdir") {
-    settings.directory = value;
-  } else if (key == "user") {
-    settings.user = value;
-  } else if (key == "cap-add") {
-    settings.add_capabilities.push_back(value);
-  } else if (key == "cap-drop") {
-    settings.drop_capabilities.push_back(value);
-  } else if (key == "add-host") {
-    settings.network.hosts[first] = rest;
-  } else if (key == "dns") {
-    settings.network.dns.push_back(value);
-  } else if (key == "device") {
-    settings.devices.push_back(first);
-  } else if (key == "read-only") {
-    settings.read_only = value != "false";
-  } else if (key == "stop-signal") {
-    settings.stop_signal = value;
-  } else if (key == "cpuset-cpus") {
-    settings.cpuset = value;
-  } else if (key == "ulimit") {
-    const auto soft = limit_in(rest.substr(0, rest.find(':')));
-    const auto hard = limit_in(rest.substr(rest.find(':') + 1));
-    if (!soft || !hard) return "is no limit; write it as in nofile=1024:4096";
-    settings.limits[first] = {.soft = *soft, .hard = *hard};
-  } else {
-    return "is the option --" + key + " of docker run, which is not supported";
-  }
-  return {};
-}
-
 }  // namespace
 
-void read_parameters(FieldReader<docker_fields>& docker, Conversion& to) {
+void read_parameters(FieldReader<docker_fields>& docker, container::ContainerOptions& options,
+                     Conversion& to) {
   std::map<std::string, std::uint64_t> cpu{{"cpu-period", 100'000}, {"cpu-quota", 0}};
   docker.each("parameters", [&](const Json& item, const std::string& place) {
     FieldReader<parameter_fields> parameter(item, place, to.findings);
@@ -72,11 +32,9 @@ void read_parameters(FieldReader<docker_fields>& docker, Conversion& to) {
       const auto time = limit_in(value);
       if (!time) return parameter.refuse("value", "is a number of microseconds");
       if (*time != 0) cpu[key] = *time;
-    } else if (mesos::is_optional_docker_parameter(key)) {
-      to.findings.push_back({place, "has no effect: --" + key, false});
-    } else if (const std::string problem = apply_parameter(key, value, to.stage);
-               !problem.empty()) {
-      to.findings.push_back({place, problem});
+    } else if (const auto loss = read_run_parameter(key, value, options, to.stage.settings,
+                                                    to.stage.command.environment)) {
+      to.findings.push_back({place, loss->what, loss->severity != container::Severity::note});
     }
   });
   const Scalar quota = Scalar::from_double(std::min(
