@@ -41,7 +41,6 @@ struct ImportedJob {
   std::vector<ApplicationDependency> conditions{};    // They refine entries of `starts_after`.
   std::optional<ImageBuild> build{};
   std::vector<std::string> local_paths{};  // Sources of host volumes that were written as relative.
-  bool may_exit = false;                   // As in `ApplicationJob`.
   bool is_active = true;
   bool install_only = false;  // These two are as in `ApplicationJob`.
   bool upgrade_only = false;

@@ -1,17 +1,48 @@
 // How many instances of a service of Docker Compose run, where, and with which resources.
 #include <algorithm>
+#include <optional>
 
 #include "adapters/import/compose/compose_parts.hpp"
 #include "base/task/spec_rules.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::importing::compose {
 namespace {
 
 constexpr double bytes_per_mebibyte = 1 << 20;
-constexpr int default_millicpus = 50;
+constexpr int default_millicpus = 10;  // Docker reserves nothing, and most services are idle.
 // Programs without `depends_on` often crash until their database is up.
 constexpr std::uint32_t failures_with_restart = 15;    // About 90 seconds.
 constexpr std::uint32_t failures_without_restart = 7;  // About 15 seconds.
+
+struct Restarts {
+  std::optional<RestartCondition> condition{};  // Unset: the file has no policy.
+  std::uint32_t limit = 0;
+};
+
+Restarts read_restarts(ServiceFields& in, FieldReader<deploy_fields>& deploy) {
+  constexpr std::uint32_t limit_max = 1'000'000;
+  FieldReader<restart_fields> policy(deploy, "restart_policy");
+  const std::vector<std::string> parts = split_at(in.text("restart"), ':');
+  const auto count = parse_whole_number(parts.size() > 1 ? parts[1] : "0", 0, UINT32_MAX);
+  const std::string word = policy.text("condition", parts.front());
+  Restarts restarts{
+      .limit = policy.whole("max_attempts",
+                            count ? std::min(static_cast<std::uint32_t>(*count), limit_max) : 0,
+                            limit_max)};
+  if (word == "always" || word == "unless-stopped" || word == "any") {
+    restarts.condition = RestartCondition::always;
+  } else if (word == "on-failure" && count) {
+    restarts.condition = RestartCondition::on_failure;
+  } else if (word == "no" || word == "none" || word == "false") {  // YAML reads `no` as false.
+    restarts = {.condition = RestartCondition::never};
+  } else if (!word.empty() && policy.has("condition")) {
+    policy.fatal("condition", "is none, on-failure or any");
+  } else if (!word.empty()) {
+    in.fatal("restart", "is no, always, unless-stopped or on-failure[:COUNT]");
+  }
+  return restarts;
+}
 
 class DeploymentReader {
  public:
@@ -40,6 +71,7 @@ class DeploymentReader {
     if (mode.starts_with("global")) {
       settings().placement.push_back({.rule = PlacementOperator::unique});
       job_.settings.every_agent = true;
+      for (VolumeMount& mount : settings().volumes) mount.per_instance = false;
     }
     FieldReader<update_fields> update(deploy, "update_config");
     if (update.is_missing()) return;
@@ -60,22 +92,18 @@ class DeploymentReader {
     FieldReader<resources_fields> resources(deploy, "resources");
     FieldReader<limits_fields> limits(resources, "limits");
     FieldReader<limits_fields> reserved(resources, "reservations");
-    const auto size_of = [&](ObjectReader& of, const char* field) {
-      const Json* value = of.take(field);
-      if (value == nullptr) return 0.0;
-      const auto size = read_size(*value);
-      if (!size) of.fatal(field, size.error().context);
-      return size ? *size / bytes_per_mebibyte : 0.0;
-    };
     Resources& all = stage().resources;
-    const double own_cpus = in.number("cpus", 0);
-    const double limited = limits.number("cpus", own_cpus);
-    const double cpus = reserved.number("cpus", limited);
+    const double period = in.number("cpu_period", 0);
+    const double quota = in.number("cpu_quota", 0) / (period > 0 ? period : 100'000);
+    const double limited = std::clamp(limits.number("cpus", in.number("cpus", quota)), 0.0, 1e6);
+    const double cpus = reserved.number("cpus", 0);
     all.set("cpus", cpus > 0 ? std::max(Scalar::from_double(cpus), Scalar::thousandths(1))
                              : Scalar::thousandths(default_millicpus));
-    settings().cpu_burst = limited <= 0 || limited > cpus;
-    const double limit = std::max(size_of(limits, "memory"), size_of(in, "mem_limit"));
-    const double request = std::max(size_of(reserved, "memory"), size_of(in, "mem_reservation"));
+    settings().cpu_burst = limited == 0 || Scalar::from_double(limited) > all.cpus();
+    if (settings().cpu_burst) settings().cpus_max = limited;
+    const double limit =
+        std::max(bytes_of(limits, "memory"), bytes_of(in, "mem_limit")) / bytes_per_mebibyte;
+    const double request = std::max(bytes_of(reserved, "memory"), bytes_of(in, "mem_reservation"));
     if (limit > 0) all.set("mem", std::max(Scalar::from_double(limit), Scalar::thousandths(1)));
     if (limit == 0 && request > 0)
       in.note("mem_reservation", "has no effect without a memory limit");
@@ -94,44 +122,23 @@ class DeploymentReader {
     });
   }
 
-  // Docker Compose does not say whether a program shall end.
   void read_kind(ServiceFields& in, FieldReader<deploy_fields>& deploy) {
-    FieldReader<restart_fields> policy(deploy, "restart_policy");
-    std::string restart = in.text("restart");
-    if (restart == "false") restart = "no";  // YAML reads `no` so.
-    const std::string condition = policy.text("condition");
-    const std::uint32_t attempts = policy.whole("max_attempts", 0, 1'000'000);
-    if (condition == "none") restart = "no";
-    if (condition == "on-failure") restart = "on-failure:" + std::to_string(attempts);
-    const ServiceReferences& references = project_.references[name_];
-    const bool is_server = !settings().network.ports.empty() || !settings().checks.empty();
-    // A stock image with its own command is most likely a server whose ports are not declared.
-    const bool is_script =
-        !is_server && !references.has_clients && (restart == "no" || !stage().command.argv.empty());
-    const bool may_end = restart == "no" || restart.starts_with("on-failure");
-    const bool is_batch = is_batch_ || references.must_complete || (may_end && is_script);
-    job_.job.kind = is_batch ? JobKind::batch : JobKind::service;
-    if (is_batch && restart.starts_with("on-failure")) {
-      const std::size_t colon = restart.find(':');
-      const auto most = colon == restart.npos ? 0 : std::strtoul(&restart[colon + 1], nullptr, 10);
-      stage().attempts_max = most == 0 ? rules::attempts_limit
-                                       : static_cast<std::uint32_t>(std::min<unsigned long>(
-                                             most + 1, rules::attempts_limit));
-    }
-    if (is_batch && job_.settings.every_agent)
-      deploy.refuse("mode",
-                    "runs a task on each machine, which a batch cannot; set `instances` to the "
-                    "number of agents");
-    if (is_batch) return drop_service_settings(in);
-    const bool restarts = restart != "no" && (!restart.empty() || !condition.empty());
+    const Restarts restarts = read_restarts(in, deploy);
+    const bool must_complete = project_.references[name_].must_complete;
+    // Users of separate job files wait for a completion with `cluster submit`.
+    if (is_batch_ || (must_complete && !project_.is_application))
+      return make_batch(in, deploy, restarts);
+    job_.job.kind = JobKind::service;
+    settings().image_volumes = settings().keep_files = !settings().image.empty();
+    // Without a policy, a script runs once, and a server returns after a crash.
+    RestartCondition& condition = settings().restart_when;
+    condition = restarts.condition.value_or(must_complete ? RestartCondition::never
+                                                          : RestartCondition::on_failure);
+    if (must_complete && condition == RestartCondition::always)
+      condition = RestartCondition::on_failure;
+    if (condition != RestartCondition::never) settings().restart_limit = restarts.limit;
     job_.settings.deployment.failures_max =
-        restarts ? failures_with_restart : failures_without_restart;
-    job_.may_exit = may_end || !restarts;
-    if (job_.may_exit && is_script) {
-      in.refuse("restart",
-                "is missing, but a service starts again if it exits after its deployment; write "
-                "restart: \"no\" for a one-time command");
-    }
+        restarts.condition ? failures_with_restart : failures_without_restart;
     // Two versions could not listen on the same ports of a machine.
     if (settings().network.mode == NetworkMode::host && !deploy.has("update_config")) {
       job_.settings.deployment.healthy_min = 0;
@@ -139,7 +146,18 @@ class DeploymentReader {
     }
   }
 
-  void drop_service_settings(ServiceFields& in) {
+  void make_batch(ServiceFields& in, FieldReader<deploy_fields>& deploy, const Restarts& restarts) {
+    job_.job.kind = JobKind::batch;
+    if (restarts.condition == RestartCondition::on_failure) {
+      stage().attempts_max =
+          restarts.limit == 0 ? rules::attempts_limit
+                              : std::min<std::uint32_t>(restarts.limit + 1, rules::attempts_limit);
+    }
+    if (job_.settings.every_agent)
+      deploy.refuse("mode",
+                    "runs a task on each machine, which a batch cannot; set `instances` to the "
+                    "number of agents");
+    for (VolumeMount& mount : settings().volumes) mount.per_instance = false;
     NetworkSettings& network = settings().network;
     if (!network.publish.empty())
       in.refuse("ports", "are not published, because the service runs only once");

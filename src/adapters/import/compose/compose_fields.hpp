@@ -21,23 +21,22 @@ inline constexpr FieldTable service_fields{
        "depends_on healthcheck deploy restart user working_dir hostname cap_add cap_drop "
        "privileged read_only security_opt tmpfs ulimits devices dns dns_search extra_hosts "
        "stop_grace_period stop_signal network_mode networks links container_name pids_limit "
-       "cpuset mem_limit mem_reservation cpus scale profiles extends secrets configs"},
+       "cpuset mem_limit mem_reservation cpus scale profiles extends secrets configs init shm_size "
+       "tty stdin_open cpu_period cpu_quota domainname ipc uts pid cgroup userns_mode runtime "
+       "sysctls dns_opt group_add logging"},
       {without_effect, "pull_policy", "each deployment looks up the tag"},
       {without_effect, "platform", "images are for the agent's platform"},
       {without_effect, "labels annotations label_file develop isolation"},
-      {without_effect, "logging attach", "`cluster logs` shows all output"},
-      {without_effect, "init", "a task's first process is a supervisor"},
-      {without_effect, "shm_size", "/dev/shm may use half of the machine's memory"},
-      {unsupported, "tty stdin_open", "a service has no terminal, and its input is empty"},
+      {without_effect, "attach", "`cluster logs` shows all output"},
       {unsupported,
-       "cpu_count cpu_percent cpu_shares cpu_period cpu_quota cpu_rt_runtime "
+       "cpu_count cpu_percent cpu_shares cpu_rt_runtime "
        "cpu_rt_period memswap_limit mem_swappiness",
        own_limits},
       {unsupported,
-       "domainname ipc uts sysctls cgroup cgroup_parent mac_address blkio_config pre_stop "
-       "dns_opt group_add oom_kill_disable oom_score_adj storage_opt userns_mode"},
+       "cgroup_parent mac_address blkio_config pre_stop "
+       "oom_kill_disable oom_score_adj storage_opt"},
       {unsupported,
-       "pid runtime post_start external_links credential_spec device_cgroup_rules gpus "
+       "post_start external_links credential_spec device_cgroup_rules gpus "
        "provider models use_api_socket",
        "", true}}}};
 inline constexpr FieldTable build_fields{
@@ -54,8 +53,8 @@ inline constexpr FieldTable port_fields{
       {without_effect, "mode app_protocol", "ports are published on all machines"}}}};
 inline constexpr FieldTable network_fields{
     "networks",
-    {{{converted, "driver internal"},
-      {without_effect, "name labels attachable driver_opts enable_ipv4"},
+    {{{converted, "driver internal name driver_opts"},
+      {without_effect, "labels attachable enable_ipv4"},
       {unsupported, "external",
        "only this project is on it; `cluster projects set --allow` admits others"},
       {unsupported, "ipam enable_ipv6", "tasks get IPv4 addresses of the cluster's range"}}}};
@@ -82,10 +81,10 @@ inline constexpr FieldTable bind_fields{"bind",
                                           {unsupported, "propagation recursive"}}}};
 inline constexpr FieldTable volume_option_fields{
     "volume",
-    {{{without_effect, "labels"},
-      {unsupported, "nocopy", "a new volume gets the image's files"},
-      {unsupported, "subpath", "the whole volume would appear", true}}}};
-inline constexpr FieldTable tmpfs_fields{"tmpfs", {{{converted, "size"}, {unsupported, "mode"}}}};
+    {{{converted, "subpath"},
+      {without_effect, "labels"},
+      {unsupported, "nocopy", "a new volume gets the image's files"}}}};
+inline constexpr FieldTable tmpfs_fields{"tmpfs", {{{converted, "size mode"}}}};
 inline constexpr FieldTable named_volume_fields{
     "volumes", {{{converted, "name external driver driver_opts"}, {without_effect, "labels"}}}};
 inline constexpr FieldTable value_fields{
@@ -96,10 +95,11 @@ inline constexpr FieldTable value_use_fields{
     "secrets and configs of a service",
     {{{converted, "source target mode"},
       {without_effect, "uid gid", "all users within the task can read the file"}}}};
-inline constexpr FieldTable device_use_fields{
-    "devices",
-    {{{converted, "source permissions"},
-      {unsupported, "target", "a device has the same path everywhere"}}}};
+inline constexpr FieldTable device_use_fields{"devices",
+                                              {{{converted, "source target permissions"}}}};
+inline constexpr FieldTable logging_fields{
+    "logging",
+    {{{converted, "driver"}, {without_effect, "options", "`cluster logs` shows all output"}}}};
 inline constexpr FieldTable ulimit_fields{"ulimits", {{{converted, "soft hard"}}}};
 
 inline constexpr FieldTable deploy_fields{
@@ -133,6 +133,6 @@ inline constexpr const FieldTable* all_fields[] = {
     &tmpfs_fields,       &named_volume_fields, &value_fields,   &value_use_fields,
     &device_use_fields,  &ulimit_fields,       &deploy_fields,  &resources_fields,
     &limits_fields,      &device_fields,       &restart_fields, &update_fields,
-    &placement_fields,   &preference_fields};
+    &placement_fields,   &preference_fields,   &logging_fields};
 
 }  // namespace cluster::importing::compose

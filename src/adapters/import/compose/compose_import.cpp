@@ -26,9 +26,8 @@ class ProjectReader {
  public:
   ProjectReader(const Loader& files, const ImportRequest& request, bool is_application)
       : request_(request),
-        is_application_(is_application),
         services_(field_of(files.model(), "services")),
-        project_{.files = files} {}
+        project_{.files = files, .is_application = is_application} {}
 
   void read(Imported& result) {
     {
@@ -57,12 +56,12 @@ class ProjectReader {
       project_.files.source_of(place).mark(job, place);
       job.job.project = project_name(project_.files.name());
       job.is_active = is_active(service);
-      if (is_application_ && !job.is_active) project_.findings.resize(findings_before);
-      if (!is_application_) explain_manual_steps(job, service, place);
+      if (project_.is_application && !job.is_active) project_.findings.resize(findings_before);
+      if (!project_.is_application) explain_manual_steps(job, service, place);
     }
     std::vector<JobSpec*> specs;
     for (auto& [name, job] : jobs_) {
-      if (job.is_active || !is_application_) add_dependencies(name, job);
+      if (job.is_active || !project_.is_application) add_dependencies(name, job);
       inherit_volumes(name);
       specs.push_back(&job.job);
     }
@@ -104,37 +103,36 @@ class ProjectReader {
   void collect_references(const Json& service) {
     const Json dependencies = dependencies_of(service);
     for (const auto& [name, dependency] : dependencies.items()) {
-      ServiceReferences& other = project_.references[name];
-      const bool must_complete =
-          field_of(dependency, "condition") == "service_completed_successfully";
-      (must_complete ? other.must_complete : other.has_clients) = true;
+      if (field_of(dependency, "condition") == "service_completed_successfully")
+        project_.references[name].must_complete = true;
     }
     for (const Json& link : field_of(service, "links")) {
       const std::vector<std::string> names = split_at(scalar_text(link), ':');
       project_.references[names.front()].aliases.insert(names.back());
-    }
-    for (const auto& [variable, value] : field_of(service, "environment").items()) {
-      if (variable.find("HOST") != std::string::npos)
-        project_.references[scalar_text(value)].has_clients = true;
     }
     for (const char* field : {"environment", "command", "entrypoint"}) {
       for (const Json& value : field_of(service, field)) collect_hosts(scalar_text(value));
     }
   }
 
-  // Finds the names of services in texts such as "db:5432" and "http://api/".
+  // Finds the names of services in texts such as "db:5432" and "http://shop-api-1/".
   void collect_hosts(std::string_view text) {
     for (std::size_t at = 0, end = 0; at < text.size(); at = end + 1) {
       end = std::min(text.find_first_of(" \t\n\"'/@:,;=()", at), text.size());
-      const std::string word(text.substr(at, end - at));
+      std::string word(text.substr(at, end - at));
+      const std::string prefix = project_.files.name() + "-";
+      const std::size_t dash = word.find_last_not_of("0123456789");
+      if (!services_.contains(word) && word.starts_with(prefix) && dash > prefix.size() &&
+          word[dash] == '-') {
+        const std::string replica =
+            std::exchange(word, word.substr(prefix.size(), dash - prefix.size()));
+        project_.references[word].replica = replica;
+      }
       if (!services_.contains(word)) continue;
       std::uint16_t port = 0;
       if (text.substr(end).starts_with(':'))
         std::from_chars(text.data() + end + 1, text.data() + text.size(), port);
-      ServiceReferences& other = project_.references[word];
-      if (port != 0) other.ports.insert(port);
-      if (text.substr(0, at).ends_with("//") || text.substr(0, at).ends_with('@'))
-        other.has_clients = true;
+      if (port != 0) project_.references[word].ports.insert(port);
     }
   }
 
@@ -145,15 +143,17 @@ class ProjectReader {
       FieldReader<dependency_fields> in(value, place, project_.findings);
       const std::string condition = in.text("condition", "service_started");
       const bool is_healthy = condition == "service_healthy";
-      const bool is_ready = is_healthy || condition == "service_completed_successfully";
-      if (!is_ready && condition != "service_started")
+      const bool is_completed = condition == "service_completed_successfully";
+      if (!is_healthy && !is_completed && condition != "service_started")
         in.fatal("condition",
                  "is service_started, service_healthy or service_completed_successfully");
-      const ApplicationDependency dependency{
-          .name = job_name(name),
-          .condition = is_ready ? DependencyCondition::ready : DependencyCondition::started,
-          .is_required = in.truth("required", true),
-          .restarts = in.truth("restart", false)};
+      const ApplicationDependency dependency{.name = job_name(name),
+                                             .condition = is_healthy ? DependencyCondition::healthy
+                                                          : is_completed
+                                                              ? DependencyCondition::completed
+                                                              : DependencyCondition::started,
+                                             .is_required = in.truth("required", true),
+                                             .restarts = in.truth("restart", false)};
       const auto other = jobs_.find(name);
       if (other == jobs_.end() || (job.is_active && !other->second.is_active)) {
         if (dependency.is_required)
@@ -166,11 +166,10 @@ class ProjectReader {
       job.starts_after.push_back(dependency.name);
       job.conditions.push_back(dependency);
       const JobSpec& awaited = other->second.job;
-      if (is_healthy && awaited.stages.front().settings.checks.empty()) {
-        in.refuse("condition", "waits only until " + name +
-                                   " has run for 5 seconds, because an image's HEALTHCHECK is not "
-                                   "used; give it a `healthcheck`");
-      }
+      const TaskSettings& checked = awaited.stages.front().settings;
+      if (is_healthy && checked.checks.empty() && !checked.image_check.enabled)
+        in.refuse("condition",
+                  "waits only until " + name + " runs, because its health check is disabled");
       if (is_healthy && dependency.is_required && job.job.kind == JobKind::service &&
           awaited.kind == JobKind::service) {
         job.settings.depends_on.push_back(dependency.name);
@@ -188,24 +187,24 @@ class ProjectReader {
       if (other == jobs_.end() || other->first == service) continue;
       inherit_volumes(other->first);
       const std::vector<VolumeMount>& mounts = other->second.job.stages.front().settings.volumes;
-      if (mounts.empty() && job.is_active) {
+      const auto is_tmpfs = [](const VolumeMount& one) { return one.kind == VolumeKind::tmpfs; };
+      if (std::ranges::all_of(mounts, is_tmpfs) && job.is_active) {
         project_.findings.push_back(fatal_finding(
             pointer("/services", service) + "/volumes_from",
             "cannot share the volumes that an image declares; list them in `volumes` of " +
                 other->first));
       }
       for (VolumeMount mount : mounts) {
-        if (mount.kind == VolumeKind::tmpfs ||
-            std::ranges::count(own, mount.target, &VolumeMount::target) > 0)
+        if (is_tmpfs(mount) || std::ranges::count(own, mount.target, &VolumeMount::target) > 0)
           continue;
         if (parts.size() > 1 && parts.back() == "ro") mount.read_only = true;
+        mount.per_instance = false;
         own.push_back(std::move(mount));
       }
     }
   }
 
   const ImportRequest& request_;
-  const bool is_application_;
   const Json& services_;
   Project project_;
   std::map<std::string, ImportedJob> jobs_;
@@ -221,6 +220,12 @@ const Json* Project::definition(const std::string& kind, const std::string& name
   findings.push_back(
       fatal_finding(place, "names " + name + ", which is missing in the top-level `" + kind + "`"));
   return nullptr;
+}
+
+void Project::check_shared_name(ObjectReader& definition, const std::string& advice) const {
+  const std::string name = definition.text("name");
+  if (name.empty() || name.starts_with(files.name() + "_")) return;
+  definition.refuse("name", "is " + name + ", which only this project can use; " + advice);
 }
 
 }  // namespace compose

@@ -74,12 +74,6 @@ class ComposeNetworkReader {
                                      "as `containers` of one job file");
       }
     }
-    network_.dns = in.texts("dns");
-    for (const std::string& one : in.texts("extra_hosts")) {
-      const std::size_t mark = std::min(one.find_first_of(":="), one.size());
-      network_.hosts.emplace(one.substr(0, mark),
-                             without_brackets(one.substr(std::min(mark + 1, one.size()))));
-    }
   }
 
  private:
@@ -97,11 +91,10 @@ class ComposeNetworkReader {
   void join_project_network(ServiceFields& in) {
     network_.mode = NetworkMode::cluster;
     network_.route_unready = true;  // Docker resolves names regardless of health checks.
-    network_.search = in.texts("dns_search");
     for (const std::uint16_t port : references_.ports) declare({.port = port});
     std::set<std::string> aliases = references_.aliases;
     aliases.insert(in.text("container_name"));
-    aliases.insert(stage_.settings.hostname);
+    aliases.insert(in.text("hostname"));
     const Json* listed = in.take("networks");
     if (listed != nullptr && !listed->is_object())
       return in.fatal("networks", "is a list of names");
@@ -137,7 +130,28 @@ class ComposeNetworkReader {
     const std::string driver = in.text("driver", "bridge");
     if (driver != "bridge" && driver != "overlay")
       in.fatal("driver", "is " + driver + "; use a CNI network in a job file");
+    if (!is_external_object(*found))
+      project_.check_shared_name(in, "`cluster projects set --allow` admits others");
+    in.take("name");
+    read_driver_options(in);
     return in.truth("internal", false);
+  }
+
+  void read_driver_options(FieldReader<network_fields>& in) {
+    for (const auto& [key, value] : in.map("driver_opts")) {
+      const std::string name = key.substr(key.rfind('.') + 1);
+      const bool is_off = value == "0" || lower_case(value) == "false";
+      if (name == "host_binding_ipv4") {
+        for (PublishedPort& port : network_.publish) {
+          if (port.address.empty() && value != "0.0.0.0") port.address = value;
+        }
+      } else if (is_off && (name == "enable_icc" || name == "enable_ip_masquerade")) {
+        in.fatal("driver_opts", "turns off " + name +
+                                    ", which is not supported; use separate or internal networks");
+      } else {
+        in.note("driver_opts", "has no effect");
+      }
+    }
   }
 
   void read_port(const Json& item, const std::string& place, bool is_published) {
@@ -153,7 +167,9 @@ class ComposeNetworkReader {
       return project_.findings.push_back(
           fatal_finding(place, "is no port; write 80, 8080:80 or 127.0.0.1:53:53/udp"));
     }
-    if (is_published && network_.publish.size() + targets->count > port_range_max) {
+    // All ports of a published range may lead to one target.
+    const std::size_t count = std::max(targets->count, published->count);
+    if (is_published && network_.publish.size() + count > port_range_max) {
       return project_.findings.push_back(
           fatal_finding(place, "publishes more than 1000 ports; use network_mode: host"));
     }
@@ -162,12 +178,11 @@ class ComposeNetworkReader {
           {place, "is not published, because " + address + " is an IPv6 address"});
     }
     if (address == "0.0.0.0") address.clear();
-    for (std::size_t i = 0; i < std::min(targets->count, port_range_max); ++i) {
-      declare({.name = i == 0 ? name : "", .port = targets->at(i), .protocol = protocol});
-      const PublishedPort port{.address = address,
-                               .port = published->at(i),
-                               .target = targets->at(i),
-                               .protocol = protocol};
+    for (std::size_t i = 0; i < std::min(count, port_range_max); ++i) {
+      const std::uint16_t target = targets->at(i % targets->count);
+      declare({.name = i == 0 ? name : "", .port = target, .protocol = protocol});
+      const PublishedPort port{
+          .address = address, .port = published->at(i), .target = target, .protocol = protocol};
       if (is_published && std::ranges::count(network_.publish, port) == 0)
         network_.publish.push_back(port);
     }

@@ -42,15 +42,10 @@ class ServiceReader {
     read_program(in);
     read_environment(in);
     read_network(in, name_, project_, job_);
-    read_storage(in, project_, job_);
-    read_security(in);
-    read_health(in);
+    std::vector<container::Tmpfs> tmpfs = read_storage(in, project_, job_);
     read_deployment(in, name_, project_, job_);
-    // Servers such as Kafka listen on the address that their service's name resolves to.
-    const bool is_only_instance =
-        stage().instances == 1 && settings().network.mode == NetworkMode::cluster;
-    if (is_only_instance && settings().hostname.empty() && !settings().image.empty())
-      settings().hostname = job_.job.name.substr(0, 63);
+    name_instances(in);
+    read_options(in, std::move(tmpfs), stage());
     return std::move(job_);
   }
 
@@ -76,7 +71,7 @@ class ServiceReader {
     for (const std::string& one : command) stage().command.argv.push_back(one);
     settings().user = in.text("user");
     settings().directory = in.text("working_dir");
-    settings().hostname = in.text("hostname");
+    settings().cpuset = in.text("cpuset");
     constexpr Duration usual_grace = std::chrono::seconds(10);
     stage().kill_grace = std::min(duration_of(in, "stop_grace_period", usual_grace),
                                   Duration(rules::kill_grace_max));
@@ -163,91 +158,30 @@ class ServiceReader {
     read_variables(in, "environment", environment);
   }
 
-  void read_security(ServiceFields& in) {
-    for (const std::string& one : in.texts("cap_add")) {
-      settings().add_capabilities.push_back(capability_name(one));
+  void name_instances(ServiceFields& in) {
+    constexpr std::size_t label_size_max = 63;
+    constexpr std::size_t suffix_size_max = 16;
+    const bool is_single = stage().instances == 1 && !job_.settings.every_agent;
+    NetworkSettings& network = settings().network;
+    if (in.text("hostname").empty() && network.mode != NetworkMode::host &&
+        !settings().image.empty()) {
+      // Servers such as Kafka listen on the address that their service's name resolves to.
+      settings().hostname =
+          job_.job.name.substr(0, label_size_max - (is_single ? 0 : suffix_size_max));
+      if (!is_single) settings().hostname_suffix = HostnameSuffix::index;
     }
-    for (const std::string& one : in.texts("cap_drop")) {
-      settings().drop_capabilities.push_back(capability_name(one));
+    if (const std::string& replica = project_.references[name_].replica;
+        !is_single && !replica.empty()) {
+      findings_.push_back({in.place(), "is addressed as " + replica +
+                                           ", but replicas have no DNS names of their own; use " +
+                                           name_});
     }
-    if (in.truth("privileged", false)) {
-      settings().add_capabilities = {"ALL"};
-      settings().seccomp = "none";
-    }
-    settings().read_only = in.truth("read_only", false);
-    for (const std::string& option : in.texts("security_opt")) {
-      if (option == "seccomp:unconfined" || option == "seccomp=unconfined") {
-        settings().seccomp = "none";
-      } else if (!option.starts_with("no-new-privileges") && !option.ends_with("unconfined") &&
-                 !option.ends_with("disable")) {
-        in.fatal("security_opt",
-                 "has " + option + ", but custom security profiles are not supported");
-      }
-    }
-    settings().cpuset = in.text("cpuset");
-    const Json* limits = in.take("ulimits");
-    if (limits != nullptr && limits->is_object()) {
-      for (auto field = limits->begin(); field != limits->end(); ++field) {
-        const std::string at = pointer(in.place_of("ulimits"), field.key());
-        const Json holder = {{"soft", *field}, {"hard", *field}};
-        FieldReader<ulimit_fields> limit(field->is_object() ? *field : holder, at, findings_);
-        const double soft = limit.number("soft", 0);
-        const double hard = limit.number("hard", soft);
-        const auto limit_of = [](double value) {
-          return value < 0 || value > 1e18 ? unlimited_process_limit
-                                           : static_cast<std::uint64_t>(value);
-        };
-        settings().limits[field.key()] = {.soft = limit_of(soft), .hard = limit_of(hard)};
-      }
-    }
-    in.each("devices", [&](const Json& item, const std::string& at) {
-      if (item.is_string()) {
-        const std::string text = item.get<std::string>();
-        const std::size_t rights = text.rfind(':');
-        const bool has_rights = rights != text.npos && text.find('/', rights) == text.npos;
-        return settings().devices.push_back(text.substr(0, text.find(':')) +
-                                            (has_rights ? text.substr(rights) : ""));
-      }
-      FieldReader<device_use_fields> device(item, at, findings_);
-      const std::string rights = device.text("permissions");
-      settings().devices.push_back(device.text("source") + (rights.empty() ? "" : ":" + rights));
-    });
-  }
-
-  void read_health(ServiceFields& in) {
-    FieldReader<healthcheck_fields> health(in, "healthcheck");
-    if (health.is_missing()) return;
-    constexpr Duration usual = std::chrono::seconds(30);
-    // Docker reports an unhealthy container, and lets it run.
-    HealthCheck check{.purpose = CheckPurpose::readiness,
-                      .grace = duration_of(health, "start_period", {}),
-                      .interval = std::max<Duration>(duration_of(health, "interval", usual),
-                                                     std::chrono::milliseconds(100)),
-                      .timeout = std::max<Duration>(duration_of(health, "timeout", usual),
-                                                    std::chrono::milliseconds(1)),
-                      .failures_max = std::max(health.whole("retries", 3, 1'000'000), 1u)};
-    // Docker's first check comes after one interval. Here, that time passes with quicker ones.
-    check.grace = std::max(check.grace, check.interval);
-    check.start_interval =
-        std::min(duration_of(health, "start_interval", std::chrono::seconds(1)), check.interval);
-    const bool is_disabled = health.truth("disable", false);
-    std::vector<std::string> test;
-    const Json* line = health.take("test");
-    if (line != nullptr && line->is_string()) {
-      test = {"CMD-SHELL", line->get<std::string>()};
-    } else {
-      test = health.texts("test");
-    }
-    if (is_disabled || (!test.empty() && test.front() == "NONE")) return;
-    if (test.size() < 2) {
-      return health.refuse("test", "is missing; the image's own health check is not used here");
-    }
-    if (test.front() == "CMD-SHELL") {
-      check.command = {"/bin/sh", "-c", test[1]};
-    } else {
-      check.command.assign(test.begin() + (test.front() == "CMD" ? 1 : 0), test.end());
-    }
-    settings().checks.push_back(std::move(check));
+    const ServiceAlias alias{.name =
+                                 lower_case(project_.files.name() + "-" + job_.job.name + "-1")};
+    if (is_single && job_.job.kind == JobKind::service && network.mode == NetworkMode::cluster &&
+        !in.has("container_name") && !project_.files.name().empty() &&
+        alias.name.size() <= label_size_max && std::ranges::count(network.aliases, alias) == 0)
+      network.aliases.push_back(alias);
   }
 
   const std::string& name_;

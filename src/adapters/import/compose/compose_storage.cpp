@@ -1,4 +1,6 @@
 // The volumes, secrets and configs of a service of Docker Compose.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
 #include <utility>
@@ -9,11 +11,6 @@
 namespace cluster::importing::compose {
 namespace {
 
-std::uint64_t tmpfs_size(const Json& size) {
-  const auto bytes = read_size(size);
-  return bytes ? static_cast<std::uint64_t>(std::min(*bytes, 1e15)) : 0;
-}
-
 // Older files write the name as `external: {name: NAME}`.
 std::string external_name(const Json& definition, const std::string& key) {
   std::string name = scalar_text(field_of(definition, "name"));
@@ -21,20 +18,13 @@ std::string external_name(const Json& definition, const std::string& key) {
   return job_name(name.empty() ? key : name);
 }
 
-bool is_external_object(const Json* external) {
-  return external != nullptr && scalar_text(*external) != "false";
-}
-
-// The file always belongs to the task's user, so another owner needs it to be readable by all.
-std::string file_mode_of(FieldReader<value_use_fields>& use, bool names_owner) {
-  unsigned mode = 0444;
-  if (const Json* given = use.take("mode")) {
+// Returns `mode` in octal, with the bits of `added`.
+std::string octal_mode(ObjectReader& in, unsigned mode, unsigned added = 0) {
+  if (const Json* given = in.take("mode")) {
     const std::string text = scalar_text(*given);
     std::from_chars(text.data(), text.data() + text.size(), mode, given->is_string() ? 8 : 10);
   }
-  if (names_owner) mode |= 0444U;
-  return "0" + std::to_string(mode >> 6 & 7) + std::to_string(mode >> 3 & 7) +
-         std::to_string(mode & 7);
+  return fmt::format("{:04o}", (mode | added) & 07777U);
 }
 
 class StorageReader {
@@ -45,20 +35,18 @@ class StorageReader {
         job_(job),
         settings_(job.job.stages.front().settings) {}
 
-  void read(ServiceFields& in) {
+  std::vector<container::Tmpfs> read(ServiceFields& in) {
     in.each("volumes", [&](const Json& item, const std::string& at) { read_mount(item, at); });
     for (const std::string& one : in.texts("tmpfs")) {
       const std::vector<std::string> parts = split_at(one, ':');
-      VolumeMount mount{.kind = VolumeKind::tmpfs, .target = parts.front()};
-      for (const std::string& option : split_at(parts.back(), ',')) {
-        if (option.starts_with("size=")) mount.size_max = tmpfs_size(option.substr(5));
-      }
-      add(std::move(mount));
+      tmpfs_.push_back(
+          {.target = joined_path("/", parts.front()), .options = parts.size() > 1 ? parts[1] : ""});
     }
     in.each("secrets",
             [&](const Json& item, const std::string& at) { read_value(item, at, true); });
     in.each("configs",
             [&](const Json& item, const std::string& at) { read_value(item, at, false); });
+    return std::move(tmpfs_);
   }
 
  private:
@@ -77,16 +65,19 @@ class StorageReader {
     FieldReader<volume_fields> in(item, place, findings_);
     FieldReader<tmpfs_fields> memory(in, "tmpfs");
     FieldReader<bind_fields> bind(in, "bind");
-    const FieldReader<volume_option_fields> options(in, "volume");
+    FieldReader<volume_option_fields> options(in, "volume");
     const std::string type = in.text("type", "volume");
     VolumeMount mount{.kind = VolumeKind::persistent,
                       .source = in.text("source"),
                       .target = joined_path("/", in.text("target")),
                       .read_only = in.truth("read_only", false)};
     if (type == "tmpfs") {
-      mount.kind = VolumeKind::tmpfs;
-      if (const Json* size = memory.take("size")) mount.size_max = tmpfs_size(*size);
-    } else if (type == "bind" && !mount.source.empty()) {
+      std::string text = fmt::format("{},size={:.0f}", mount.read_only ? "ro" : "rw",
+                                     std::min(bytes_of(memory, "size"), 1e15));
+      if (memory.has("mode")) text += ",mode=" + octal_mode(memory, 01777);
+      return tmpfs_.push_back({.target = mount.target, .options = std::move(text)});
+    }
+    if (type == "bind" && !mount.source.empty()) {
       mount.create = bind.truth("create_host_path", false);
       if (mount.source.ends_with("/docker.sock")) {
         return findings_.push_back(fatal_finding(
@@ -97,9 +88,13 @@ class StorageReader {
       return in.fatal("type", "is " + type + "; write volume, tmpfs, or bind with a source");
     } else if (mount.source.empty()) {
       mount.source = anonymous_volume(job_.job.name, mount.target);
+      mount.per_instance = true;
     } else {
       read_named_volume(mount, place);
     }
+    mount.sub_path = options.text("subpath");
+    if (mount.kind == VolumeKind::host && !mount.sub_path.empty())
+      mount.source += joined_path("/", std::exchange(mount.sub_path, {}));
     add(std::move(mount));
   }
 
@@ -108,6 +103,7 @@ class StorageReader {
     mount.kind = VolumeKind::host;
     mount.source = project_.files.absolute(mount.source);
     mount.map_ids = true;
+    mount.keep = false;
     if (is_relative) job_.local_paths.push_back(mount.source);
   }
 
@@ -116,9 +112,11 @@ class StorageReader {
     const Json* found = project_.definition("volumes", key, place);
     if (found == nullptr) return;
     FieldReader<named_volume_fields> in(*found, pointer("/volumes", key), findings_);
-    in.take("name");
+    in.skip({"name", "external"});
     mount.source = external_name(*found, key);
-    if (is_external_object(in.take("external"))) {
+    mount.keep = is_external_object(*found);
+    if (!mount.keep) project_.check_shared_name(in, "share data with others through a bind mount");
+    if (mount.keep) {
       in.refuse("external",
                 "means the volume " + mount.source +
                     " of this project, which starts empty; Docker's volumes are not used");
@@ -142,12 +140,14 @@ class StorageReader {
     const std::string key = use.text("source");
     const std::string target =
         joined_path(is_secret ? "/run/secrets" : "/", use.text("target", key));
-    const std::string mode = file_mode_of(use, item.contains("uid") || item.contains("gid"));
+    // The file always belongs to the task's user, so another owner needs it to be readable by all.
+    const bool names_owner = item.contains("uid") || item.contains("gid");
+    const std::string mode = "0" + octal_mode(use, 0444, names_owner ? 0444 : 0).substr(1);
     const Json* found = project_.definition(kind, key, place);
     if (found == nullptr) return;
     FieldReader<value_fields> in(*found, pointer("/" + kind, key), findings_);
-    in.take("name");
-    const bool is_external = is_external_object(in.take("external"));
+    in.skip({"name", "external"});
+    const bool is_external = is_external_object(*found);
     const bool is_ambiguous =
         !is_secret && field_of(project_.files.model(), "secrets").contains(key);
     const std::string name =
@@ -173,12 +173,13 @@ class StorageReader {
   Findings& findings_;
   ImportedJob& job_;
   TaskSettings& settings_;
+  std::vector<container::Tmpfs> tmpfs_;
 };
 
 }  // namespace
 
-void read_storage(ServiceFields& in, Project& project, ImportedJob& job) {
-  StorageReader(project, job).read(in);
+std::vector<container::Tmpfs> read_storage(ServiceFields& in, Project& project, ImportedJob& job) {
+  return StorageReader(project, job).read(in);
 }
 
 }  // namespace cluster::importing::compose

@@ -10,6 +10,26 @@
 #include "base/text/lower_case.hpp"
 
 namespace cluster::importing::compose {
+namespace {
+
+Result<double> read_size(const Json& value) {
+  std::string text = value.is_string()   ? value.get<std::string>()
+                     : value.is_number() ? printed(value)
+                                         : "";
+  text = lower_case(text);
+  double number = 0;
+  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
+  std::string unit(end, static_cast<std::size_t>(text.data() + text.size() - end));
+  if (unit.ends_with('b')) unit.pop_back();
+  if (unit.ends_with('i')) unit.pop_back();
+  constexpr std::array<std::pair<std::string_view, double>, 5> units = {
+      {{"", 1}, {"k", 1024.0}, {"m", 1048576.0}, {"g", 1073741824.0}, {"t", 1099511627776.0}}};
+  const auto known = std::ranges::find(units, unit, &std::pair<std::string_view, double>::first);
+  if (failure == std::errc{} && known != units.end() && number >= 0) return number * known->second;
+  return Error{Errc::invalid_argument, "is a size such as 512m"};
+}
+
+}  // namespace
 
 std::vector<std::string> take_words(std::string_view& line) {
   std::vector<std::string> words;
@@ -37,39 +57,23 @@ std::vector<std::string> take_words(std::string_view& line) {
   return words;
 }
 
-std::vector<std::string> split_at(const std::string& text, char separator) {
-  std::vector<std::string> parts(1);
-  for (const char c : text) {
-    if (c == separator) {
-      parts.emplace_back();
-    } else {
-      parts.back() += c;
-    }
-  }
-  return parts;
-}
-
 std::string compose_project_name(std::string_view text) {
   std::string name = lower_case(text);
   std::erase_if(name, [](unsigned char c) { return std::isalnum(c) == 0 && c != '_' && c != '-'; });
   return name.erase(0, name.find_first_not_of("_-"));
 }
 
-Result<double> read_size(const Json& value) {
-  std::string text = value.is_string()   ? value.get<std::string>()
-                     : value.is_number() ? printed(value)
-                                         : "";
-  text = lower_case(text);
-  double number = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
-  std::string unit(end, static_cast<std::size_t>(text.data() + text.size() - end));
-  if (unit.ends_with('b')) unit.pop_back();
-  if (unit.ends_with('i')) unit.pop_back();
-  constexpr std::array<std::pair<std::string_view, double>, 5> units = {
-      {{"", 1}, {"k", 1024.0}, {"m", 1048576.0}, {"g", 1073741824.0}, {"t", 1099511627776.0}}};
-  const auto known = std::ranges::find(units, unit, &std::pair<std::string_view, double>::first);
-  if (failure == std::errc{} && known != units.end() && number >= 0) return number * known->second;
-  return Error{Errc::invalid_argument, "is a size such as 512m"};
+bool is_external_object(const Json& definition) {
+  const Json& external = field_of(definition, "external");
+  return !external.is_null() && scalar_text(external) != "false";
+}
+
+double bytes_of(ObjectReader& in, std::string_view name) {
+  const Json* value = in.take(name);
+  if (value == nullptr) return 0;
+  const auto size = read_size(*value);
+  if (!size) in.fatal(name, size.error().context);
+  return size ? *size : 0;
 }
 
 Duration duration_of(ObjectReader& in, std::string_view name, Duration otherwise) {
