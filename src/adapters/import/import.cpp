@@ -8,6 +8,7 @@
 
 #include "adapters/import/formats.hpp"
 #include "adapters/import/nomad/hcl.hpp"
+#include "adapters/import/nomad/nomad_parts.hpp"
 #include "adapters/import/valid_job.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/text.hpp"
@@ -106,6 +107,7 @@ class Importer {
       if (format == Format::ecs) import_ecs(source, result_.jobs);
       if (format == Format::aurora) import_aurora(source, result_.jobs);
     }
+    nomad::resolve_template_services(result_);
     for (const auto& files : compose_projects_)
       import_compose(files, request_, is_application_, result_);
     if (!manifests.empty()) import_kubernetes(manifests, result_.jobs);

@@ -168,6 +168,7 @@ Result<std::string> fill_template(const std::string& text, const LaunchOrder& or
     auto list = find_list(part.text, data.values, services, project);
     if (!list) return std::move(list).error();
     for (TemplateValues& values : *list) {
+      values["position"] = std::to_string(&values - list->data());
       values["first"] = &values == &list->front() ? "true" : "";
       values["last"] = &values == &list->back() ? "true" : "";
     }

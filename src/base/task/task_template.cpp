@@ -19,8 +19,8 @@ std::string_view rest_after(std::string_view prefix, std::string_view name) {
 }
 
 bool is_value_of_instance(std::string_view name) {
-  constexpr std::string_view all[] = {"name", "index", "address", "hostname",
-                                      "port", "ready", "first",   "last"};
+  constexpr std::string_view all[] = {"name",  "index", "address", "hostname", "port",
+                                      "ready", "first", "last",    "position"};
   return std::ranges::find(all, name) != std::end(all) || !rest_after(port_prefix, name).empty();
 }
 

@@ -1,9 +1,8 @@
 // How tasks of Nomad find services: by their names, and through templates that list instances.
 #include <algorithm>
-#include <sstream>
+#include <utility>
 
 #include "adapters/import/nomad/nomad_parts.hpp"
-#include "base/task/spec_rules.hpp"
 #include "base/task/task_template.hpp"
 
 namespace cluster::importing::nomad {
@@ -11,126 +10,123 @@ namespace {
 
 // Notes with this prefix have the port of each service that the job registers.
 constexpr std::string_view service_note = "nomad.service.";
-constexpr const char* template_spaces = " \t\r\n";
+// Variables have "$(nomad.address NAME)" and "$(nomad.port NAME)" until all files have been read.
+constexpr std::string_view service_reference = "$(nomad.";
 
-std::string without_quotes(const std::string& word) {
-  const bool is_quoted = word.size() > 2 && word.front() == '"' && word.back() == '"';
-  return is_quoted ? word.substr(1, word.size() - 2) : "";
+struct RegisteredService {
+  JobSpec* job = nullptr;
+  std::string port;  // Its label; empty: the first one.
+};
+using RegisteredServices = std::map<std::string, RegisteredService>;
+
+void rename_lists(std::string& text, const RegisteredServices& services) {
+  std::vector<std::string> ports{""};  // Those of the open sections.
+  for (std::size_t at = text.find("{{"); at != text.npos; at = text.find("{{", at + 2)) {
+    const std::string tag = text.substr(at + 2, text.find("}}", at) - at - 2);
+    if (tag == "port" && !ports.back().empty())
+      text.replace(at + 2, tag.size(), "ports." + ports.back());
+    if (tag.empty()) continue;
+    const std::string name(service_of_ready_list(std::string_view(tag).substr(1)));
+    if (name.empty()) continue;
+    const auto known = services.find(name);
+    if (tag.front() == '#') ports.push_back(known == services.end() ? "" : known->second.port);
+    if (tag.front() == '^') ports.push_back(ports.back());
+    if (tag.front() == '/' && ports.size() > 1) ports.pop_back();
+    if (known != services.end())
+      text.replace(at + 3, tag.size() - 1, "services." + known->second.job->name);
+  }
 }
 
-class TemplateTranslator {
- public:
-  TemplateTranslator(const Group& group, const std::string& task) : group_(group), task_(task) {}
+// Returns the port at the service's DNS name, or 0. A port of the host network gets one here.
+std::uint16_t port_for_clients(const RegisteredService& service) {
+  constexpr int first_dynamic_port = 20000;
+  std::vector<PortMapping>& ports = service.job->stages.front().settings.network.ports;
+  const auto port = service.port.empty() && ports.size() == 1
+                        ? ports.begin()
+                        : std::ranges::find(ports, service.port, &PortMapping::name);
+  if (port == ports.end()) return 0;
+  if (port->port != 0) return port->port;
+  port->service_port = static_cast<std::uint16_t>(first_dynamic_port + (port - ports.begin()));
+  return port->service_port;
+}
 
-  std::optional<std::string> run(std::string_view text) {
-    for (std::size_t open = text.find("{{"); open != text.npos; open = text.find("{{")) {
-      const std::size_t close = text.find("}}", open);
-      if (close == text.npos) return std::nullopt;
-      std::string_view before = text.substr(0, open);
-      std::string_view action = text.substr(open + 2, close - open - 2);
-      text.remove_prefix(close + 2);
-      if (action.starts_with("- ")) {
-        action.remove_prefix(1);
-        before = before.substr(0, before.find_last_not_of(template_spaces) + 1);
-      }
-      if (action.ends_with(" -")) {
-        action.remove_suffix(1);
-        text.remove_prefix(std::min(text.find_first_not_of(template_spaces), text.size()));
-      }
-      out_ += before;
-      std::istringstream stream{std::string(action)};
-      std::vector<std::string> words;
-      for (std::string word; stream >> word;) words.push_back(word);
-      if (words.empty() || !translate(words)) return std::nullopt;
-    }
-    out_ += text;
-    if (!is_dynamic_ || !parse_task_template(out_)) return std::nullopt;
-    return out_;
+class ReferenceResolver {
+ public:
+  ReferenceResolver(const RegisteredServices& services, ImportedJob& job)
+      : services_(services), job_(job) {}
+
+  // Returns the names of the services that are not known.
+  std::set<std::string> resolve(StageSpec& stage) {
+    resolve(stage.command.argv, stage.command.environment);
+    for (TaskContainer& one : stage.settings.containers) resolve(one.command, one.environment);
+    NetworkSettings& network = stage.settings.network;
+    if (uses_names_ && network.mode == NetworkMode::host && stage.settings.image.empty())
+      network.names = true;
+    return std::move(missing_);
   }
 
  private:
-  bool translate(const std::vector<std::string>& words) {
-    const std::string& first = words.front();
-    if (first.starts_with("/*")) return true;
-    if (first == "env" && words.size() == 2) return add_variable(without_quotes(words[1]));
-    if (first == "range") return open_list(words);
-    if (list_.empty() || words.size() > 1) return false;
-    if (first == "else") return add_tag("/" + list_) && add_tag("^" + list_);
-    if (first == "end") return add_tag("/" + std::exchange(list_, {}));
-    const std::string field = first.substr(std::min(first.find('.'), first.size()));
-    if (field == ".Address") return add_tag("address");
-    if (field == ".Port") return add_tag("port");
-    if (field == ".ID") return add_tag("name");
-    return field == ".Node" && add_tag("hostname");
+  void resolve(std::vector<std::string>& arguments, Texts& environment) {
+    for (std::string& one : arguments) resolve(one);
+    for (auto& [name, value] : environment) resolve(value);
   }
 
-  // range [$item :=] service "web"
-  bool open_list(const std::vector<std::string>& words) {
-    const std::size_t count = words.size();
-    if (!list_.empty() || count < 3 || (count > 3 && words[count - 3] != ":=")) return false;
-    const std::string name = without_quotes(words.back());
-    if ((words[count - 2] != "service" && words[count - 2] != "nomadService") ||
-        !rules::is_id(name))
-      return false;
-    list_ = "services." + name;
-    return add_tag("#" + list_);
-  }
-
-  bool add_variable(const std::string& name) {
-    const std::string reference = "${" + name + "}";
-    const std::size_t findings = group_.findings.size();
-    std::string value = with_values(reference, "", group_, task_);
-    group_.findings.resize(findings);
-    if (value == reference) {
-      // The task's own `env` may have it. Nomad renders a missing variable as an empty text.
-      return !name.empty() && name == variable_name(name) && add_tag("#env." + name) &&
-             add_tag(".") && add_tag("/env." + name);
+  void resolve(std::string& text) {
+    for (std::size_t at = text.find(service_reference); at != text.npos;
+         at = text.find(service_reference, at + 1)) {
+      const std::size_t space = text.find(' ', at);
+      const std::size_t end = text.find(')', space);
+      if (end == text.npos) return;
+      const bool is_port = text[at + service_reference.size()] == 'p';
+      text.replace(at, end + 1 - at,
+                   endpoint_part(text.substr(space + 1, end - space - 1), is_port));
     }
-    const std::size_t open = value.find("$(");
-    if (const std::size_t close = value.find(')', open); close != std::string::npos) {
-      value.replace(close, 1, "}}").replace(open, 2, "{{env.");
-      is_dynamic_ = true;
-    }
-    out_ += value;
-    return true;
   }
 
-  bool add_tag(const std::string& tag) {
-    out_ += "{{" + tag + "}}";
-    is_dynamic_ = true;
-    return true;
+  std::string endpoint_part(const std::string& name, bool is_port) {
+    uses_names_ = true;
+    const auto known = services_.find(name);
+    const std::uint16_t port = known == services_.end() ? 0 : port_for_clients(known->second);
+    if (is_port && port == 0) missing_.insert(name);
+    if (known == services_.end()) return is_port ? "0" : name;
+    const std::string& service = known->second.job->name;
+    if (job_.job.kind == JobKind::batch && std::ranges::count(job_.starts_after, service) == 0)
+      job_.starts_after.push_back(service);
+    if (is_port) return std::to_string(port);
+    return service.find('.') == service.npos ? service : service + ".cluster";
   }
 
-  const Group& group_;
-  const std::string& task_;
-  std::string out_;
-  std::string list_;  // The open section.
-  bool is_dynamic_ = false;
+  const RegisteredServices& services_;
+  ImportedJob& job_;
+  std::set<std::string> missing_;
+  bool uses_names_ = false;
 };
-
-struct RegisteredService {
-  std::string job;
-  std::string port;
-};
-
-void rename_lists(std::string& text, const std::map<std::string, RegisteredService>& services) {
-  std::string port;  // That of the open section.
-  for (std::size_t at = text.find("{{"); at != text.npos; at = text.find("{{", at + 2)) {
-    const std::string tag = text.substr(at + 2, text.find("}}", at) - at - 2);
-    if (tag == "port" && !port.empty()) text.replace(at + 2, tag.size(), "ports." + port);
-    if (tag.empty()) continue;
-    const auto known = services.find(std::string(service_of_ready_list(tag.substr(1))));
-    if (known == services.end()) continue;
-    port = tag.front() == '#' ? known->second.port : "";
-    text.replace(at + 3, tag.size() - 1, "services." + known->second.job);
-  }
-}
 
 }  // namespace
 
-std::optional<std::string> translate_template(const std::string& text, const Group& group,
-                                              const std::string& task) {
-  return TemplateTranslator(group, task).run(text);
+std::string with_service_references(const std::string& text, const Group& group,
+                                    const std::string& task) {
+  const auto translated = translate_template(text, group, task);
+  if (!translated) return text;
+  const TextTemplate parsed = parse_task_template(*translated).value();
+  TemplateData data;
+  for (const TemplatePart& part : parsed.parts()) {
+    if (part.kind == TemplatePart::Kind::text) continue;
+    if (part.text.starts_with("env.")) {
+      if (part.kind == TemplatePart::Kind::section)
+        return text;  // Agents do not set this variable.
+      data.values[part.text] = "$(" + part.text.substr(4) + ")";
+    }
+    const std::string name(service_of_ready_list(part.text));
+    if (name.empty()) continue;
+    data.lists[part.text] = {
+        TemplateValues{{"address", std::string(service_reference) + "address " + name + ")"},
+                       {"port", std::string(service_reference) + "port " + name + ")"},
+                       {"position", "0"},
+                       {"first", "true"}}};
+  }
+  const auto rendered = parsed.render(data, template_size_max);
+  return rendered ? *rendered : text;
 }
 
 void name_services(const Group& group, ImportedJob& job) {
@@ -145,17 +141,26 @@ void name_services(const Group& group, ImportedJob& job) {
   }
 }
 
-void resolve_template_services(std::vector<ImportedJob>& jobs) {
-  std::map<std::string, RegisteredService> services;
-  for (const ImportedJob& one : jobs) {
+void resolve_template_services(Imported& imported) {
+  RegisteredServices services;
+  for (ImportedJob& one : imported.jobs) {
     for (const auto& [note, port] : one.settings.notes) {
       if (note.starts_with(service_note))
-        services[note.substr(service_note.size())] = {.job = one.job.name, .port = port};
+        services[note.substr(service_note.size())] = {.job = &one.job, .port = port};
     }
   }
-  for (ImportedJob& one : jobs) {
+  for (ImportedJob& one : imported.jobs) {
     for (StageSpec& stage : one.job.stages) {
       if (!stage.command.environment.contains("NOMAD_JOB_NAME")) continue;
+      for (const std::string& name : ReferenceResolver(services, one).resolve(stage)) {
+        imported.remarks.push_back(
+            {.file = one.file,
+             .line = one.line,
+             .place = "template",
+             .what = "needs the port of the service " + name +
+                     "; import the job that registers it together with this one",
+             .is_fatal = true});
+      }
       for (ConfigTemplate& file : stage.settings.templates) {
         rename_lists(file.text, services);
         // Instances that restart each other would never settle.

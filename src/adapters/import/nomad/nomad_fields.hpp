@@ -163,25 +163,23 @@ inline constexpr FieldTable config_fields{
        "image command args entrypoint ports port_map volumes mount mounts work_dir hostname "
        "cap_add "
        "cap_drop privileged readonly_rootfs network_mode ulimit devices dns_servers extra_hosts "
-       "pids_limit jar_path class class_path jvm_options user cpuset_cpus"},
+       "pids_limit jar_path class class_path jvm_options user cpuset_cpus tty interactive init "
+       "dns_options dns_search_domains group_add ipc_mode pid_mode uts_mode userns_mode cgroupns "
+       "runtime security_opt shm_size sysctl"},
       {without_effect, "force_pull image_pull_timeout", "agents look up each tag again"},
       {without_effect, "labels logging", "`cluster logs` shows all output"},
-      {without_effect, "tty interactive", "tasks have no terminal"},
       {unsupported, "auth auth_soft_fail", "agents have the credentials of registries"},
       {unsupported, "load", "write image = \"docker-archive:FILE\""},
       {unsupported,
-       "advertise_ipv6_address cpu_hard_limit cpu_cfs_period dns_options dns_search_domains "
-       "group_add healthchecks init ipc_mode ipv4_address ipv6_address isolation mac_address "
-       "memory_hard_limit network_aliases oom_score_adj pid_mode runtime security_opt shm_size "
-       "storage_opt sysctl userns_mode volume_driver cgroupns gpus no_cgroups pull_timeout"}}}};
+       "advertise_ipv6_address cpu_hard_limit cpu_cfs_period healthchecks ipv4_address "
+       "ipv6_address isolation mac_address memory_hard_limit network_aliases oom_score_adj "
+       "storage_opt volume_driver gpus no_cgroups pull_timeout"}}}};
 inline constexpr FieldTable docker_mount_fields{
     "mount",
     {{{converted, "type target source readonly"},
       {unsupported, "volume_options bind_options tmpfs_options"}}}};
 inline constexpr FieldTable docker_device_fields{
-    "devices",
-    {{{converted, "host_path cgroup_permissions"},
-      {unsupported, "container_path", "a device has the same path everywhere"}}}};
+    "devices", {{{converted, "host_path container_path cgroup_permissions"}}}};
 
 inline constexpr const FieldTable* all_fields[] = {&file_fields,         &job_fields,
                                                    &periodic_fields,     &parameterized_fields,

@@ -247,6 +247,7 @@ class JobReader {
         read_task(task, at, index++ == main, group);
       });
     }
+    apply_task_options(group);
     set_variables(group);
     name_services(group, job);
     job.values = std::move(group.values);
@@ -381,7 +382,6 @@ void import_nomad(Source& source, std::vector<ImportedJob>& jobs) {
   std::vector<JobSpec*> added;
   for (std::size_t i = first; i < jobs.size(); ++i) added.push_back(&jobs[i].job);
   colocate_volume_users(added);
-  nomad::resolve_template_services(jobs);
 }
 
 }  // namespace cluster::importing

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/container/container_options.hpp"
 #include "adapters/import/formats.hpp"
 #include "adapters/import/nomad/nomad_fields.hpp"
 
@@ -17,6 +18,12 @@ struct Port {
   std::string label{};
   std::uint16_t fixed = 0;   // The machine's port; 0: any.
   std::uint16_t inside = 0;  // That the task listens on; 0: the same as outside.
+};
+
+struct TaskOptions {
+  container::ContainerOptions options{};
+  std::string place{};
+  std::optional<std::size_t> container_index{};  // Unset: it is the main task.
 };
 
 // Settings that all tasks of a group share.
@@ -33,6 +40,7 @@ struct Group {
   Texts volumes{};          // Names of volumes -> sources.
   Texts values{};           // Names of secrets -> texts of templates.
   Texts services{};         // Names of services -> labels of their ports.
+  std::vector<TaskOptions> options{};
 };
 
 // A block is an object in JSON, and a list of objects in job files.
@@ -103,14 +111,22 @@ std::string render_template(std::string& text, const std::string& place, const G
 void read_template_variables(const std::string& text, const std::string& place, const Group&,
                              Texts& environment);
 
-// nomad_discovery.cpp. Translates a template that needs instances of services, or variables that
-// only the agent knows, to Mustache. None: it needs neither, or has other functions.
+// template_translator.cpp. Translates a template that needs instances of services, or variables
+// that only the agent knows, to Mustache. None: it needs neither, or has other functions.
 std::optional<std::string> translate_template(const std::string& text, const Group&,
                                               const std::string& task);
+
+// nomad_discovery.cpp. Renders a template for variables, in which each service has one instance:
+// its DNS name, which outlasts the real ones. Returns `text` if that has other functions.
+std::string with_service_references(const std::string& text, const Group&, const std::string& task);
 // Gives the job the names of the group's services.
 void name_services(const Group&, ImportedJob&);
-// Lets templates name jobs and ports instead of Nomad's services, as far as these are known.
-void resolve_template_services(std::vector<ImportedJob>&);
+// Lets templates name jobs and ports instead of Nomad's services. Call it after the last file.
+void resolve_template_services(Imported&);
+
+// nomad_options.cpp
+container::ContainerOptions read_options(FieldReader<config_fields>&);
+void apply_task_options(Group&);  // Call it after all tasks have been read.
 
 // nomad_task.cpp. Appends a task to the group's stage. The main one is its command.
 void read_task(const Json&, const std::string& place, bool is_main, Group&);

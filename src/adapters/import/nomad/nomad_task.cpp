@@ -5,6 +5,7 @@
 
 #include "adapters/import/nomad/nomad_parts.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/task/task_template.hpp"
 #include "base/text/json_text.hpp"
 
 namespace cluster::importing::nomad {
@@ -46,6 +47,7 @@ class TaskReader {
     has_image_ = driver_ == "docker" || driver_ == "podman" || driver_ == "containerd-driver";
     read_artifacts(in);
     read_templates(in);
+    environment_ = template_variables_;
     read_config(in);
     for (auto& [name, value] : read_map(in, "env")) {
       environment_[name] = with_sandbox_paths(value_of(value, in.place_of("env")));
@@ -73,6 +75,8 @@ class TaskReader {
     });
     show_folders(object);
     if (hook == "poststop") return;
+    if (!is_main_) options_.container_index = settings_.containers.size();
+    group_.options.push_back(std::move(options_));
     if (is_main_) return become_command();
     if (hook.empty() && !group_.is_service) {
       in.refuse("name", "names a task that ends with the first one of its group");
@@ -102,7 +106,15 @@ class TaskReader {
     for (HealthCheck& check : checks_) settings_.checks.push_back(std::move(check));
   }
 
-  std::string value_of(const std::string& text, const std::string& place, bool is_script = false) {
+  std::string value_of(std::string text, const std::string& place, bool is_script = false) {
+    // Nomad also replaces the variables of templates, which a shell does by itself.
+    for (const auto& [name, value] : template_variables_) {
+      const std::string reference = "${" + name + "}";
+      for (std::size_t at = text.find(reference);
+           at != text.npos && !is_script && text.size() < template_size_max;
+           at = text.find(reference, at + value.size()))
+        text.replace(at, reference.size(), value);
+    }
     return with_values(text, place, group_, name_, is_script);
   }
 
@@ -143,6 +155,7 @@ class TaskReader {
       config.take("network_mode");
       read_command(config);
       read_volumes(config);
+      options_ = {.options = read_options(config), .place = place};
       read_limits(config);
       if (has_image_ && image_.empty()) config.refuse("image", "is missing");
     });
@@ -246,39 +259,11 @@ class TaskReader {
   // Reads settings that only the group's command can have here.
   void read_limits(FieldReader<config_fields>& config) {
     if (!is_main_) return;
-    settings_.read_only = config.truth("readonly_rootfs", false);
-    if (config.truth("privileged", false)) {
-      settings_.add_capabilities = {"ALL"};
-      settings_.seccomp = "none";
-    }
-    for (const std::string& one : config.texts("cap_add")) {
-      settings_.add_capabilities.push_back(capability_name(one));
-    }
-    for (const std::string& one : config.texts("cap_drop")) {
-      settings_.drop_capabilities.push_back(capability_name(one));
-    }
     if (const std::string name = config.text("hostname"); !name.empty()) {
-      settings_.hostname = value_of(name, config.place_of("hostname"));
+      options_.options.hostname = value_of(name, config.place_of("hostname"));
     }
     settings_.processes_max = config.whole("pids_limit", 0, 1'000'000'000);
     settings_.cpuset = config.text("cpuset_cpus");
-    for (const std::string& one : config.texts("dns_servers")) settings_.network.dns.push_back(one);
-    for (const std::string& one : config.texts("extra_hosts")) {
-      const std::size_t colon = std::min(one.find(':'), one.size());
-      settings_.network.hosts[one.substr(0, colon)] = one.substr(std::min(colon + 1, one.size()));
-    }
-    for (const auto& [name, value] : read_map(config, "ulimit")) {
-      const std::uint64_t soft = std::strtoull(value.c_str(), nullptr, 10);
-      const std::size_t colon = value.find(':');
-      const std::uint64_t hard =
-          colon == value.npos ? soft : std::strtoull(value.c_str() + colon + 1, nullptr, 10);
-      settings_.limits[name] = {.soft = soft, .hard = hard};
-    }
-    blocks(config, "devices", [&](const Json& one, const std::string& at) {
-      FieldReader<docker_device_fields> device(one, at, group_.findings);
-      const std::string rights = device.text("cgroup_permissions");
-      settings_.devices.push_back(device.text("host_path") + (rights.empty() ? "" : ":" + rights));
-    });
   }
 
   void read_end(FieldReader<task_fields>& in) {
@@ -392,7 +377,8 @@ class TaskReader {
         return in.refuse("source", "is a file of variables; add them to `env`");
       }
       if (is_environment) {
-        return read_template_variables(text, in.place_of("data"), group_, environment_);
+        if (!unknown.empty()) text = with_service_references(text, group_, name_);
+        return read_template_variables(text, in.place_of("data"), group_, template_variables_);
       }
       const std::string secret = job_name(group_.job) + "/" + job_name(name_) + "/" +
                                  job_name(path.substr(path.rfind('/') + 1));
@@ -465,7 +451,9 @@ class TaskReader {
   bool replaces_entrypoint_ = false;
   std::string user_;
   std::string directory_;
+  TaskOptions options_;
   Texts environment_;
+  Texts template_variables_;
   Texts template_files_;  // Paths in the sandbox -> secrets.
   std::vector<HealthCheck> checks_;
 };

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "adapters/import/nomad/nomad_parts.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::importing::nomad {
 
@@ -38,19 +39,21 @@ void read_template_variables(const std::string& text, const std::string& place, 
     at = end + 1;
     line.erase(0, std::min(line.find_first_not_of(" \t"), line.size()));
     while (!line.empty() && (line.back() == '\r' || line.back() == ' ')) line.pop_back();
+    if (line.starts_with("export ")) line.erase(0, line.find(' ') + 1);
     const std::size_t equals = line.find('=');
     if (line.empty() || line.starts_with('#')) continue;
-    std::string value = equals == line.npos ? "" : line.substr(equals + 1);
+    std::string value(without_spaces(std::string_view(line).substr(equals + 1)));
     if (equals == line.npos || line.find("{{") != line.npos) {
       group.findings.push_back(
           fatal_finding(place, "has the line " + line.substr(0, 60) +
                                    ", which was left out; add the variable, or a secret"));
       continue;
     }
-    if (value.size() > 1 && value.front() == '"' && value.back() == '"') {
+    if (value.size() > 1 && value.front() == value.back() &&
+        (value[0] == '"' || value[0] == '\'')) {
       value = value.substr(1, value.size() - 2);
     }
-    environment[line.substr(0, equals)] = value;
+    environment[std::string(without_spaces(line.substr(0, equals)))] = value;
   }
 }
 
