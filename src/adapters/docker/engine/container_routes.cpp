@@ -8,6 +8,7 @@
 #include "adapters/docker/engine/container_config.hpp"
 #include "adapters/docker/engine/container_json.hpp"
 #include "adapters/docker/engine/container_runs.hpp"
+#include "adapters/docker/engine/container_volumes.hpp"
 #include "adapters/docker/engine/images.hpp"
 #include "adapters/docker/engine/routes.hpp"
 #include "adapters/docker/resources/resources.hpp"
@@ -62,6 +63,10 @@ Result<Reply> post_container(Request& request) {
   if (!query_text(request.query, "platform").empty())
     config->warnings.emplace_back("platform has no effect: each agent pulls the image for its own");
   StageSpec& stage = config->job.stages.front();
+  if (auto added =
+          inherit_volumes(request, json_at(body, "HostConfig"), container.id, stage.settings);
+      !added)
+    return added.error();
   container.name = *name;
   container.image_id = text_at(*image, "digest");
   container.command = stage.command.argv;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "adapters/docker/engine/container_config.hpp"
+#include "adapters/docker/engine/container_volumes.hpp"
 #include "adapters/docker/resources/resources.hpp"
 #include "base/random.hpp"
 #include "base/text/signal_name.hpp"
@@ -31,7 +32,7 @@ Result<JobSpec> stored_job_of(const Scope& scope, const Container& container) {
 Result<JobSpec> runnable_job_of(const Scope& scope, const Container& container) {
   auto job = stored_job_of(scope, container);
   if (!job) return job;
-  auto done = create_mounted_volumes(scope, job->stages.front().settings);
+  auto done = mount_container_volumes(scope, container, job->stages.front().settings);
   if (done) done = complete_job(scope, container, *job);
   return done ? job : done.error();
 }

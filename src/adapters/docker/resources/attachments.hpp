@@ -33,6 +33,8 @@ using VolumeDefinitions = std::map<std::string, Json>;
 VolumeDefinitions read_mounts(ObjectReader&, const std::string& owner_id, TaskSettings&);
 // Mounts an anonymous volume, unless another mount has this target.
 void add_anonymous_volume(const std::string& owner_id, const std::string& target, TaskSettings&);
+// Adds a volume or bind mount of another container. It replaces only an own anonymous volume.
+void add_inherited_mount(const std::string& owner_id, const VolumeMount&, TaskSettings&);
 // Applies the Driver and the Options of a volume to one of its mounts.
 Result<void> apply_volume_driver(const Json& volume, VolumeMount&);
 Json mounts_json(const TaskSettings&);  // Returns the Mounts of an inspected container.

@@ -1,23 +1,22 @@
 // Converts the mounts of containers and services.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
-#include <sstream>
 #include <utility>
 
+#include "adapters/container/option_syntax.hpp"
 #include "adapters/docker/resources/attachments.hpp"
+#include "adapters/marathon/option_findings.hpp"
 #include "base/bytes/sha256.hpp"
-#include "cluster/text.hpp"
 #include "model/colocation.hpp"
 
 namespace cluster::docker {
 namespace {
 
 std::vector<std::string> mount_words(const std::string& text, char separator) {
-  std::vector<std::string> words;
-  std::istringstream in(text);
-  for (std::string word; std::getline(in, word, separator);) words.push_back(word);
-  return words;
+  return text.empty() ? std::vector<std::string>() : container::split_at(text, separator);
 }
 
 std::string clean_mount_path(const std::string& path) {
@@ -34,21 +33,24 @@ void make_bind_mount(VolumeMount& mount, const std::string& path) {
   mount.shared = true;
 }
 
-// Returns the options that have no effect.
-std::string make_tmpfs_mount(VolumeMount& mount, const std::string& options) {
-  mount = {.kind = VolumeKind::tmpfs, .target = mount.target, .read_only = mount.read_only};
-  std::string ignored;
-  for (const std::string& option : mount_words(options, ',')) {
-    const auto size = parse_size(option.starts_with("size=") ? option.substr(5) : "");
-    if (size) {
-      mount.size_max = *size;
-    } else if (option == "ro" || option == "rw") {
-      mount.read_only = option == "ro";
-    } else if (!marathon::has_word("exec nosuid nodev mode=1777", option)) {
-      ignored += " " + option;
-    }
+// Returns TmpfsOptions in the form of mount(8).
+std::string read_tmpfs_options(ObjectReader& parent) {
+  ObjectReader in(parent, "TmpfsOptions");
+  std::string text = parent.truth("ReadOnly", false) ? "ro" : "rw";
+  if (const double size = std::min(in.number("SizeBytes", 0), 1e15); size >= 1)
+    text += fmt::format(",size={:.0f}", size);
+  if (const std::uint32_t mode = in.whole("Mode", 0, UINT32_MAX)) {
+    const bool is_sticky = (mode & (1U << 20)) != 0;  // Go's FileMode has its own bit for it.
+    text += fmt::format(",mode={:o}", (mode & 07777U) | (is_sticky ? 01000U : 0U));
   }
-  return ignored;
+  in.each("Options", [&](const Json& option, const std::string&) {
+    char separator = ',';
+    for (const Json& word : option)
+      text += std::exchange(separator, '=') +
+              (word.is_string() ? word.get<std::string>() : marathon::printed(word));
+  });
+  in.finish();
+  return text;
 }
 
 void make_volume_mount(VolumeMount& mount, const std::string& name, const std::string& owner_id) {
@@ -77,12 +79,9 @@ class MountReader {
   VolumeDefinitions read(ObjectReader& in) {
     for (const std::string& bind : in.texts("Binds")) read_bind(bind, in.place_of("Binds"));
     in.each("Mounts", [&](const Json& item, const std::string& place) { read_mount(item, place); });
-    for (const auto& [target, options] : in.map("Tmpfs")) {
-      VolumeMount mount{.target = clean_mount_path(target)};
-      const std::string ignored = make_tmpfs_mount(mount, options);
-      if (!ignored.empty()) in.note("Tmpfs", "has options without an effect:" + ignored);
-      add(std::move(mount), in.place_of("Tmpfs"));
-    }
+    for (const auto& [target, options] : in.map("Tmpfs")) add_tmpfs({target, options}, in, "Tmpfs");
+    in.texts("VolumesFrom");  // `inherit_volumes` applies these two.
+    in.text("VolumeDriver");
     return std::move(definitions_);
   }
 
@@ -124,12 +123,7 @@ class MountReader {
       warn_if_set(options, {"NonRecursive", "ReadOnlyNonRecursive"});
       options.finish();
     } else if (type == "tmpfs") {
-      ObjectReader options(in, "TmpfsOptions");
-      mount.kind = VolumeKind::tmpfs;
-      mount.size_max =
-          static_cast<std::uint64_t>(std::clamp(options.number("SizeBytes", 0), 0.0, 1e15));
-      warn_if_set(options, {"Mode", "Options"});
-      options.finish();
+      add_tmpfs({mount.target, read_tmpfs_options(in)}, in, "TmpfsOptions");
     } else if (type == "volume" || type.empty()) {
       ObjectReader options(in, "VolumeOptions");
       ObjectReader driver(options, "DriverConfig");
@@ -137,6 +131,7 @@ class MountReader {
       definitions_[mount.source] = {{"Labels", options.map("Labels")},
                                     {"Driver", driver.text("Name")},
                                     {"DriverOpts", driver.map("Options")}};
+      mount.sub_path = options.text("Subpath");
       warn_if_set(options, {"NoCopy"});
       options.finish();
     } else {
@@ -144,7 +139,16 @@ class MountReader {
     }
     in.skip({"Consistency"});
     in.finish();
-    add(std::move(mount), place);
+    if (type != "tmpfs") add(std::move(mount), place);
+  }
+
+  void add_tmpfs(container::Tmpfs tmpfs, ObjectReader& in, const char* field) {
+    tmpfs.target = clean_mount_path(tmpfs.target);
+    TaskSettings converted;
+    Labels environment;
+    marathon::report_losses(container::apply_options({.tmpfs = {tmpfs}}, converted, environment),
+                            marathon::LossAudience::api, in, {{container::Option::tmpfs, field}});
+    for (VolumeMount& mount : converted.volumes) add(std::move(mount), in.place_of(field));
   }
 
   void add(VolumeMount mount, const std::string& place) {
@@ -183,10 +187,19 @@ void add_anonymous_volume(const std::string& owner_id, const std::string& target
   if (mount.target != "/") insert_mount(std::move(mount), settings.volumes);
 }
 
+void add_inherited_mount(const std::string& owner_id, const VolumeMount& mount,
+                         TaskSettings& settings) {
+  if (mount.kind != VolumeKind::persistent && mount.kind != VolumeKind::host) return;
+  VolumeMount own{.target = mount.target};
+  make_volume_mount(own, "", owner_id);
+  std::erase_if(settings.volumes, [&](const VolumeMount& one) { return one.source == own.source; });
+  insert_mount(mount, settings.volumes);
+}
+
 Result<void> apply_volume_driver(const Json& volume, VolumeMount& mount) {
   const std::string driver = text_at(volume, "Driver");
   if (driver != "local")
-    return Error{Errc::invalid_argument,
+    return Error{Errc::not_found,
                  "the volume driver " + driver +
                      " is not supported; use local, or a CSI volume in a job file"};
   Labels options = labels_at(volume, "Options");

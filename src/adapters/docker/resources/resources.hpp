@@ -22,16 +22,22 @@ Result<NetworkAttachment> find_network(const Scope&, const std::string& name);
 bool is_anonymous_name(const std::string& volume);
 // Creates the missing volumes, and applies their options to the mounts. Tasks with volumes join the
 // co-location group, so that they see the same data; without one, each agent has its own volumes.
-Result<void> create_mounted_volumes(const Scope&, TaskSettings&, const VolumeDefinitions& = {},
-                                    const std::string& group = "volumes");
+Result<void> create_mounted_volumes(const Scope&, TaskSettings&, const VolumeDefinitions&,
+                                    const std::string& group = {});
 // Removes the anonymous ones among the mounted volumes, unless something else uses them.
 Result<void> remove_anonymous_volumes(const Scope&, const TaskSettings&);
 
 // True if agents let the scope's client list and delete volumes.
 Result<bool> may_delete_volumes(const Scope&);
-// Deletes unused volumes, and returns their size. The right `run` for the project suffices.
-Result<std::uint64_t> destroy_volumes(const Scope&, const std::vector<StoredObject>&,
-                                      bool is_forced);
+struct DestroyedVolumes {
+  std::vector<std::string> names{};
+  std::uint64_t bytes = 0;
+  std::vector<Error>
+      foreign{};  // One for each volume that stays, because its data is not Docker's.
+};
+// Deletes unused volumes. The right `run` for the project suffices.
+Result<DestroyedVolumes> destroy_volumes(const Scope&, const std::vector<StoredObject>&,
+                                         bool is_forced);
 // Carries out the deletions that `destroy_volumes` has left to the leader.
 void clean_up_volumes(const Scope&);
 

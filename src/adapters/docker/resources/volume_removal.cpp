@@ -9,6 +9,9 @@
 
 #include "adapters/docker/engine/container.hpp"
 #include "adapters/docker/resources/resources.hpp"
+#include "adapters/docker/swarm/service_state.hpp"
+#include "base/text/text_pattern.hpp"
+#include "model/service_volumes.hpp"
 
 namespace cluster::docker {
 namespace {
@@ -17,9 +20,56 @@ constexpr const char* volume_removals = "volume-removals/";
 constexpr std::chrono::seconds volume_release_time_max{15};  // Tasks take a while to end.
 constexpr std::chrono::seconds volume_removal_time_max{50};  // docker-py gives up after a minute.
 
-// Other volumes of the project may have the name that somebody gave to a Docker volume.
-bool is_plain_volume(const VolumeInfo& copy) {
-  return copy.service.empty() && copy.snapshot_of.empty() && copy.driver.empty();
+// Says whose data has the name of this Docker volume; empty if it is Docker's own. Data that is
+// older than the record has another owner. The creator decides first, because clocks differ.
+std::string other_owner_of(const VolumeInfo& copy, const StoredObject& volume, bool is_delegated) {
+  if (!copy.service.empty()) return "belongs to the native service " + copy.service;
+  if (!copy.driver.empty()) return "belongs to the plug-in " + copy.driver;
+  const bool is_older = time_text(copy.created_at) < text_at(volume.json, "CreatedAt");
+  if (!copy.snapshot_of.empty() && (is_older || is_delegated))
+    return "is a snapshot of " + copy.snapshot_of;
+  const std::string creator(unqualified_name(copy.creator));
+  const bool is_own = is_anonymous_name(volume.name) ||
+                      TextPattern("docker-[0-9a-f]{12}-.*").matches(creator) ||
+                      json_at(json_at(volume.json, "Status"), "Service") == creator;
+  if (is_own || !is_older || copy.created_at == WallTime()) return {};
+  return "was created by " + (creator.empty() ? "another job" : copy.creator);
+}
+
+// Services with shared mounts are not among the users that `Client::volumes` names.
+Result<std::string> other_user_of(const Scope& scope, const StoredObject& volume) {
+  if (is_anonymous_name(volume.name)) return std::string();
+  const auto services = scope.client.services().get();
+  if (!services) return services.error();
+  for (const ServiceInfo& service : *services) {
+    if (service.is_stopping || swarm_service_of(service)) continue;
+    const auto spec = scope.client.service_spec(service.name).get();
+    if (!spec && spec.error().code != Errc::not_found) return spec.error();
+    if (!spec) continue;
+    const TaskSettings& settings = spec->stages.front().settings;
+    for (const VolumeMount& mount : settings.volumes) {
+      const bool is_renamed = settings.ordered && is_lone(mount);
+      if (mount.kind == VolumeKind::persistent && mount.source == volume.name && !is_renamed)
+        return "is mounted by the native service " + service.name;
+    }
+  }
+  return std::string();
+}
+
+// Fails with `already_exists` unless Docker may delete these copies.
+Result<void> check_volume_owner(const Scope& scope, const StoredObject& volume,
+                                const std::vector<VolumeInfo>& copies, bool is_delegated) {
+  if (copies.empty()) return {};
+  Result<std::string> why = std::string();
+  for (const VolumeInfo& copy : copies) {
+    if (why->empty()) why = other_owner_of(copy, volume, is_delegated);
+  }
+  if (why->empty()) why = other_user_of(scope, volume);
+  if (!why) return why.error();
+  if (why->empty()) return {};
+  return Error{Errc::already_exists, "volume " + volume.name + " " + *why +
+                                         "; `cluster volumes remove` deletes its data, and --force "
+                                         "only removes it from Docker's list"};
 }
 
 // Deletes the data before the record, so that an interrupted call can be repeated. Returns its
@@ -31,10 +81,11 @@ Result<std::uint64_t> destroy_volume(const Scope& scope, const StoredObject& vol
   std::vector<VolumeInfo>& copies = list->volumes;
   std::erase_if(copies,
                 [&](const VolumeInfo& one) { return unqualified_name(one.name) != volume.name; });
-  if (is_delegated && !std::ranges::all_of(copies, is_plain_volume))
-    return Error{Errc::permission, "volume " + volume.name +
-                                       " is a snapshot, or belongs to a native service or a "
-                                       "plug-in; deleting it needs the right \"agents\""};
+  if (!list->warnings.empty()) return Error{Errc::unreachable, list->warnings.front()};
+  if (auto own = check_volume_owner(scope, volume, copies, is_delegated); !own) {
+    if (!is_forced || own.error().code != Errc::already_exists) return own.error();
+    copies.clear();
+  }
   if (std::ranges::any_of(copies, [](const VolumeInfo& one) { return one.tasks > 0; }))
     return Error{Errc::conflict,
                  "volume " + volume.name + " is in use by a task; see `cluster volumes`"};
@@ -103,8 +154,8 @@ Result<bool> may_delete_volumes(const Scope& scope) {
   return true;
 }
 
-Result<std::uint64_t> destroy_volumes(const Scope& scope, const std::vector<StoredObject>& volumes,
-                                      bool is_forced) {
+Result<DestroyedVolumes> destroy_volumes(const Scope& scope,
+                                         const std::vector<StoredObject>& volumes, bool is_forced) {
   const auto is_direct = may_delete_volumes(scope);
   if (!is_direct) return is_direct.error();
   if (!*is_direct) {
@@ -118,14 +169,20 @@ Result<std::uint64_t> destroy_volumes(const Scope& scope, const std::vector<Stor
       if (!stored) return stored.error();
     }
   }
-  std::uint64_t total = 0;
+  DestroyedVolumes destroyed;
   for (const StoredObject& volume : volumes) {
     const auto bytes =
         *is_direct ? destroy_when_released(scope, volume, is_forced) : await_removal(scope, volume);
-    if (!bytes) return bytes.error();
-    total += *bytes;
+    if (bytes) {
+      destroyed.names.push_back(volume.name);
+      destroyed.bytes += *bytes;
+    } else if (bytes.error().code == Errc::already_exists) {
+      destroyed.foreign.push_back(bytes.error());
+    } else {
+      return bytes.error();
+    }
   }
-  return total;
+  return destroyed;
 }
 
 void clean_up_volumes(const Scope& scope) {

@@ -1,7 +1,6 @@
 // The routes below /volumes, and the volumes that mounts create.
 #include <algorithm>
 #include <cstdint>
-#include <set>
 #include <utility>
 
 #include "adapters/docker/resources/resources.hpp"
@@ -28,6 +27,7 @@ Result<StoredObject> ensure_volume(const Scope& scope, const std::string& name,
                                {"Labels", labels_at(definition, "Labels")},
                                {"Options", labels_at(definition, "DriverOpts")}}};
   if (is_anonymous_name(name)) volume.json["Labels"][anonymous_volume_label] = "";
+  if (definition.contains("Status")) volume.json["Status"] = definition["Status"];
   VolumeMount trial;
   auto done = apply_volume_driver(volume.json, trial);
   if (done) done = store_object(scope, volume);
@@ -80,8 +80,9 @@ Result<Reply> remove_volume(Request& request) {
   if (!volume) return volume.error();
   if (const auto unused = check_unused(find_object_users(request), *volume); !unused)
     return unused.error();
-  if (const auto destroyed = destroy_volumes(request, {*volume}, is_forced); !destroyed)
-    return destroyed.error();
+  const auto destroyed = destroy_volumes(request, {*volume}, is_forced);
+  if (!destroyed) return destroyed.error();
+  if (!destroyed->foreign.empty()) return destroyed->foreign.front();
   return empty_reply();
 }
 
@@ -94,37 +95,16 @@ Result<Reply> prune_volumes(Request& request) {
   if (!volumes) return volumes.error();
   const auto users = find_object_users(request);
   if (!users) return users.error();
-  Json deleted = Json::array();
   std::vector<StoredObject> unused;
   for (const StoredObject& one : *volumes) {
     if (!includes_named && !is_anonymous_name(one.name)) continue;
     if (!check_unused(users, one) || !filters->match_labels(labels_at(one.json, "Labels")))
       continue;
     unused.push_back(one);
-    deleted.push_back(one.name);
   }
-  const auto bytes = destroy_volumes(request, unused, false);
-  if (!bytes) return bytes.error();
-  return json_reply({{"VolumesDeleted", deleted}, {"SpaceReclaimed", *bytes}});
-}
-
-// Compose passes the anonymous volumes of a container on to the one that replaces it.
-Result<void> follow_anonymous_volumes(const Scope& scope, const std::set<std::string>& names,
-                                      TaskSettings& settings) {
-  if (names.empty()) return {};
-  const auto list = scope.client.volumes().get();
-  // A caller who may not look for volumes keeps them all on one agent.
-  if (!list && list.error().code == Errc::permission) {
-    join_colocation_group(settings, application_group);
-    return {};
-  }
-  if (!list) return list.error();
-  for (const VolumeInfo& copy : list->volumes) {
-    if (copy.is_stale || !names.contains(std::string(unqualified_name(copy.name)))) continue;
-    settings.placement.push_back({.attribute = "agent", .value = copy.agent});
-    break;
-  }
-  return {};
+  const auto destroyed = destroy_volumes(request, unused, false);
+  if (!destroyed) return destroyed.error();
+  return json_reply({{"VolumesDeleted", destroyed->names}, {"SpaceReclaimed", destroyed->bytes}});
 }
 
 }  // namespace
@@ -136,7 +116,7 @@ bool is_anonymous_name(const std::string& name) {
 Result<void> create_mounted_volumes(const Scope& scope, TaskSettings& settings,
                                     const VolumeDefinitions& definitions,
                                     const std::string& group) {
-  std::set<std::string> anonymous;
+  std::string anonymous;
   for (VolumeMount& mount : settings.volumes) {
     if (mount.kind != VolumeKind::persistent || mount.target == "/") continue;
     const auto definition = definitions.find(mount.source);
@@ -147,12 +127,14 @@ Result<void> create_mounted_volumes(const Scope& scope, TaskSettings& settings,
     if (mount.kind != VolumeKind::persistent || group.empty()) continue;
     if (!is_anonymous_name(volume->name)) {
       join_colocation_group(settings, group);
-    } else if (volume->revision != 0) {
-      anonymous.insert(volume->name);
+    } else {
+      anonymous = volume->name;
     }
   }
-  return settings.colocate.empty() ? follow_anonymous_volumes(scope, anonymous, settings)
-                                   : Result<void>();
+  // Compose passes the anonymous volumes of a container on to the one that replaces it.
+  if (!anonymous.empty())
+    join_colocation_group(settings, temporary_group_prefix + anonymous.substr(0, 12));
+  return {};
 }
 
 Result<void> remove_anonymous_volumes(const Scope& scope, const TaskSettings& settings) {
