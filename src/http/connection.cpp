@@ -45,7 +45,7 @@ Connection::Connection(ServerContext& context, net::WatchedSocket socket)
     : context_(context),
       socket_(std::move(socket)),
       peer_(net::peer_endpoint(socket_.get()).host),
-      reader_(context.limits, context.is_streamed),
+      reader_(context.limits, context.is_streamed, context.has_raw_input),
       active_(net::steady_now()) {}
 
 void Connection::start() {
@@ -161,6 +161,7 @@ void Connection::begin(ReceivedRequest received) {
   exchange->wants_only_head = received.wants_only_head;
   exchange->is_expecting = received.is_expecting;
   exchange->is_upgrade = received.is_upgrade;
+  exchange->switches_protocol = received.is_upgrade && received.request.header("upgrade") == "tcp";
   exchange->body = std::move(received.incoming);
   exchanges_.push_back(exchange);
   if (exchange->body) {

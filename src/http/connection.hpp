@@ -33,6 +33,7 @@ struct ServerContext {
   const HttpLimits limits;
   const HttpHandler handler;
   const std::function<bool(const HttpRequest&)> is_streamed;
+  const std::function<bool(const HttpRequest&)> has_raw_input;
   const Logger logger;
   std::shared_ptr<Executor> loop;           // The server's thread.
   std::unique_ptr<net::TlsContexts> tls{};  // None: plain text.
@@ -56,8 +57,9 @@ struct Exchange {
   bool takes_chunks = true;
   bool wants_only_head = false;
   bool is_stream = false;
-  bool is_upgrade = false;  // The request has asked for one.
-  bool is_raw = false;      // See `HttpReply::raw_stream`.
+  bool is_upgrade = false;         // All further input belongs to this request.
+  bool switches_protocol = false;  // The request has the header Upgrade.
+  bool is_raw = false;             // See `HttpReply::raw_stream`.
   bool is_complete = false;
   std::string text{};                       // The response, while earlier ones are not complete.
   std::shared_ptr<IncomingBody> body{};     // Null: the handler got the whole body.

@@ -87,8 +87,12 @@ struct ReaderCallbacks {
 };
 
 RequestReader::RequestReader(const HttpLimits& limits,
-                             std::function<bool(const HttpRequest&)> is_streamed)
-    : limits_(limits), is_streamed_(std::move(is_streamed)), parser_(std::make_unique<Parser>()) {
+                             std::function<bool(const HttpRequest&)> is_streamed,
+                             std::function<bool(const HttpRequest&)> has_raw_input)
+    : limits_(limits),
+      is_streamed_(std::move(is_streamed)),
+      has_raw_input_(std::move(has_raw_input)),
+      parser_(std::make_unique<Parser>()) {
   llhttp_init(&parser_->state, HTTP_REQUEST, &ReaderCallbacks::settings());
   parser_->state.data = this;
 }
@@ -183,7 +187,9 @@ bool RequestReader::on_headers() {
   current_.wants_only_head = method == HTTP_HEAD;
   split_target(current_.request);
   const bool is_expecting = current_.request.header("expect") == "100-continue";
-  current_.is_upgrade = limits_.allows_upgrades && current_.request.header("upgrade") == "tcp";
+  current_.is_upgrade =
+      limits_.allows_upgrades && (current_.request.header("upgrade") == "tcp" ||
+                                  (has_raw_input_ && has_raw_input_(current_.request)));
   if (!current_.is_upgrade && is_streamed_ && is_streamed_(current_.request)) {
     incoming_ = std::make_shared<IncomingBody>();
     current_.incoming = incoming_;

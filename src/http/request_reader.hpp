@@ -34,7 +34,8 @@ class RequestReader {
  public:
   // `is_streamed` selects the requests that are returned before their bodies; none: no request.
   explicit RequestReader(const HttpLimits&,
-                         std::function<bool(const HttpRequest&)> is_streamed = {});
+                         std::function<bool(const HttpRequest&)> is_streamed = {},
+                         std::function<bool(const HttpRequest&)> has_raw_input = {});
   ~RequestReader();
   RequestReader(const RequestReader&) = delete;
   RequestReader& operator=(const RequestReader&) = delete;
@@ -68,6 +69,7 @@ class RequestReader {
 
   const HttpLimits& limits_;
   const std::function<bool(const HttpRequest&)> is_streamed_;
+  const std::function<bool(const HttpRequest&)> has_raw_input_;
   std::unique_ptr<Parser> parser_;
   ReceivedRequest current_;
   std::size_t header_size_ = 0;

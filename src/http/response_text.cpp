@@ -83,7 +83,7 @@ std::string response_text(const HttpResponse& response, const Exchange& exchange
 }
 
 std::string stream_head_text(const HttpResponse& head, const Exchange& exchange) {
-  if (exchange.is_upgrade && exchange.is_raw) {
+  if (exchange.switches_protocol && exchange.is_raw) {
     HttpResponse switching = head;
     switching.status = 101;
     return begin_head(switching) + "Connection: Upgrade\r\nUpgrade: tcp\r\n\r\n";

@@ -38,6 +38,7 @@ struct HttpServer::Impl {
                 .limits = options.limits,
                 .handler = std::move(handler),
                 .is_streamed = std::move(options.is_streamed),
+                .has_raw_input = std::move(options.has_raw_input),
                 .logger = options.logger.with_part("http"),
                 .loop = loop.executor()},
         listener(loop.io()) {

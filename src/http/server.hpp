@@ -31,6 +31,8 @@ struct HttpServerOptions {
   // Called on the server's thread with each request before its body has arrived. If it returns
   // true, the handler gets the request at once, and reads the body from `HttpRequest::incoming`.
   std::function<bool(const HttpRequest&)> is_streamed{};
+  // The same for requests that are followed by raw input although they ask for no upgrade.
+  std::function<bool(const HttpRequest&)> has_raw_input{};
 };
 
 class HttpServer {

@@ -11,6 +11,7 @@
 
 #include "adapters/docker/engine/container_config.hpp"
 #include "adapters/docker/engine/container_json.hpp"
+#include "adapters/docker/engine/detach_keys.hpp"
 #include "adapters/docker/engine/images.hpp"
 
 using namespace cluster;
@@ -49,6 +50,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static_cast<void>(parse_log_query({{"stdout", "1"}, {"since", text}, {"tail", text}}, {}));
   static_cast<void>(decode_container(text, 1));
   match_path("/images/*/json", without_version(text));
+  if (auto keys = DetachKeys::parse(text)) keys->filter(text);
   familiar_image_name(text);
   return 0;
 }

@@ -26,6 +26,12 @@ class DockerApi final : public hosting::OptionalApi {
             (head.path.ends_with("/build") || head.path.ends_with("/images/load")));
   }
 
+  bool has_raw_input(const http::HttpRequest& head) const override {
+    const std::string_view path = without_version(head.path);
+    return head.method == "POST" &&
+           (match_path("/containers/*/attach", path) || match_path("/exec/*/start", path));
+  }
+
   std::optional<Reply> respond_to_anyone(const http::HttpRequest& request) override {
     const std::string_view path = without_version(request.path);
     if (path == "/version") return version_reply();

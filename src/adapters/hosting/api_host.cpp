@@ -173,13 +173,18 @@ class ApiHost final : public gateway::HttpApi {
       take_project(head);
       return api.is_streamed(head);
     };
+    const auto has_raw_input = [&api = *listener.api](http::HttpRequest head) {
+      take_project(head);
+      return api.has_raw_input(head);
+    };
     auto server = http::HttpServer::start(
         {.listen = address_of(listener),
          .tls = tls_,
          .needs_certificate = context_->options.needs_certificate,
          .limits = api_limits,
          .logger = parts_->host.logger(),
-         .is_streamed = is_streamed},
+         .is_streamed = is_streamed,
+         .has_raw_input = has_raw_input},
         [this, enabled = listener.enabled](http::HttpRequest request,
                                            const std::shared_ptr<http::HttpReply>& reply) {
           accept(enabled, std::move(request), reply);

@@ -55,7 +55,7 @@ class Exchange {
 
   // A handler calls one of these three, once. The last two send the head at once: `begin_stream`
   // for a chunked body, and `upgrade` for raw bytes in both directions. `upgrade` sends status 101
-  // with its two headers if the request has the header Upgrade, and else status 200 without input.
+  // with its two headers if the request has the header Upgrade, and else status 200.
   virtual void respond(http::HttpResponse) = 0;
   virtual void begin_stream(http::HttpResponse head) = 0;
   virtual void upgrade(http::HttpResponse head) = 0;
@@ -93,6 +93,8 @@ class OptionalApi {
   // True: the handler reads a body of any size with `Exchange::read`. Other bodies are in the
   // request, and limited to 4 MiB. It must not block.
   virtual bool is_streamed(const http::HttpRequest& /*head*/) const { return false; }
+  // True: `Exchange::upgrade` gets input also without the header Upgrade. It must not block.
+  virtual bool has_raw_input(const http::HttpRequest& /*head*/) const { return false; }
   // Reads credentials that have the API's own form.
   virtual Result<RequestIdentity> identify(const http::HttpRequest&, const AccessKeyLookup&) {
     return RequestIdentity();

@@ -55,6 +55,7 @@ Result<StartExecOptions> exec_options_of(const Json& body) {
                            .directory = in.text("WorkingDir")};
   if (options.terminal) options.environment.emplace("TERM", "xterm");
   if (in.texts("Cmd").empty() || texts_at(body, "Cmd").empty()) in.fatal("Cmd", "is missing");
+  if (const auto keys = DetachKeys::parse(in.text("DetachKeys")); !keys) return keys.error();
   if (in.truth("Privileged", false)) in.refuse("Privileged", "is not supported");
   if (const auto valid = warnings_of(body, findings); !valid) return valid.error();
   return options;
@@ -108,7 +109,8 @@ std::uint32_t relay_exec(Request& request, const Json& body, const ExecSession& 
   }
   const std::jthread input([&](const std::stop_token& stop) {
     const bool has_input = out && json_at(body, "AttachStdin") == true;
-    if (has_input ? !relay_input(request, session, stop) : has_terminal) return;
+    const auto keys = has_terminal ? DetachKeys::parse(text_at(body, "DetachKeys")) : DetachKeys();
+    if (has_input ? !relay_input(request, session, keys.value(), stop) : has_terminal) return;
     // As in Docker, the end of a terminal's input detaches the client, and the command continues.
     if (has_terminal) return request.exchange.end_stream();
     static_cast<void>(client.with({.cancel = stop}).close_exec_input(session).get());

@@ -28,16 +28,26 @@ bool OutputStream::write(bool is_error, std::string_view data) {
                        : request_.exchange.write(stream_frame(is_error, data));
 }
 
-Result<void> relay_input(Request& request, const ExecSession& session,
+// Stream 3 carries the daemon's errors, which not all clients show.
+void OutputStream::fail(const std::string& why) {
+  write(true, "Error grabbing logs: " + why + "\n");
+  if (has_terminal_) return request_.exchange.abort();
+  request_.exchange.write("\3" + stream_frame(true, why).substr(1));
+}
+
+Result<void> relay_input(Request& request, const ExecSession& session, DetachKeys keys,
                          const std::stop_token& stop) {
-  for (;;) {
+  while (!keys.were_pressed()) {
     auto data = request.exchange.read(stop);
     if (!data) return data.error();
     if (data->empty()) return {};
+    *data = keys.filter(*data);
+    if (data->empty()) continue;
     auto written =
         request.client.with({.cancel = stop}).write_exec(session, Bytes(*std::move(data))).get();
     if (!written) return written;
   }
+  return {};
 }
 
 Result<TerminalSize> terminal_size_in(const Query& query) {

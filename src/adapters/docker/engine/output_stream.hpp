@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "adapters/docker/common/request.hpp"
+#include "adapters/docker/engine/detach_keys.hpp"
 
 namespace cluster::docker {
 
@@ -14,6 +15,7 @@ class OutputStream {
   // Sends the response's head. The output of a terminal has no frames.
   OutputStream(Request&, bool has_terminal, bool upgrades);
   bool write(bool is_error, std::string_view data);  // Returns false if the client has left.
+  void fail(const std::string& why);  // Tells the client that the output is incomplete.
 
  private:
   Request& request_;
@@ -21,8 +23,9 @@ class OutputStream {
   std::chrono::steady_clock::time_point quiet_until_;
 };
 
-// Writes the request's input to the session. It succeeds at the end of that input.
-Result<void> relay_input(Request&, const ExecSession&, const std::stop_token&);
+// Writes the request's input to the session. It succeeds at the end of that input, or after the
+// detach keys.
+Result<void> relay_input(Request&, const ExecSession&, DetachKeys, const std::stop_token&);
 
 Result<TerminalSize> terminal_size_in(const Query&);
 

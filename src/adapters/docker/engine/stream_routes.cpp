@@ -29,6 +29,9 @@ Result<void> copy_task_log(const Client& client, const std::string& task, LogCop
     if (!next) return next.error();
     if (!*next) return {};
     const LogEvent& event = **next;
+    if (event.is_gap && copy.options.lossless) return Error{Errc::truncated, event.message};
+    if (event.is_gap && copy.options.standard_error)
+      out.write(true, "Warning: " + event.message + "\n");
     if (copy.until != WallTime() && event.at > copy.until) {
       if (copy.options.follow) return {};
       continue;
@@ -54,8 +57,9 @@ void copy_container_log(const Client& client, const Container& container, const 
     LogCopy part = copy;
     part.options.follow = copy.options.follow && is_latest && container.is_running();
     const auto copied = copy_task_log(client, task, part, out);
-    if (!copied && is_latest && copied.error().code != Errc::cancelled)
-      out.write(true, "Error grabbing logs: " + copied.error().context + "\n");
+    if (copied || !is_latest || copied.error().code == Errc::cancelled) continue;
+    if (copy.options.lossless) return out.fail(copied.error().context);
+    out.write(true, "Error grabbing logs: " + copied.error().context + "\n");
   }
 }
 
@@ -73,18 +77,18 @@ Result<Reply> get_container_logs(Request& request, const Container& container) {
 
 // Returns true if the client stays attached after the end of its input.
 bool feed_container(Request& request, const Container& container, bool closes_input,
-                    const std::stop_token& stop) {
+                    const DetachKeys& keys, const std::stop_token& stop) {
   const Client client = request.client.with({.cancel = stop});
   auto session = client.attach(container.task()).get();
   if (!session) return true;  // The command has ended already.
-  auto relayed = relay_input(request, *session, stop);
+  auto relayed = relay_input(request, *session, keys, stop);
   while (!relayed && relayed.error().code != Errc::cancelled) {  // The agent may have restarted.
     static_cast<void>(lasting_client(request).close_exec(*session).get());
     session = client.attach(container.task()).get();
     if (!session) return true;
     // A person notices lost keys, but a pipe must not continue after a gap.
     if (!container.has_terminal) request.exchange.abort();
-    relayed = relay_input(request, *session, stop);
+    relayed = relay_input(request, *session, keys, stop);
   }
   if (relayed && closes_input && client.close_exec_input(*session).get()) {
     // Closing the session would discard the input that the command has not read yet.
@@ -111,15 +115,20 @@ Result<Reply> attach_container(Request& request, const Container& found) {
   const bool has_input = query_flag(request.query, "stdin") && json_at(config, "OpenStdin") == true;
   if (auto allowed = request.exchange.require(has_input ? Right::exec : Right::output); !allowed)
     return allowed.error();
+  const auto keys = DetachKeys::parse(query_text(request.query, "detachKeys"));
+  if (!keys) return keys.error();
   const bool replays = query_flag(request.query, "logs");
   LogsOptions options{.follow = query_flag(request.query, "stream"),
                       .standard_output = query_flag(request.query, "stdout"),
-                      .standard_error = query_flag(request.query, "stderr")};
+                      .standard_error = query_flag(request.query, "stderr"),
+                      .lossless = true};
   ContainerWatch watch(request, found.id);
   auto container = watch.next();
   if (!container) return container.error();
   OutputStream out(request, found.has_terminal, true);
   if (!options.follow && !replays) return streamed_reply();
+  // Output that was dropped before this request is no gap of this stream.
+  if (replays && !container->tasks.empty()) options.since = WallTime(std::chrono::seconds(1));
   if (container->is_running()) {
     // With `tail`, the response to the first input could precede the start of the reading.
     if (!replays) options.since = wall_now();
@@ -137,7 +146,8 @@ Result<Reply> attach_container(Request& request, const Container& found) {
   const std::stop_callback on_stop(request.stop, [&] { detached.request_stop(); });
   const std::jthread input([&](const std::stop_token& stop) {
     if (!has_input || !container->is_running() ||
-        feed_container(request, *container, closes_input, stop))
+        feed_container(request, *container, closes_input, found.has_terminal ? *keys : DetachKeys(),
+                       stop))
       return;
     if (found.has_terminal) release_detached_cli(request);
     detached.request_stop();
@@ -163,6 +173,17 @@ Result<Reply> resize_container(Request& request) {
   return empty_reply(200);
 }
 
+// Returns when the record has changed. If that fails, the leader's cleanup records the change. A
+// restart in place does not change the job, so it has to be polled.
+void await_container_change(const Scope& scope, const Container& known, bool restarts) {
+  for (;;) {
+    if (restarts && !pause_for(scope, std::chrono::milliseconds(100))) return;
+    if (!restarts) static_cast<void>(scope.client.wait(JobHandle{known.job()}).get());
+    const auto now = find_container(scope, known.id);
+    if (!restarts || !now || now->revision != known.revision) return;
+  }
+}
+
 Result<Reply> wait_for_container(Request& request, const Container& found) {
   const std::string condition = query_text(request.query, "condition");
   const bool wants_removal = condition == "removed";
@@ -174,17 +195,25 @@ Result<Reply> wait_for_container(Request& request, const Container& found) {
   auto container = watch.next();
   // `docker run` starts the container only after it has this head.
   request.exchange.begin_stream({.content_type = "application/json"});
+  const auto stored = read_record(request, container_config_key(found.id));
+  const std::string policy =
+      stored ? text_at(json_at(json_at(json_at(*stored, "body"), "HostConfig"), "RestartPolicy"),
+                       "Name")
+             : "";
+  const bool restarts = !policy.empty() && policy != "no";
   Container last = found;
   for (; container; container = watch.next()) {
     last = *container;
     if (!wants_removal && !last.is_active() && last.run >= run) break;
     if (!last.is_running()) continue;
-    // If these fail, the leader's cleanup records the end.
-    static_cast<void>(request.client.wait(JobHandle{last.job()}).get());
-    static_cast<void>(find_container(request, last.id));
+    const bool has_restarted = last.restarts > (last.run == found.run ? found.restarts : 0);
+    if (!wants_removal && last.phase == ContainerPhase::restarting &&
+        (has_restarted || condition != "next-exit"))
+      break;
+    await_container_change(request, last, restarts);
   }
-  if (const auto task =
-          last.is_active() ? latest_task(request, last.job()) : std::optional<TaskInfo>();
+  if (const auto task = !container && last.is_active() ? latest_task(request, last.job())
+                                                       : std::optional<TaskInfo>();
       task && *task)
     follow_task(last, **task);
   Json result = {{"StatusCode", last.exit_code}};
@@ -220,6 +249,10 @@ Json container_stats(const Container& container, const TaskUsage& usage, const J
 Result<Reply> get_container_stats(Request& request, const Container& container) {
   const bool streams = !request.query.contains("stream") || query_flag(request.query, "stream");
   if (streams) request.exchange.begin_stream({.content_type = "application/json"});
+  // A container without a limit may use all memory of its agent.
+  const auto agent = request.client.agent(container.agent).get();
+  const auto memory =
+      static_cast<std::uint64_t>(agent ? agent->total.mem().in_thousandths() / 1000 : 0) << 20;
   for (Json stats = Json::object();;) {
     const auto report = request.client.usage({.job = container.job()}).get();
     if (!report) return streams ? Result<Reply>(streamed_reply()) : report.error();
@@ -228,6 +261,7 @@ Result<Reply> get_container_stats(Request& request, const Container& container) 
       const auto own = std::ranges::find(agent.tasks, TaskId(container.task()), &TaskUsage::task);
       if (own != agent.tasks.end()) usage = *own;
     }
+    if (usage.memory_limit_bytes == 0 && !usage.task.empty()) usage.memory_limit_bytes = memory;
     const bool is_last = usage.task.empty() ||
                          (!streams && (!stats.empty() || query_flag(request.query, "one-shot")));
     stats = container_stats(container, usage, stats);
