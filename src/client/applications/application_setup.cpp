@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/task/permitted_host_users.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/images/build.hpp"
 #include "client/mounts/local_mounts.hpp"
@@ -73,6 +74,16 @@ Result<void> open_application_project(ApplicationRun& run) {
                                              spec.project, project->role, spec.role)};
   }
   return spec.origin.empty() ? Result<void>() : run.set_notes({{origin_note, spec.origin}});
+}
+
+Result<void> check_host_users(ApplicationRun& run) {
+  for (ApplicationJob& job : run.spec.jobs) {
+    const auto warning = drop_forbidden_host_users(run.client, job.spec);
+    if (!warning) return warning.error();
+    if (warning->empty()) continue;
+    run.report({.kind = ApplicationEventKind::warning, .name = job.spec.name, .text = *warning});
+  }
+  return {};
 }
 
 Result<void> read_secret_times(ApplicationRun& run) {
@@ -232,8 +243,8 @@ std::string deployed_kind(const JobSpec& spec) {
 Result<void> prepare_application(ApplicationRun& run) {
   for (const auto step :
        {open_application_project, select_due_jobs, keep_separate_volumes, check_external_secrets,
-        provide_application_mounts, build_application_images, store_application_secrets,
-        reconcile_job_notes}) {
+        check_host_users, provide_application_mounts, build_application_images,
+        store_application_secrets, reconcile_job_notes}) {
     if (auto done = step(run); !done) return done;
   }
   return {};
