@@ -21,6 +21,7 @@
 #include <string_view>
 
 #include "exec.hpp"
+#include "network/router_command.hpp"
 #include "network/task_resolver.hpp"
 #include "scope.hpp"
 #include "serve.hpp"
@@ -53,6 +54,7 @@ int main(int argc, char** argv) {
     std::fflush(nullptr);
     std::_Exit(code);
   }
+  if (argc > 2 && std::string_view(argv[1]) == "router") std::_Exit(run_router_command(argv + 2));
   // Signals to a supervisor stay pending until it reads them.
   sigset_t all;
   ::sigfillset(&all);

@@ -89,11 +89,13 @@ AgentNetwork add_network_features(const AgentOptions& options, const AgentId& ag
     return std::ranges::find(host.features, name, &AgentFeature::name)->missing;
   };
   NetworkSupport found{.missing = why_no("network.none")};
-  if (found.missing.empty()) found = find_network_support(options, agent);
+  if (found.missing.empty()) found = find_network_support(options, agent, why_no("network.bridge"));
   host.features.push_back(
       {"network.cluster", found.maps_ports ? why_no("network.bridge") : found.missing});
   host.features.push_back({need_of_task_address, found.missing});
-  host.features.push_back({need_of_internal_network, found.missing});
+  const bool needs_router = found.maps_ports && ::geteuid() != 0;
+  host.features.push_back(
+      {need_of_internal_network, needs_router ? found.no_router : found.missing});
   return found.network;
 }
 

@@ -10,6 +10,7 @@
 #include "agentlib/agent_parts.hpp"
 #include "agentlib/container/service_names.hpp"
 #include "agentlib/guard/guard_setup.hpp"
+#include "agentlib/network/network_setup.hpp"
 #include "agentlib/templates/service_files.hpp"
 #include "forming/note_file.hpp"
 #include "net/tls/secret_keys.hpp"
@@ -216,12 +217,18 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
         const auto found = with.attributes.find(name);
         return found == with.attributes.end() ? std::string() : found->second;
       };
+      const proxy::RootlessNetworkOptions rootless{
+          .agent = agent->id().value(),
+          .router_directory =
+              agentlib::router_directory_of(AgentParts::directory(*agent), with.network),
+          .supervisor = with.supervisor};
       services = std::make_unique<proxy::ServiceProxy>(
           inner->host(),
           proxy::ServiceProxyOptions{.here = {.agent_directory = AgentParts::directory(*agent),
                                               .addresses = *block,
                                               .rack = attribute("rack"),
-                                              .zone = attribute("zone")},
+                                              .zone = attribute("zone"),
+                                              .rootless = rootless},
                                      .masters = with.masters,
                                      .token = options.token,
                                      .network = network.get()});

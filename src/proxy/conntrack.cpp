@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <climits>
 #include <cstdlib>
 #include <cstring>
@@ -116,10 +117,15 @@ void read_dump(int socket, const std::function<void(std::string_view entry)>& us
 
 }  // namespace
 
-void sweep_flows(FlowSelection selection, const std::function<bool(const Flow&)>& is_stale) {
+void sweep_flows(FlowSelection selection, const std::function<bool(const Flow&)>& is_stale,
+                 int netfilter) {
   const agentlib::OwnedFile socket(
-      ::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
+      netfilter >= 0 ? ::fcntl(netfilter, F_DUPFD_CLOEXEC, 0)
+                     : ::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
   if (!socket) return;
+  // A socket that is used again may hold errors of the previous sweep.
+  for (char byte = 0; ::recv(socket.get(), &byte, 1, MSG_DONTWAIT) >= 0 || errno == ENOBUFS;) {
+  }
   const timeval timeout{.tv_sec = 1, .tv_usec = 0};
   ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   std::string filter;

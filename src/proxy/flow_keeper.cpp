@@ -22,13 +22,14 @@ bool has_answered(int socket) {
 
 }  // namespace
 
-void FlowKeeper::remove_stale(const std::function<bool(const Flow&)>& is_stale) {
+void FlowKeeper::remove_stale(const std::function<bool(const Flow&)>& is_stale, int netfilter) {
   if (!needs_sweep_) return;
   sweeps_.run([&] {
     needs_sweep_ = false;
-    sweep_flows(FlowSelection::all, [&](const Flow& flow) {
-      return (flow.is_udp || !flow.is_answered) && is_stale(flow);
-    });
+    sweep_flows(
+        FlowSelection::all,
+        [&](const Flow& flow) { return (flow.is_udp || !flow.is_answered) && is_stale(flow); },
+        netfilter);
   });
 }
 

@@ -18,7 +18,7 @@ class FlowKeeper {
   void on_routes_changed() { needs_sweep_ = true; }
 
   // Call both about once a second. Established TCP connections are never removed.
-  void remove_stale(const std::function<bool(const Flow&)>& is_stale);
+  void remove_stale(const std::function<bool(const Flow&)>& is_stale, int netfilter = -1);
   const std::set<Target>& find_unresponsive(const RouteTable&);
 
  private:

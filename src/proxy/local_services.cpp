@@ -53,6 +53,7 @@ LocalServices::LocalServices(const LocalServicesOptions& options, Logger logger)
       published_(directory_, logger_),
       haproxy_(services_directory(directory_)),
       is_kernel_able_(is_root_) {
+  if (!is_root_) rootless_.emplace(directory_, options.rootless, traffic_);
   const auto lines = agentlib::read_file(service_names_file(directory_));
   if (lines) book_ = AddressBook::parse(*lines);
   if (book_ && wanted_ && book_->block() != *wanted_) {
@@ -151,6 +152,10 @@ Result<void> LocalServices::lead(std::set<std::string> services) {
     guard_.forget_addresses();
   }
   tell_guard();  // Before anything leads clients to new instances.
+  // The router comes first, so that it never passes clients of its own instances on to HAProxy.
+  if (auto routed = rootless_ ? rootless_->route_services(*book_) : Result<void>(); !routed) {
+    complain("services cannot be reached by their names", "all", routed.error().context);
+  }
   // HAProxy must listen before the kernel leads clients there.
   if (auto done = tell_haproxy(changes.listeners); !done) return done;
   if (!kernel_) return {};
@@ -245,10 +250,13 @@ bool LocalServices::apply(const wire::InstanceRows& instances) {
   for (const wire::NetworkRow& row : instances.network) {
     if (is_root_ && !row.tasks.empty() && is_here(row.machine)) has_task_network_ = true;
   }
+  const Result<void> connected = rootless_ ? rootless_->apply(instances) : Result<void>();
+  if (!connected) complain("the network of tasks is incomplete", "all", connected.error().context);
   const bool has_routes = apply_routes(routes_.update(instances));
   publish();
+  if (book_ && is_configured_ && rootless_ && traffic_.is_due()) rootless_->read_traffic(*book_);
   if (book_ && is_configured_) traffic_.measure(*book_, haproxy_, kernel_.has_value());
-  return tell_guard() && has_routes;
+  return tell_guard() && has_routes && connected.has_value();
 }
 
 void LocalServices::maintain() {
@@ -256,7 +264,7 @@ void LocalServices::maintain() {
   if (kernel_ && is_kernel_told_) maintain_kernel();
   tell_guard();
   publish();
-  if (!is_root_) return;
+  if (rootless_) return rootless_->remove_stale_flows();
   flows_.remove_stale([this](const Flow& flow) {
     return (kernel_ && kernel_->is_stale(flow)) || published_.is_stale(flow);
   });
@@ -329,16 +337,19 @@ bool LocalServices::apply_routes(const std::set<std::string>& changed) {
 }
 
 void LocalServices::tell_tasks() {
-  if (has_told_names_ && told_records_ == routes_.records_version()) return;
+  const RouteTable* routes = rootless_ ? rootless_->routes_for_dns() : nullptr;
+  if (routes == nullptr) routes = &routes_;
+  const std::pair records(routes, routes->records_version());
+  if (has_told_names_ && told_records_ == records) return;
   // The book is stored first, so that no task learns an address that the next agent would not know.
   int failed = has_told_names_ ? 0 : agentlib::set_service_names(directory_, book_->lines());
-  if (const int error = agentlib::set_dns_records(directory_, record_table(routes_, *book_))) {
+  if (const int error = agentlib::set_dns_records(directory_, record_table(*routes, *book_))) {
     failed = error;
   }
   if (failed != 0)
     complain("tasks do not learn the names of services", "all", std::strerror(failed));
   has_told_names_ = failed == 0;
-  told_records_ = routes_.records_version();
+  told_records_ = records;
 }
 
 void remove_local_services(const std::string& agent_directory) {

@@ -15,6 +15,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "cluster/logger.hpp"
@@ -26,6 +27,7 @@
 #include "proxy/haproxy_plan.hpp"
 #include "proxy/kernel_plan.hpp"
 #include "proxy/published/published_ports.hpp"
+#include "proxy/rootless/rootless_network.hpp"
 #include "proxy/routes.hpp"
 #include "proxy/service_plan.hpp"
 #include "proxy/throttle.hpp"
@@ -38,6 +40,7 @@ struct LocalServicesOptions {
   std::optional<AddressBlock> addresses{};  // None: chooses a free block.
   std::string rack{};                       // Attributes of the agent.
   std::string zone{};
+  RootlessNetworkOptions rootless{};  // Not used by root.
 };
 
 class LocalServices {
@@ -101,6 +104,7 @@ class LocalServices {
   std::optional<AddressBook> book_;
   std::optional<AddressBlock> former_block_;  // An earlier agent here had other options.
   std::optional<KernelPlan> kernel_;          // None: HAProxy carries everything.
+  std::optional<RootlessNetwork> rootless_;
   bool is_kernel_able_;
   bool is_kernel_told_ = false;  // `kernel_` is what the kernel does.
   bool is_table_saved_ = false;
@@ -112,7 +116,7 @@ class LocalServices {
   std::set<std::string> problems_;   // "db haproxy is not installed"; * stands for all services.
   // False: a service is new, or the agent before this one has ended while it told the names.
   bool has_told_names_ = false;
-  std::optional<std::uint64_t> told_records_;  // The version that the record table has.
+  std::pair<const RouteTable*, std::uint64_t> told_records_{};  // The record table's source.
 };
 
 // Ends what `LocalServices` has started for an agent whose tasks have ended.

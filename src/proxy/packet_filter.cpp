@@ -83,15 +83,16 @@ bool has_inet_table(const std::string& name) {
   return ask_kernel(NFT_MSG_GETTABLE, NFT_MSG_NEWTABLE, name, NFPROTO_INET).has_value();
 }
 
-Result<void> change_packet_rules(const std::string& directory, const std::string& commands) {
+Result<void> change_packet_rules(const std::string& directory, const std::string& commands,
+                                 std::vector<std::string> wrapper) {
   const std::string program = agentlib::find_program("nft");
   if (program.empty()) return Error{Errc::unsupported, "nft is not installed (package nftables)"};
   if (const int error = agentlib::write_file(directory, commands_name, commands, {})) {
     return Error{Errc::storage,
                  "cannot write " + directory + "/" + commands_name + ": " + std::strerror(error)};
   }
-  auto started =
-      agentlib::Subprocess::start({.arguments = {program, "-f", directory + "/" + commands_name}});
+  wrapper.insert(wrapper.end(), {program, "-f", directory + "/" + commands_name});
+  auto started = agentlib::Subprocess::start({.arguments = std::move(wrapper)});
   return started ? (*started)->finish() : std::move(started).error();
 }
 

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "cluster/result.hpp"
 
@@ -19,7 +20,9 @@ bool has_packet_table(const std::string& name);
 // The same for a table of the family `inet`.
 bool has_inet_table(const std::string& name);
 
-// Carries out commands of nft, all or none. `directory` gets a file with them.
-Result<void> change_packet_rules(const std::string& directory, const std::string& commands);
+// Carries out commands of nft, all or none. `directory` gets a file with them. `wrapper` is a
+// command that runs nft in another network namespace.
+Result<void> change_packet_rules(const std::string& directory, const std::string& commands,
+                                 std::vector<std::string> wrapper = {});
 
 }  // namespace cluster::proxy

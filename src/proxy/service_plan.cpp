@@ -50,7 +50,7 @@ void ServicePlan::update_name(const std::string& name, ServiceChanges& changes) 
     // until the kernel knows it.
     std::erase_if(
         last, [&](const Listener& one) { return problem.empty() && one.route.port == route.port; });
-    if (path_ != DataPath::kernel) continue;
+    if (!uses_nftables()) continue;
     const std::uint32_t address = in_kernel_[name] = *parse_ipv4(listener.address);
     changes.kernel[address].push_back(
         {.port = route.port,
@@ -70,7 +70,7 @@ std::vector<Listener> ServicePlan::listeners_of(const std::string& name, Service
   std::vector<Listener> listeners;
   std::uint16_t next = 65001;  // No program uses these ports by itself.
   for (const Route& route : known->second) {
-    if (path_ != DataPath::kernel && route.is_udp) {
+    if (!uses_nftables() && route.is_udp) {
       refuse(route,
              "only the kernel leads to ports of UDP such as " + std::to_string(route.port) +
                  ", and here HAProxy leads connections",
@@ -79,7 +79,8 @@ std::vector<Listener> ServicePlan::listeners_of(const std::string& name, Service
     }
     const auto address = address_of(route.service, changes);
     if (!address) return {};
-    const bool keeps_port = path_ == DataPath::haproxy || route.port == all_ports;
+    const bool keeps_port =
+        path_ == DataPath::haproxy || path_ == DataPath::router || route.port == all_ports;
     listeners.push_back(
         {.address = ipv4_text(*address), .port = keeps_port ? route.port : next++, .route = route});
   }
@@ -110,7 +111,7 @@ std::optional<std::uint32_t> ServicePlan::address_of(const std::string& service,
 // Tasks with a network of their own cannot reach 127.0.0.1 of the machine, but HAProxy can.
 bool ServicePlan::needs_haproxy(const Route& route) const {
   if (route.port == all_ports) return false;
-  if (path_ != DataPath::kernel) return true;
+  if (!uses_nftables()) return true;
   return !route.is_udp && !route.targets.empty() &&
          (route.direct.empty() || std::ranges::any_of(route.direct, [](const Target& target) {
             return target.address.starts_with("127.");

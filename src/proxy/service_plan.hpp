@@ -23,6 +23,7 @@ enum class DataPath : std::uint8_t {
   haproxy,    // HAProxy listens on the ports that clients use.
   redirects,  // iptables redirects these ports to others, on which HAProxy listens.
   kernel,     // nftables routes what it can, and redirects the rest to HAProxy.
+  router,     // The same in a rootless router, whose machine has the path `haproxy`.
 };
 
 struct ServiceProblem {
@@ -56,6 +57,7 @@ class ServicePlan {
   void update_name(const std::string& name, ServiceChanges&);
   std::vector<Listener> listeners_of(const std::string& name, ServiceChanges&);
   std::optional<std::uint32_t> address_of(const std::string& service, ServiceChanges&);
+  bool uses_nftables() const { return path_ == DataPath::kernel || path_ == DataPath::router; }
   bool needs_haproxy(const Route&) const;
   void refuse(const Route&, std::string why, ServiceChanges&);
 

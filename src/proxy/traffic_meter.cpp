@@ -12,14 +12,19 @@ namespace {
 
 constexpr std::chrono::seconds measuring_pause{9};  // A little less than that of `InstanceWorker`.
 
-std::optional<TrafficByName> kernel_traffic(const AddressBook& book) {
+}  // namespace
+
+std::optional<TrafficByName> kernel_traffic(const AddressBook& book,
+                                            const std::vector<std::string>& wrapper) {
   TrafficByName traffic;
   for (const auto& [set, member] : {std::pair(KernelPlan::connections_set, &Traffic::connections),
                                     std::pair(KernelPlan::refusals_set, &Traffic::errors)}) {
     std::string listing;
-    const agentlib::Tool nft{
-        .program = agentlib::find_program("nft"),
-        .arguments = {"list", "set", "ip", KernelPlan::table_of(book.block()), set}};
+    std::vector<std::string> words = wrapper;
+    words.insert(words.end(), {agentlib::find_program("nft"), "list", "set", "ip",
+                               KernelPlan::table_of(book.block()), set});
+    const agentlib::Tool nft{.program = words.front(),
+                             .arguments = {words.begin() + 1, words.end()}};
     if (!agentlib::run_tool(nft, listing)) return {};
     for (const auto& [address, count] : read_kernel_counters(listing)) {
       if (const std::string* name = book.name_at(address)) traffic[*name].*member = count;
@@ -27,8 +32,6 @@ std::optional<TrafficByName> kernel_traffic(const AddressBook& book) {
   }
   return traffic;
 }
-
-}  // namespace
 
 void TrafficMeter::measure(const AddressBook& book, const Haproxy& haproxy, bool has_kernel) {
   const auto now = std::chrono::steady_clock::now();
@@ -54,9 +57,11 @@ void TrafficMeter::on_haproxy_configured() {
 }
 
 void TrafficMeter::read_kernel(const AddressBook& book) {
-  if (auto traffic = kernel_traffic(book)) {
-    counts_.add(std::chrono::steady_clock::now(), "kernel", *std::move(traffic));
-  }
+  if (auto traffic = kernel_traffic(book, {})) add_kernel(*std::move(traffic));
+}
+
+void TrafficMeter::add_kernel(TrafficByName traffic) {
+  counts_.add(std::chrono::steady_clock::now(), "kernel", std::move(traffic));
 }
 
 void TrafficMeter::on_kernel_configured() {

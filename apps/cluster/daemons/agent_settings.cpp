@@ -86,6 +86,11 @@ void add_agent_network(CliCommand command, TaskNetworkOptions& options) {
               "Agents of one site do not use WireGuard between them")
       .under(group);
   command
+      .option("--network-router-dir", options.router_directory,
+              "Without root: agents of one user and machine that name the same directory connect "
+              "their tasks")
+      .under(group);
+  command
       .number("--network-mtu", options.mtu,
               "The MTU of tasks; default: the machine's minus the encapsulation, and 1500 on the "
               "bridge",

@@ -34,9 +34,8 @@ bool NetworkLink::connect(pid_t process, const std::string& run_directory, std::
   const std::string began_at = milliseconds_now();
   if (network_ < 0) return false;
   if (is_user_network(plan_)) {
-    why = user_network_.connect(plan_.plugins.front(), process, run_directory);
+    why = user_network_.connect(plan_, process, network_, run_directory, result_);
     if (!why.empty()) return false;
-    result_ = UserNetwork::result;
   } else if (is_veth_network(plan_)) {
     why = connect_veth(plan_.plugins.front(), process, network_, result_);
     if (!why.empty()) return false;

@@ -4,14 +4,12 @@
 #include <fcntl.h>
 #include <net/route.h>
 #include <netinet/in.h>
-#include <sched.h>
 #include <signal.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -20,10 +18,15 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstring>
+#include <optional>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include "agentlib/container/network_plugins.hpp"
 #include "agentlib/files/whole_file.hpp"
+#include "network/network_tools.hpp"
+#include "network/router_link.hpp"
 
 using namespace cluster::agentlib;
 
@@ -31,7 +34,6 @@ namespace {
 
 constexpr const char* log_name = "network.log";
 constexpr const char* socket_name = "network.sock";
-constexpr std::uint32_t gateway_address = 10u << 24 | 2u << 8 | 2u;
 
 // The program builds its sandbox as root of the task's user namespace, and fails if there is none.
 bool has_root(pid_t process) {
@@ -42,10 +44,13 @@ bool has_root(pid_t process) {
   });
 }
 
+std::string uplink_of(pid_t process) { return uplink_device_prefix + std::to_string(process); }
+
 // It reports on descriptor 3 that it is ready, and ends when descriptor 4 does.
 [[noreturn]] void run_slirp(const std::string& program, pid_t process, const std::string& run,
-                            int ready, int life) {
+                            int ready, int life, const RouterHandle* router) {
   constexpr int out_of_the_way = 100;
+  const int network = router != nullptr ? ::fcntl(router->network(), F_DUPFD, out_of_the_way) : -1;
   ready = ::fcntl(ready, F_DUPFD, out_of_the_way);
   life = ::fcntl(life, F_DUPFD, out_of_the_way);
   if (::chdir(run.c_str()) != 0) ::_exit(127);
@@ -53,15 +58,33 @@ bool has_root(pid_t process) {
   if (::dup2(log, 1) < 0 || ::dup2(log, 2) < 0 || ::dup2(ready, 3) < 0 || ::dup2(life, 4) < 0) {
     ::_exit(127);
   }
-  ::syscall(SYS_close_range, 5u, ~0u, 0u);
+  if (router != nullptr && (::dup2(network, 5) < 0 || !enter_owner_of_network(5))) {
+    std::perror("cannot enter the router");
+    ::_exit(127);
+  }
+  ::syscall(SYS_close_range, router != nullptr ? 6u : 5u, ~0u, 0u);
   ::umask(077);  // Its socket opens ports of the machine.
   sigset_t none;
   ::sigemptyset(&none);
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
-  ::execl(program.c_str(), program.c_str(), "--configure", "--mtu=65520", "--disable-host-loopback",
-          "--enable-seccomp", "--ready-fd=3", "--exit-fd=4", "--api-socket", socket_name,
-          std::to_string(process).c_str(), "eth0", has_root(process) ? "--enable-sandbox" : nullptr,
-          nullptr);
+  std::vector<std::string> words{program,
+                                 "--mtu=" + std::to_string(uplink_mtu),
+                                 "--disable-host-loopback",
+                                 "--enable-seccomp",
+                                 "--ready-fd=3",
+                                 "--exit-fd=4",
+                                 "--api-socket",
+                                 socket_name};
+  if (router != nullptr || has_root(process)) words.emplace_back("--enable-sandbox");
+  if (router != nullptr) {
+    words.insert(words.end(), {"--netns-type=path", "/proc/self/fd/5", uplink_of(process)});
+  } else {
+    words.insert(words.end(), {"--configure", std::to_string(process), "eth0"});
+  }
+  std::vector<char*> arguments;
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  ::execv(program.c_str(), arguments.data());
   std::perror(program.c_str());
   ::_exit(127);
 }
@@ -109,49 +132,61 @@ sockaddr socket_address(std::uint32_t address) {
 }
 
 // Services have addresses that begin with 127 here. The task keeps only 127.0.0.0/16 for itself.
-bool route_to_services(pid_t process) {
-  const std::string spaces = "/proc/" + std::to_string(process) + "/ns/";
-  const int user = ::open((spaces + "user").c_str(), O_RDONLY);
-  const int network = ::open((spaces + "net").c_str(), O_RDONLY);
-  if (::setns(user, CLONE_NEWUSER) != 0 || ::setns(network, CLONE_NEWNET) != 0) return false;
-  if (write_all(::open("/proc/sys/net/ipv4/conf/eth0/route_localnet", O_WRONLY), "1") != 0) {
-    return false;
-  }
-  const int socket = ::socket(AF_INET, SOCK_DGRAM, 0);
+bool route_to_services(const std::string& gateway) {
+  if (!set_network_sysctl("ipv4/conf/eth0/route_localnet", "1")) return false;
+  const OwnedFile socket(::socket(AF_INET, SOCK_DGRAM, 0));
   for (unsigned bit = 16; bit < 24; ++bit) {  // 127.1.0.0/16, 127.2.0.0/15 ... 127.128.0.0/9
     rtentry route{};
     route.rt_dst = socket_address(127u << 24 | 1u << bit);
     route.rt_genmask = socket_address(UINT32_MAX << bit);
-    route.rt_gateway = socket_address(gateway_address);
+    route.rt_gateway = socket_address(ntohl(::inet_addr(gateway.c_str())));
     route.rt_flags = RTF_UP | RTF_GATEWAY;
-    if (::ioctl(socket, SIOCADDRT, &route) != 0) return false;
+    if (::ioctl(socket.get(), SIOCADDRT, &route) != 0) return false;
   }
   return true;
 }
 
-}  // namespace
-
-std::string UserNetwork::connect(const NetworkPlugin& plugin, pid_t process,
-                                 const std::string& run_directory) {
-  if (auto problem = start(plugin.program, process, run_directory); !problem.empty()) {
-    return problem;
-  }
-  const pid_t helper = ::fork();
-  if (helper == 0) ::_exit(route_to_services(process) ? 0 : errno);
-  int status = 0;
-  if (helper < 0 || ::waitpid(helper, &status, 0) != helper || status != 0) {
-    if (status != 0) errno = WEXITSTATUS(status);
-    return "could not add routes to services";
-  }
-  for (std::string_view requests = plugin.config; !requests.empty();) {
-    const std::string_view request = requests.substr(0, requests.find('\n'));
+std::string open_mapped_ports(std::string_view requests, const std::string& address,
+                              const std::string& run_directory) {
+  while (!requests.empty()) {
+    std::string request(requests.substr(0, requests.find('\n')));
     requests.remove_prefix(std::min(request.size() + 1, requests.size()));
+    request.insert(request.rfind('{') + 1, R"("guest_addr": ")" + address + R"(", )");
     const std::string answer = ask_slirp_patiently(run_directory, request);
     if (answer.find("\"return\"") != answer.npos) continue;
     errno = answer.empty() ? ETIMEDOUT : EADDRINUSE;
-    return "slirp4netns does not open a port for " + std::string(request);
+    return "slirp4netns does not open a port for " + request;
   }
   return {};
+}
+
+}  // namespace
+
+std::string UserNetwork::connect(const ContainerPlan& plan, pid_t process, int network,
+                                 const std::string& run_directory, std::string& result) {
+  const NetworkPlugin& slirp = plan.plugins.front();
+  std::optional<VethLink> link;
+  if (plan.plugins.size() > 1) {
+    link.emplace(plan.plugins.back());
+    router_ = RouterHandle::find(link->router_directory);
+    // Another router may not have the rules for this task.
+    if (!router_ || router_->name() != link->router) {
+      errno = ENETDOWN;
+      return "the agent's router is gone";
+    }
+  }
+  std::string problem = start(slirp.program, process, run_directory);
+  if (problem.empty() && link)
+    problem = connect_to_router(*link, router_->network(), uplink_of(process), network);
+  if (!problem.empty()) return problem;
+  problem = run_in_network(network, [&]() -> std::string {
+    if (std::string failed = link ? link->configure_inside() : ""; !failed.empty()) return failed;
+    return route_to_services(link ? link->gateway : gateway) ? ""
+                                                             : "could not add routes to services";
+  });
+  if (!problem.empty()) return problem;
+  result = link ? link->result() : R"({"ips": [{"address": "10.0.2.100/24"}]})";
+  return open_mapped_ports(slirp.config, address_in(result), run_directory);
 }
 
 std::string UserNetwork::start(const std::string& program, pid_t process,
@@ -161,7 +196,7 @@ std::string UserNetwork::start(const std::string& program, pid_t process,
   if (::pipe2(ready, O_CLOEXEC) != 0 || ::pipe2(life, O_CLOEXEC) != 0)
     return "could not make pipes";
   const pid_t slirp = ::fork();
-  if (slirp == 0) run_slirp(program, process, run_directory, ready[1], life[0]);
+  if (slirp == 0) run_slirp(program, process, run_directory, ready[1], life[0], router_.get());
   ::close(ready[1]);
   ::close(life[0]);
   life_ = life[1];
@@ -176,4 +211,5 @@ std::string UserNetwork::start(const std::string& program, pid_t process,
 
 void UserNetwork::disconnect() {
   if (life_ >= 0) ::close(std::exchange(life_, -1));
+  router_.reset();
 }

@@ -6,73 +6,61 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdlib>
 #include <string_view>
 
-#include "agentlib/container/run_tool.hpp"
-#include "agentlib/files/whole_file.hpp"
+#include "network/network_tools.hpp"
 
 using namespace cluster::agentlib;
 
-namespace {
-
-std::string run_ip_batch(const std::string& program, const std::string& commands) {
-  std::string output;
-  if (run_tool(
-          {.program = program, .arguments = {"-batch", "-"}, .input = commands, .has_errors = true},
-          output)) {
-    return {};
+VethLink::VethLink(const NetworkPlugin& plugin) : program(plugin.program) {
+  std::string_view rest = plugin.config;
+  for (std::string* word : {&device, &address, &gateway, &mtu, &router}) {
+    *word = rest.substr(0, rest.find(' '));
+    rest.remove_prefix(std::min(word->size() + 1, rest.size()));
   }
-  errno = ENETDOWN;
-  return "ip: " + output.substr(0, output.find('\n'));
+  router_directory = rest;
 }
 
-void set_network_sysctl(const std::string& name, std::string_view value) {
-  const int file = ::open(("/proc/sys/net/" + name).c_str(), O_WRONLY | O_CLOEXEC);
-  if (file < 0) return;
-  write_all(file, value);
-  ::close(file);
+std::string VethLink::outer_commands() const {
+  return "address replace " + gateway + "/32 scope link dev " + device + "\nroute replace " +
+         address + "/32 dev " + device + " src " + gateway + "\n";
 }
 
-}  // namespace
+std::string VethLink::configure_inside() const {
+  set_network_sysctl("ipv6/conf/eth0/disable_ipv6", "1");
+  set_network_sysctl("ipv4/ip_unprivileged_port_start", "0");  // Images expect this of Docker.
+  return run_ip_batch(program, "address add " + address + "/32 dev eth0\nlink set eth0 mtu " + mtu +
+                                   " up\nroute add " + gateway +
+                                   " dev eth0\nroute add default via " + gateway + "\n");
+}
+
+std::string VethLink::result() const {
+  return R"({"ips": [{"address": ")" + address + R"(/32", "gateway": ")" + gateway + R"("}]})";
+}
 
 std::string connect_veth(const NetworkPlugin& plugin, pid_t process, int network,
                          std::string& result) {
-  auto next_word = [rest = std::string_view(plugin.config)]() mutable {
-    std::string word(rest.substr(0, rest.find(' ')));
-    rest.remove_prefix(std::min(word.size() + 1, rest.size()));
-    return word;
-  };
-  const std::string device = next_word();
-  const std::string address = next_word() + "/32";
-  const std::string gateway = next_word();
-  const std::string mtu = " mtu " + next_word();
-
+  const VethLink link(plugin);
   // The kernel may not have destroyed the namespace of the address's previous user yet.
-  if (::if_nametoindex(device.c_str()) != 0) run_ip_batch(plugin.program, "link delete " + device);
+  if (::if_nametoindex(link.device.c_str()) != 0)
+    run_ip_batch(link.program, "link delete " + link.device);
   // With an explicit MAC address, udev does not replace it after the task has learned it.
-  std::string commands = "link add " + device + " address 02:63:00:00:00:01" + mtu +
-                         " up type veth peer name eth0" + mtu + " netns " +
-                         std::to_string(process) + "\n";
-  commands += "address add " + gateway + "/32 scope link dev " + device + "\n";
-  commands += "route replace " + address + " dev " + device + " src " + gateway + "\n";
-  std::string problem = run_ip_batch(plugin.program, commands);
+  const std::string pair = "link add " + link.device + " address 02:63:00:00:00:01 mtu " +
+                           link.mtu + " up type veth peer name eth0 netns " +
+                           std::to_string(process) + "\n";
+  std::string problem = run_ip_batch(link.program, pair + link.outer_commands());
   if (!problem.empty()) return problem;
   // The packet filter's rules are for IPv4.
-  set_network_sysctl("ipv6/conf/" + device + "/disable_ipv6", "1");
+  set_network_sysctl("ipv6/conf/" + link.device + "/disable_ipv6", "1");
 
   const int own = ::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
   problem = "cannot enter the task's network";
   if (own >= 0 && ::setns(network, CLONE_NEWNET) == 0) {
-    set_network_sysctl("ipv6/conf/eth0/disable_ipv6", "1");
-    set_network_sysctl("ipv4/ip_unprivileged_port_start", "0");  // Images expect this of Docker.
-    problem = run_ip_batch(plugin.program,
-                           "address add " + address + " dev eth0\nlink set eth0 up\nroute add " +
-                               gateway + " dev eth0\nroute add default via " + gateway + "\n");
+    problem = link.configure_inside();
     if (::setns(own, CLONE_NEWNET) != 0) std::abort();
   }
   if (own >= 0) ::close(own);
-  result = R"({"ips": [{"address": ")" + address + R"(", "gateway": ")" + gateway + R"("}]})";
+  result = link.result();
   return problem;
 }

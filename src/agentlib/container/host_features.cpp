@@ -104,7 +104,7 @@ std::string why_no_bridge(const std::string& why_no_own_network) {
   for (const char* program : {"/usr/sbin/iptables", "/sbin/iptables"}) {
     if (::access(program, X_OK) == 0) return {};
   }
-  return "iptables is not installed";
+  return "iptables is not installed (package iptables)";
 }
 
 std::string why_no_cni() {

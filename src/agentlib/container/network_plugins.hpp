@@ -19,6 +19,7 @@ inline constexpr const char* user_network_program = "slirp4netns";
 bool is_user_network(const ContainerPlan& plan);
 
 // This program is the only plugin of a task on the task network (agentlib/network/task_link.hpp).
+// Without root it follows the former.
 inline constexpr const char* veth_program = "ip";
 bool is_veth_network(const ContainerPlan& plan);
 

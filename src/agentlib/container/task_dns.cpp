@@ -62,6 +62,8 @@ std::string resolver_configuration(const TaskSpec& task) {
 }
 
 std::string host_gateway_of(const TaskSpec& task, bool is_root) {
+  // Without root, loopback addresses outside 127.0.0.0/16 are those of the machine.
+  if (!is_root) return "127.1.0.1";
   if (const auto label = task.labels.find(task_address_label); label != task.labels.end()) {
     std::istringstream text(label->second);  // "10.112.7.5/24"
     std::uint32_t address = 0;
@@ -69,8 +71,7 @@ std::string host_gateway_of(const TaskSpec& task, bool is_root) {
     for (char separator = 0; text >> number >> separator;) address = address << 8 | number;
     return task_address_text((address & ~(UINT32_MAX >> number % 32)) + 1);
   }
-  // Without root, loopback addresses outside 127.0.0.0/16 are those of the machine.
-  return is_root ? "10.87.0.1" : "127.1.0.1";
+  return "10.87.0.1";
 }
 
 }  // namespace cluster::agentlib

@@ -133,14 +133,14 @@ class Translator {
 
   Result<void> set_network() {
     if (!has_private_network(settings_.network)) return {};
-    if (const auto address = address_of_task(request_.spec)) {
-      plan_.plugins = {veth_plugin(request_.network.directory, *address)};
-    } else {
+    const auto address = address_of_task(request_.spec);
+    if (!address || !is_root_) {
       const auto find = is_root_ ? network_plugins : user_network_plugins;
       auto plugins = find(settings_.network, request_.spec.resources, request_.network);
       if (!plugins) return std::move(plugins).error();
       plan_.plugins = *std::move(plugins);
     }
+    if (address) plan_.plugins.push_back(veth_plugin(request_.network.directory, *address));
     plan_.plugin_path = plugin_path();
     plan_.network_id = network_id_of(order_.sandbox);
     plan_.name_of_address = decision_.name_of_address;

@@ -6,6 +6,9 @@
 
 #include <algorithm>
 #include <bit>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
 #include <functional>
 #include <optional>
 #include <sstream>
@@ -14,6 +17,8 @@
 #include "agentlib/files/subprocess.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/guard/guard_setup.hpp"
+#include "agentlib/limits/machine.hpp"
+#include "agentlib/network/router_handle.hpp"
 #include "cluster/text.hpp"
 
 namespace cluster::agentlib {
@@ -65,6 +70,56 @@ std::string open_wireguard_key(const std::string& directory) {
   return key.substr(0, key.find('\n'));
 }
 
+NetworkSupport find_subnet(const AgentOptions& agent, const AgentId& id) {
+  const TaskNetworkOptions& options = agent.network;
+  const auto range = parse_address_range(options.range);
+  if (!range) return {.missing = "the agent runs with --network-range none", .maps_ports = true};
+  if (!expects_guard_news(agent.directory)) {
+    return {.missing = "the agent gives services no addresses", .maps_ports = true};
+  }
+  if (!has_program("nft")) return {.missing = "nft is not installed (package nftables)"};
+  if (!has_program("ip")) return {.missing = "ip is not installed (package iproute2)"};
+  const std::string directory = network_directory(agent.directory);
+  ::mkdir(directory.c_str(), 0700);
+  AgentNetwork network = network_in(*range, options);
+  network.subnet = preferred_subnet(network, directory, id);
+  if (network.subnet == 0) {
+    return {.missing = "the machine has routes to all of " + options.range +
+                       "; choose another --network-range"};
+  }
+  if (options.wireguard_port == 0 || ::geteuid() != 0) return {.network = network};
+  if (!has_program("wg")) return {.missing = "wg is not installed (package wireguard-tools)"};
+  network.wireguard_port = options.wireguard_port;
+  network.wireguard_key = open_wireguard_key(directory);
+  if (cluster::problem_of(network).empty()) return {.network = network};
+  return {.missing = "cannot create or read the key " + directory + "/" + wireguard_key_file};
+}
+
+// Tries what a router needs of the kernel, in a namespace that ends at once.
+std::string why_no_router(const AgentOptions& agent, const std::string& directory) {
+  ::mkdir(directory.c_str(), 0700);
+  if (::access((directory + "/").c_str(), W_OK) != 0) {
+    return "cannot use the router's directory " + directory + ": " + std::strerror(errno);
+  }
+  if (RouterHandle::find(directory)) return {};
+  const auto supervisor = find_supervisor(agent.supervisor);
+  if (!supervisor) return supervisor.error().context;
+  constexpr const char* script =
+      R"("$0" link add type veth && "$0" rule add iif lo table 1 && "$1" 'table ip probe {
+        chain sources { ct label 1 fib saddr type local reject; }
+        chain services { numgen random mod 2 0 masquerade; dnat to 10.0.0.1; }; }')";
+  std::string output;
+  if (run_tool({.program = *supervisor,
+                .arguments = {"router", "new", "/bin/sh", "-c", script, find_program("ip"),
+                              find_program("nft")},
+                .has_errors = true},
+               output)) {
+    return {};
+  }
+  return "this user's network namespaces lack veth, policy routing or nftables: " +
+         output.substr(0, output.find('\n'));
+}
+
 }  // namespace
 
 std::string problem_of_network_options(const TaskNetworkOptions& options) {
@@ -78,6 +133,9 @@ std::string problem_of_network_options(const TaskNetworkOptions& options) {
   }
   if (options.backend != "vxlan" && options.backend != "routes") {
     return "the network backend is \"" + options.backend + "\"; write vxlan or routes";
+  }
+  if (options.site.starts_with(local_site_prefix)) {
+    return "the name of a site must not begin with " + std::string(local_site_prefix);
   }
   if (options.range == "none") return {};
   const auto range = parse_address_range(options.range);
@@ -95,30 +153,26 @@ std::string problem_of_network_options(const TaskNetworkOptions& options) {
   return cluster::problem_of(network_in(*range, options));
 }
 
-NetworkSupport find_network_support(const AgentOptions& agent, const AgentId& id) {
-  const TaskNetworkOptions& options = agent.network;
-  if (::geteuid() != 0) return {.missing = "the agent does not run as root", .maps_ports = true};
-  const auto range = parse_address_range(options.range);
-  if (!range) return {.missing = "the agent runs with --network-range none", .maps_ports = true};
-  if (!expects_guard_news(agent.directory)) {
-    return {.missing = "the agent gives services no addresses", .maps_ports = true};
-  }
-  if (!has_program("nft")) return {.missing = "nft is not installed (package nftables)"};
-  if (!has_program("ip")) return {.missing = "ip is not installed (package iproute2)"};
-  const std::string directory = network_directory(agent.directory);
-  ::mkdir(directory.c_str(), 0700);
-  AgentNetwork network = network_in(*range, options);
-  network.subnet = preferred_subnet(network, directory, id);
-  if (network.subnet == 0) {
-    return {.missing = "the machine has routes to all of " + options.range +
-                       "; choose another --network-range"};
-  }
-  if (options.wireguard_port == 0) return {.network = network};
-  if (!has_program("wg")) return {.missing = "wg is not installed (package wireguard-tools)"};
-  network.wireguard_port = options.wireguard_port;
-  network.wireguard_key = open_wireguard_key(directory);
-  if (cluster::problem_of(network).empty()) return {.network = network};
-  return {.missing = "cannot create or read the key " + directory + "/" + wireguard_key_file};
+NetworkSupport find_network_support(const AgentOptions& agent, const AgentId& id,
+                                    const std::string& no_bridge) {
+  NetworkSupport found = find_subnet(agent, id);
+  if (::geteuid() == 0) return found;
+  NetworkSupport support{.missing = "the agent does not run as root",
+                         .maps_ports = true,
+                         .no_router = found.missing.empty() ? no_bridge : found.missing};
+  const std::string directory = router_directory_of(agent.directory, agent.network);
+  if (support.no_router.empty()) support.no_router = why_no_router(agent, directory);
+  if (!support.no_router.empty()) return support;
+  support.network = std::move(found.network);
+  support.network.site = std::string(local_site_prefix) + router_site(directory);
+  return support;
+}
+
+std::string router_directory_of(const std::string& agent_directory,
+                                const TaskNetworkOptions& options) {
+  if (options.router_directory.empty()) return network_directory(agent_directory) + "/router";
+  std::error_code ignored;
+  return std::filesystem::absolute(options.router_directory, ignored).string();
 }
 
 std::string mapped_ports_address(const AgentOptions& options) {

@@ -23,11 +23,17 @@ std::string problem_of_network_options(const TaskNetworkOptions&);
 
 struct NetworkSupport {
   AgentNetwork network{};  // The agent registers with it.
-  std::string missing{};   // Why tasks get no addresses here; empty: they do.
+  std::string missing{};   // Why tasks get no cluster-wide addresses here; empty: they do.
   // True: that is intended, and tasks with the mode `cluster` run with mapped ports instead.
   bool maps_ports = false;
+  std::string no_router{};  // Why an agent without root cannot connect its own tasks either.
 };
-NetworkSupport find_network_support(const AgentOptions&, const AgentId&);
+// `no_bridge` says why the mode `bridge` does not work here; empty: it does.
+NetworkSupport find_network_support(const AgentOptions&, const AgentId&,
+                                    const std::string& no_bridge);
+
+// Returns the absolute path of the directory of `RouterHandle`.
+std::string router_directory_of(const std::string& agent_directory, const TaskNetworkOptions&);
 
 // Returns the address at which a rootless agent opens the ports of tasks; empty: all.
 std::string mapped_ports_address(const AgentOptions&);

@@ -1,6 +1,7 @@
 #include "agentlib/network/task_link.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -11,6 +12,7 @@
 #include "agentlib/container/network_plugins.hpp"
 #include "agentlib/files/subprocess.hpp"
 #include "agentlib/files/whole_file.hpp"
+#include "agentlib/network/router_handle.hpp"
 #include "agentlib/process/record_fields.hpp"
 #include "base/task/extra_ports.hpp"
 #include "base/task/task_ports.hpp"
@@ -26,8 +28,17 @@ NetworkStatus read_network_status(const std::string& directory) {
     if (name == "mtu") parse_number(value, status.mtu);
     if (name == "task") status.tasks.emplace(value);
     if (name == "problem") status.problem = value;
+    if (name == "router") status.router = value;
+    if (name == "router_directory") status.router_directory = value;
   }
   return status;
+}
+
+// The file may describe a router that has ended with an earlier agent.
+bool is_status_current(const NetworkStatus& status) {
+  if (status.router.empty()) return true;
+  const auto router = RouterHandle::find(status.router_directory);
+  return router && router->name() == status.router;
 }
 
 }  // namespace
@@ -40,6 +51,8 @@ std::string encode(const NetworkStatus& status) {
   std::string out;
   put_field(out, "mtu", std::to_string(status.mtu));
   put_field(out, "problem", status.problem);
+  put_field(out, "router", status.router);
+  put_field(out, "router_directory", status.router_directory);
   for (const std::string& task : status.tasks) put_field(out, "task", task);
   return out;
 }
@@ -56,7 +69,9 @@ Result<void> await_task_network(const std::string& directory, const TaskSpec& ta
   const auto deadline = std::chrono::steady_clock::now() + 30s;
   for (auto pause = 2ms; !cancel.stop_requested(); pause = std::min(2 * pause, 100ms)) {
     const NetworkStatus status = read_network_status(directory);
-    if (status.tasks.contains(status_entry(address->address, task.settings.project))) return {};
+    if (status.tasks.contains(status_entry(address->address, task.settings.project)) &&
+        is_status_current(status))
+      return {};
     if (!status.problem.empty()) return Error{Errc::unsupported, "network: " + status.problem};
     if (std::chrono::steady_clock::now() >= deadline) {
       return Error{Errc::unreachable,
@@ -68,17 +83,18 @@ Result<void> await_task_network(const std::string& directory, const TaskSpec& ta
 }
 
 NetworkPlugin veth_plugin(const std::string& directory, const SubnetAddress& address) {
+  const NetworkStatus status = read_network_status(directory);
   return {.program = find_program(veth_program),
           .config =
-              fmt::format("{} {} {} {}", device_name(task_device_prefix, address.address),
+              fmt::format("{} {} {} {} {} {}", device_name(task_device_prefix, address.address),
                           task_address_text(address.address), task_address_text(address.gateway()),
-                          read_network_status(directory).mtu)};
+                          status.mtu, status.router, status.router_directory)};
 }
 
 Result<void> map_extra_ports(TaskSpec& task, std::string_view exposed, const std::string& run) {
   NetworkSettings& network = task.settings.network;
   const std::uint64_t held = count_ports(task.resources);
-  if (network.mode != NetworkMode::cluster || address_of_task(task) ||
+  if (network.mode != NetworkMode::cluster || (address_of_task(task) && ::geteuid() == 0) ||
       held <= network.ports.size()) {
     return {};
   }

@@ -28,6 +28,8 @@ struct NetworkStatus {
   std::uint32_t mtu = 0;
   std::set<std::string> tasks{};  // See `status_entry`.
   std::string problem{};          // Why the machine could not be set up.
+  std::string router{};           // Without root: the name of the router that has the rules.
+  std::string router_directory{};
 };
 std::string encode(const NetworkStatus&);
 std::string status_entry(std::uint32_t address, const std::string& project);
@@ -39,8 +41,8 @@ Result<void> await_task_network(const std::string& directory, const TaskSpec&,
 // Returns the plugin that makes the supervisor create a veth pair.
 NetworkPlugin veth_plugin(const std::string& directory, const SubnetAddress&);
 
-// For a task without an address: appends the mappings of base/task/extra_ports.hpp to its ports,
-// and lists them in its run directory.
+// For a task without a cluster-wide address: appends the mappings of base/task/extra_ports.hpp to
+// its ports, and lists them in its run directory.
 Result<void> map_extra_ports(TaskSpec&, std::string_view exposed, const std::string& run);
 
 }  // namespace cluster::agentlib

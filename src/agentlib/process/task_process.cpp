@@ -103,7 +103,7 @@ std::map<std::string, std::string> make_environment(const TaskKey& key, const Ag
     environment[results_variable] = sandbox + "/" + results_directory;
   add_ports(spec, environment);
   if (spec.settings.network.mode == NetworkMode::cluster && ::geteuid() != 0) {
-    environment["CLUSTER_ADDRESS"] = "10.0.2.100";  // slirp4netns gives it to every task.
+    environment.try_emplace("CLUSTER_ADDRESS", "10.0.2.100");  // The default of slirp4netns.
   }
   for (const auto& [name, value] : spec.command.environment) environment[name] = value;
   return environment;

@@ -77,9 +77,20 @@ std::string text_of_instance(const wire::InstanceRow& row) {
     }
   }
   if (places.empty() && !row.machine.empty()) places.push_back(row.address);
+  if (places.empty() && !row.local_address.empty()) places.push_back(row.local_address);
   return row.task +
          (places.empty() ? " has no port" : " listens at " + first_names(places, hosts_named_max)) +
          " on " + row.hostname + (row.is_ready ? "" : ", but is not ready") + own;
+}
+
+bool has_local_addresses(const ReachFacts& facts) {
+  return std::ranges::any_of(facts.instances,
+                             [](const auto& row) { return !row.local_address.empty(); });
+}
+
+// True if the row's problem is one of HAProxy, which tasks behind a rootless router do not need.
+bool spares_router(const ReachFacts& facts, const NamesOfAgent& agent, const wire::NameRow& row) {
+  return !agent.is_root && !row.address.empty() && has_local_addresses(facts);
 }
 
 // Groups the agents by what is wrong there.
@@ -91,7 +102,8 @@ std::map<std::string, std::vector<std::string>> names_missing_at(const ReachFact
     for (const wire::NameRow& row : agent.rows) {
       if (row.client == wire::published_port_client) continue;
       has_address = has_address || (row.service == facts.service && !row.address.empty());
-      if (!row.problem.empty()) why += (why.empty() ? "" : "; ") + row.problem;
+      if (row.problem.empty() || spares_router(facts, agent, row)) continue;
+      why += (why.empty() ? "" : "; ") + row.problem;
     }
     if (why.empty() && !has_address && !facts.instances.empty()) {
       why = "the agent has not given it an address yet";
@@ -107,15 +119,23 @@ bool has_task_addresses(const ReachFacts& facts) {
 
 void describe_mapped_instances(const ReachFacts& facts, std::vector<std::string>& lines) {
   if (facts.network.mode != NetworkMode::cluster) return;
+  if (has_local_addresses(facts)) {
+    lines.push_back(
+        "without root, the task network ends at an instance's machine: for clients elsewhere or "
+        "with another network mode, only declared and EXPOSE ports work, and projects are not "
+        "isolated");
+  }
   std::vector<std::string> hosts;
   for (const wire::InstanceRow& row : facts.instances) {
-    if (row.machine.empty() && std::ranges::count(hosts, row.hostname) == 0)
+    if (row.machine.empty() && row.local_address.empty() &&
+        std::ranges::count(hosts, row.hostname) == 0)
       hosts.push_back(row.hostname);
   }
   if (hosts.empty()) return;
-  lines.push_back("the agent on " + first_names(hosts, hosts_named_max) +
-                  " has no task network, which needs root: only declared and EXPOSE ports work "
-                  "there, and projects are not isolated");
+  lines.push_back(
+      "the agent on " + first_names(hosts, hosts_named_max) +
+      " has no task network (see `cluster agents --features`): only declared and EXPOSE ports work "
+      "there, and projects are not isolated");
 }
 
 void describe_allow_from(const ReachFacts& facts, std::vector<std::string>& lines) {
@@ -223,6 +243,7 @@ std::string why_without_name(const TaskSettings& client, const ReachFacts& facts
   for (const NamesOfAgent& agent : facts.agents) {
     for (const wire::NameRow& row : agent.rows) {
       if (row.client == wire::published_port_client) continue;
+      if (network.mode == NetworkMode::cluster && spares_router(facts, agent, row)) continue;
       if (!row.problem.empty()) return row.problem + " (" + agent.hostname + ")";
       if (is_private && agent.is_root && row.address.starts_with("127.")) {
         return "it has a network of its own, where the service's address on " + agent.hostname +
@@ -234,7 +255,9 @@ std::string why_without_name(const TaskSettings& client, const ReachFacts& facts
 }
 
 std::string why_isolated(const TaskSettings& client, const ReachFacts& facts) {
-  if (!has_task_addresses(facts)) {
+  const bool is_behind_router =
+      client.network.mode == NetworkMode::cluster && has_local_addresses(facts);
+  if (!has_task_addresses(facts) && !is_behind_router) {
     return client.network.internal && !facts.instances.empty()
                ? "the client is internal, and the service is outside the task network"
                : "";

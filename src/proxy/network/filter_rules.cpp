@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "agentlib/container/network_plugins.hpp"
+#include "agentlib/network/router_handle.hpp"
 #include "agentlib/network/task_link.hpp"
 #include "cluster/project_names.hpp"
 #include "proxy/ipv4.hpp"
@@ -97,6 +98,17 @@ constexpr const char* network_chains = R"(
     oifname "{task}*" fib saddr type != local accept
     snat to {gateway}
   }}
+)";
+
+// In a rootless router, uplinks carry mapped ports and outbound connections. The machine's loopback
+// addresses would lead around the policies: to mapped ports, or to HAProxy of another agent. The
+// table outlasts its agent, and must then not judge the tasks of others.
+constexpr const char* router_rules = R"(
+insert rule {table} forward ip saddr != {own} ip daddr != {own} accept
+insert rule {table} to-task iifname "{uplink}*" accept
+add rule {table} from-task ip daddr 127.0.0.0/16 goto refuse
+add rule {table} from-task ip daddr 127.64.0.0/10 meta mark != {mark} goto refuse
+insert rule {table} postrouting oifname "{uplink}*" accept
 )";
 
 std::string constant_set(const std::string& name, const std::string& type,
@@ -200,6 +212,12 @@ std::string FilterRules::update(const NetworkView& view, const wire::NetworkRow&
   if (next.frame != table_.frame) {
     forget();
     commands = fmt::format("table {0}\ndelete table {0}\ntable {0} {{{1}}}\n", table, next.frame);
+    if (is_local_network(own.network)) {
+      commands += fmt::format(fmt::runtime(router_rules), fmt::arg("table", table),
+                              fmt::arg("own", subnet_of(own.network).text()),
+                              fmt::arg("uplink", agentlib::uplink_device_prefix),
+                              fmt::arg("mark", service_packet_mark));
+    }
   }
   for (const NetworkPeer& peer : peers) {
     for (const wire::NetworkTask& task : peer.row->tasks) add_server(view, task, next);

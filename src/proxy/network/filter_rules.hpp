@@ -20,6 +20,8 @@ namespace cluster::proxy {
 
 // The conntrack label of connections to published ports, which every policy admits.
 inline constexpr int published_label = 108;
+// In a rootless router, packets have this mark if a table for service addresses has judged them.
+inline constexpr int service_packet_mark = 1;
 
 std::string network_table_name(std::uint32_t subnet);
 

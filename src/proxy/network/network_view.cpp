@@ -66,7 +66,8 @@ std::vector<NetworkPeer> NetworkView::peers_of(const wire::NetworkRow& own,
                                                const std::set<std::string>& local) const {
   std::vector<NetworkPeer> peers;
   for (const auto& [key, row] : rows_) {
-    if (!row.agent.empty()) peers.push_back(peer_for(own, row, local));
+    if (!row.agent.empty() && are_connected(own.network, row.network))
+      peers.push_back(peer_for(own, row, local));
   }
   return peers;
 }

@@ -31,7 +31,8 @@ class NetworkView {
   const wire::NetworkRow* find_agent(const std::string& id) const;
   const wire::NetworkRow* find_project(const std::string& name) const;
 
-  // Returns all agents, with `own`. `local` has the addresses of its machine.
+  // Returns the agents that `own` is connected to, and itself. `local` has the addresses of its
+  // machine.
   std::vector<NetworkPeer> peers_of(const wire::NetworkRow& own,
                                     const std::set<std::string>& local) const;
 
