@@ -53,8 +53,8 @@ class SwarmTest(ClusterTest):
         node = self.call("GET", path)
         self.assertEqual(node["Status"]["State"], "ready")
         self.assertEqual(node["Spec"]["Labels"], {"b": "2"})
-        wanted = {"Labels": {"c": ""}, "Role": "worker", "Availability": "pause"}
-        for spec, status in ({"Labels": {"hostname": "x"}}, 400), ({"Role": "manager"}, 400), (wanted, 200), ({}, 409):
+        wanted = {"Labels": {"c": ""}, "Role": "manager", "Availability": "pause"}
+        for spec, status in ({"Labels": {"hostname": "x"}}, 400), ({"Role": "leader"}, 400), (wanted, 200), ({}, 409):
             self.call("POST", f"{path}/update?version={node['Version']['Index']}", spec, status)
         self.assertEqual(self.call("GET", path)["Spec"], wanted)
 

@@ -108,4 +108,27 @@ std::vector<std::string> read_capabilities(ObjectReader& in, std::string_view na
   return names;
 }
 
+container::HealthOptions read_health_options(ObjectReader& parent, CheckPurpose purpose) {
+  ObjectReader in(parent, parent.has("HealthCheck") ? "HealthCheck" : "Healthcheck");
+  container::HealthOptions health{.test = in.texts("Test"),
+                                  .purpose = purpose,
+                                  .interval = read_nanoseconds(in, "Interval"),
+                                  .timeout = read_nanoseconds(in, "Timeout"),
+                                  .start_period = read_nanoseconds(in, "StartPeriod"),
+                                  .start_interval = read_nanoseconds(in, "StartInterval"),
+                                  .retries = in.whole("Retries", 0, 1'000'000)};
+  in.finish();
+  return health;
+}
+
+std::vector<container::Ulimit> read_ulimit_options(ObjectReader& parent) {
+  std::vector<container::Ulimit> limits;
+  parent.each("Ulimits", [&](const Json& item, const std::string& place) {
+    ObjectReader in(item, place, parent.findings());
+    limits.push_back({in.text("Name"), in.number("Soft", 0), in.number("Hard", 0)});
+    in.finish();
+  });
+  return limits;
+}
+
 }  // namespace cluster::docker

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "adapters/container/container_options.hpp"
 #include "adapters/docker/common/formats.hpp"
 #include "adapters/marathon/object_reader.hpp"
 #include "cluster/task.hpp"
@@ -31,5 +32,7 @@ Labels read_environment(ObjectReader&);                              // Env
 void read_health_check(ObjectReader&, CheckPurpose, TaskSettings&);  // Healthcheck
 void read_ulimits(ObjectReader&, TaskSettings&);                     // Ulimits
 std::vector<std::string> read_capabilities(ObjectReader&, std::string_view name);
+container::HealthOptions read_health_options(ObjectReader&, CheckPurpose);  // Healthcheck
+std::vector<container::Ulimit> read_ulimit_options(ObjectReader&);          // Ulimits
 
 }  // namespace cluster::docker

@@ -99,7 +99,7 @@ Result<Reply> post_container(Request& request) {
 Result<Reply> get_containers(Request& request) {
   auto all = list_containers(request);
   if (!all) return all.error();
-  const auto of_services = list_service_containers(request);
+  const auto of_services = list_service_containers(request, query_flag(request.query, "all"));
   if (!of_services) return of_services.error();
   all->insert(all->end(), of_services->begin(), of_services->end());
   const auto rows = select_containers(*all, request.query);
@@ -108,7 +108,9 @@ Result<Reply> get_containers(Request& request) {
 }
 
 Result<Reply> get_container(Request& request, const Container& container) {
-  const auto stored = read_record(request, container_config_key(container.id));
+  const auto stored = container.service_job.empty()
+                          ? read_record(request, container_config_key(container.id))
+                          : service_container_config(request, container);
   if (!stored) return stored.error();
   Json body = json_at(*stored, "body");
   // The environment of a task needs this right too.

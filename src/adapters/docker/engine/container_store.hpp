@@ -20,7 +20,9 @@ inline std::string container_name_key(const std::string& name) { return "contain
 // These return the present state. `name` is a name, an id, or the beginning of only one id.
 Result<Container> find_container(const Scope&, std::string name);
 Result<std::vector<Container>> list_containers(const Scope&);
-Result<std::vector<Container>> list_service_containers(const Scope&);
+Result<std::vector<Container>> list_service_containers(const Scope&, bool with_ended = false);
+// Returns the counterpart of the record at `container_config_key`.
+Result<Json> service_container_config(const Scope&, const Container&);
 // These find the containers of services too.
 Result<Container> find_any_container(const Scope&, const std::string& name);
 Result<Container> find_running_container(const Scope&, const std::string& name);

@@ -161,6 +161,10 @@ Result<std::vector<StoredObject>> list_networks(const Scope& scope) {
   auto all = list_objects(scope, "network");
   if (!all) return all;
   for (StoredObject& one : predefined_networks()) all->push_back(std::move(one));
+  // Tasks with published ports are shown in this network. A user's network may have its name.
+  if (std::ranges::count(*all, "ingress", &StoredObject::name) == 0)
+    all->emplace_back(new_network(sha256_hex("ingress"), "ingress", "overlay", {}))
+        .json["Ingress"] = true;
   return all;
 }
 

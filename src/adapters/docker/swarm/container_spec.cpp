@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "adapters/docker/swarm/service_conversion.hpp"
+#include "adapters/marathon/option_findings.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/rules.hpp"
 
@@ -50,40 +51,79 @@ void read_service_program(ObjectReader& in, Labels placeholders, StageSpec& stag
   stage.kill_grace = std::chrono::seconds(10);
   if (in.has("StopGracePeriod"))
     stage.kill_grace = std::min(read_nanoseconds(in, "StopGracePeriod"), rules::kill_grace_max);
-  if (in.truth("OpenStdin", false)) settings.standard_input = StandardInput::open;
-  if (in.truth("TTY", false)) settings.standard_input = StandardInput::open_terminal;
-  if (in.text("Hostname") != "{{.Node.Hostname}}")  // Tasks have their machine's name by default.
+  if (in.text("Hostname") != "{{.Node.Hostname}}")  // Without a name, a task has its machine's.
     settings.hostname = expand_placeholders(in.text("Hostname"), placeholders, in, "Hostname");
   placeholders[".Task.ID"] = placeholders[".Task.Name"] = "$(CLUSTER_TASK)";
   for (const auto& [name, value] : read_environment(in))
     stage.command.environment[name] = expand_placeholders(value, placeholders, in, "Env");
 }
 
-void read_service_privileges(ObjectReader& in, TaskSettings& settings) {
-  settings.read_only = in.truth("ReadOnly", false);
-  settings.add_capabilities = read_capabilities(in, "CapabilityAdd");
-  settings.drop_capabilities = read_capabilities(in, "CapabilityDrop");
+void read_service_privileges(ObjectReader& in, container::ContainerOptions& options) {
+  options.read_only = in.truth("ReadOnly", false);
+  options.cap_add = in.texts("CapabilityAdd");
+  options.cap_drop = in.texts("CapabilityDrop");
+  options.groups = in.texts("Groups");
   ObjectReader privileges(in, "Privileges");
   ObjectReader seccomp(privileges, "Seccomp");
-  if (seccomp.text("Mode") == "unconfined") settings.seccomp = "none";
+  if (const std::string mode = seccomp.text("Mode"); !mode.empty() && mode != "default")
+    options.security_options.push_back("seccomp=" + mode);
   seccomp.finish();
-  privileges.skip({"NoNewPrivileges"});  // Tasks never gain any.
+  if (privileges.truth("NoNewPrivileges", false))
+    options.security_options.emplace_back("no-new-privileges");
   warn_if_set(privileges, {"SELinuxContext", "AppArmor"});
   privileges.finish();
 }
 
-void read_service_dns(ObjectReader& in, NetworkSettings& network) {
+void read_service_dns(ObjectReader& in, container::ContainerOptions& options) {
   for (const std::string& line : in.texts("Hosts")) {
     std::istringstream words(line);
     std::string address;
     words >> address;
-    for (std::string name; words >> name;) network.hosts[name] = address;
+    for (std::string name; words >> name;) options.extra_hosts.push_back({name, address});
   }
   ObjectReader dns(in, "DNSConfig");
-  network.dns = dns.texts("Nameservers");
-  network.search = dns.texts("Search");
-  warn_if_set(dns, {"Options"});
+  options.dns = dns.texts("Nameservers");
+  options.dns_search = dns.texts("Search");
+  options.dns_options = dns.texts("Options");
   dns.finish();
+}
+
+void read_service_options(ObjectReader& task, ObjectReader& in, StageSpec& stage) {
+  using container::Option;
+  container::ContainerOptions options{.init = in.truth("Init", false),
+                                      .tty = in.truth("TTY", false),
+                                      .stdin_open = in.truth("OpenStdin", false),
+                                      .health = read_health_options(in, CheckPurpose::liveness),
+                                      .ulimits = read_ulimit_options(in),
+                                      .sysctls = in.map("Sysctls"),
+                                      .log_driver = ObjectReader(task, "LogDriver").text("Name")};
+  read_service_privileges(in, options);
+  read_service_dns(in, options);
+  for (container::HostEntry& entry : options.extra_hosts) {
+    if (entry.address == "host-gateway" && stage.settings.network.mode != NetworkMode::cluster)
+      entry.address = "127.0.0.1";
+  }
+  marathon::report_losses(
+      container::apply_options(options, stage.settings, stage.command.environment),
+      marathon::LossAudience::api, task,
+      {{Option::health, "ContainerSpec/Healthcheck/Test"},
+       {Option::cap_add, "ContainerSpec/CapabilityAdd"},
+       {Option::cap_drop, "ContainerSpec/CapabilityDrop"},
+       {Option::security_options, "ContainerSpec/Privileges"},
+       {Option::ulimits, "ContainerSpec/Ulimits"},
+       {Option::sysctls, "ContainerSpec/Sysctls"},
+       {Option::extra_hosts, "ContainerSpec/Hosts"},
+       {Option::log_driver, "LogDriver"}});
+}
+
+// Programs such as RabbitMQ name their data after the host, so a task with data keeps that of its
+// machine.
+bool needs_own_hostname(const TaskSettings& settings) {
+  return settings.network.mode != NetworkMode::host &&
+         std::ranges::none_of(settings.volumes, [](const VolumeMount& one) {
+           return !one.read_only &&
+                  (one.kind == VolumeKind::persistent || one.kind == VolumeKind::host);
+         });
 }
 
 // `kind` is "Secret" or "Config".
@@ -136,18 +176,16 @@ void read_container_spec(ObjectReader& task, const std::string& service_id,
   TaskSettings& settings = stage.settings;
   read_service_program(in, {{".Service.ID", service_id}, {".Service.Name", service.job.name}},
                        stage);
-  read_service_privileges(in, settings);
-  read_service_dns(in, settings.network);
-  read_health_check(in, CheckPurpose::liveness, settings);
-  read_ulimits(in, settings);
   read_value_files(in, "Secret", "/run/secrets/", settings);
   read_value_files(in, "Config", "/", settings);
   service.volumes = read_mounts(in, "", settings);
+  if (in.text("Hostname").empty() && needs_own_hostname(settings))
+    settings.hostname_suffix = HostnameSuffix::task;
+  read_service_options(task, in, stage);
   drop_anonymous_volumes(settings);
   in.map("Labels");
-  in.skip({"Init"});
   if (in.text("Isolation") != "default") warn_if_set(in, {"Isolation"});
-  warn_if_set(in, {"Groups", "Sysctls", "OomScoreAdj"});
+  warn_if_set(in, {"OomScoreAdj"});
   in.finish();
 }
 

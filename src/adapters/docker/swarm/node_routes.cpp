@@ -1,4 +1,4 @@
-// The routes below /nodes and /swarm. Each agent is a worker node.
+// The routes below /nodes and /swarm. Each agent is a node.
 #include <chrono>
 #include <cstdint>
 #include <utility>
@@ -6,6 +6,7 @@
 #include "adapters/docker/common/fields.hpp"
 #include "adapters/docker/resources/objects.hpp"
 #include "adapters/docker/swarm/routes.hpp"
+#include "adapters/docker/swarm/service_conversion.hpp"
 
 namespace cluster::docker {
 namespace {
@@ -33,25 +34,32 @@ std::string availability_of(const AgentInfo& agent) {
                                                 : "drain";
 }
 
+std::string node_role_of(const AgentInfo& agent) {
+  return is_manager_node(agent) ? "manager" : "worker";
+}
+
 Json node_json(const AgentInfo& agent) {
+  Labels labels = agent.labels;
+  labels.erase(node_role_label);
   const Json resources = {{"NanoCPUs", agent.total.cpus().in_thousandths() * 1'000'000},
                           {"MemoryBytes", agent.total.mem().in_thousandths() / 1000 * (1 << 20)}};
   const char* state = agent.state != AgentPresence::registered ? "down"
                       : agent.is_connected                     ? "ready"
                                                                : "disconnected";
-  return {
-      {"ID", agent.id.value()},
-      {"Version", {{"Index", agent.revision}}},
-      {"CreatedAt", time_text(agent.since)},
-      {"UpdatedAt", time_text(agent.since)},
-      {"Spec",
-       {{"Labels", agent.labels}, {"Role", "worker"}, {"Availability", availability_of(agent)}}},
-      {"Description",
-       {{"Hostname", agent.hostname},
-        {"Platform", {{"OS", "linux"}}},
-        {"Resources", resources},
-        {"Engine", {{"EngineVersion", agent.version}, {"Labels", agent.attributes}}}}},
-      {"Status", {{"State", state}, {"Addr", agent.endpoint.host}}}};
+  return {{"ID", agent.id.value()},
+          {"Version", {{"Index", agent.revision}}},
+          {"CreatedAt", time_text(agent.since)},
+          {"UpdatedAt", time_text(agent.since)},
+          {"Spec",
+           {{"Labels", labels},
+            {"Role", node_role_of(agent)},
+            {"Availability", availability_of(agent)}}},
+          {"Description",
+           {{"Hostname", agent.hostname},
+            {"Platform", {{"OS", "linux"}}},
+            {"Resources", resources},
+            {"Engine", {{"EngineVersion", agent.version}, {"Labels", agent.attributes}}}}},
+          {"Status", {{"State", state}, {"Addr", agent.endpoint.host}}}};
 }
 
 Result<Reply> get_nodes(Request& request) {
@@ -66,8 +74,8 @@ Result<Reply> get_nodes(Request& request) {
   Json list = Json::array();
   for (const SwarmNode& node : *nodes) {
     if (filters->is_prefix_of("id", node.id) && filters->is_prefix_of("name", node.name) &&
-        filters->equals("role", "worker") && filters->equals("membership", "accepted") &&
-        filters->match_labels(node.agent.attributes) &&
+        filters->equals("role", node_role_of(node.agent)) &&
+        filters->equals("membership", "accepted") && filters->match_labels(node.agent.attributes) &&
         node_labels->match_labels(node.agent.labels))
       list.push_back(node_json(node.agent));
   }
@@ -110,9 +118,11 @@ Result<Reply> update_node(Request& request) {
   const std::string availability = in.text("Availability", availability_of(node->agent));
   if (!marathon::has_word("active pause drain", availability))
     in.fatal("Availability", "must be active, pause or drain");
-  if (in.text("Role", "worker") != "worker")
-    in.fatal("Role", "must be worker; `cluster members` changes the masters");
+  const std::string role = in.text("Role", node_role_of(node->agent));
+  if (role != "worker" && role != "manager") in.fatal("Role", "must be worker or manager");
   AgentLabelChange change{.labels = in.map("Labels")};
+  if (role == "manager") change.labels[node_role_label] = role;
+  in.skip({"Name"});  // Swarm does not use it either.
   in.finish();
   if (const auto checked = warnings_of(request.body, findings); !checked) return checked.error();
   for (const auto& [name, value] : node->agent.labels) {

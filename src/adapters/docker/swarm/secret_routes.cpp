@@ -20,6 +20,14 @@ Result<Json> read_secret_spec(const Json& body) {
   Findings findings;
   ObjectReader in(body, "", findings);
   Json spec = {{"Name", in.text("Name")}, {"Labels", in.map("Labels")}, {"Data", in.text("Data")}};
+  ObjectReader templating(in, "Templating");
+  if (const std::string engine = templating.text("Name"); !engine.empty()) {
+    const auto data = from_base64(in.text("Data"));
+    if (engine != "golang" || (data && data->find("{{") != data->npos))
+      in.fatal("Templating",
+               "is supported only for golang and data without placeholders; render the data first");
+    spec["Templating"] = {{"Name", engine}};
+  }
   in.finish();
   if (const auto checked = warnings_of(body, findings); !checked) return checked.error();
   return spec;

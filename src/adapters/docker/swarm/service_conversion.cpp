@@ -46,15 +46,22 @@ std::string attribute_of_node_key(const std::string& key) {
 }
 
 void read_constraint(ObjectReader& in, const std::string& text,
-                     std::vector<PlacementRule>& placement) {
+                     const std::vector<AgentInfo>& agents, std::vector<PlacementRule>& placement) {
   const std::size_t sign = std::min(text.find("=="), text.find("!="));
   if (sign == text.npos)
     return in.fatal("Constraints", "has '" + text + "'; write KEY==VALUE or KEY!=VALUE");
   const std::string key = constraint_operand(text.substr(0, sign));
   const std::string value = constraint_operand(text.substr(sign + 2));
   const bool is_equal = text[sign] == '=';
-  if (key == "node.role")
-    return in.note("Constraints", "has node.role, which is ignored: only agents run tasks");
+  if (key == "node.role") {
+    if (std::ranges::none_of(agents, is_manager_node))
+      return in.note("Constraints",
+                     "has node.role, which is ignored without `docker node promote`");
+    const bool wants_manager = is_equal == (lower_case(value) == "manager");
+    return placement.push_back({node_role_label,
+                                wants_manager ? PlacementOperator::is : PlacementOperator::unlike,
+                                "manager"});
+  }
   if (key == "node.platform.os") {
     if (is_equal != (lower_case(value) == "linux"))
       in.fatal("Constraints", "excludes Linux, which all agents run");
@@ -105,14 +112,14 @@ class SwarmServiceReader {
       in.fatal("Name", "must have 1 to 63 letters, digits, '-' and '_'");
     in.map("Labels");
     ObjectReader task(in, "TaskTemplate");
-    read_container_spec(task, context_.id, result_);
     read_resources(task);
     read_placement(task);
     read_restart_policy(task);
     read_mode(in);
     read_endpoint(in, task);
+    read_container_spec(task, context_.id, result_);
     read_choice(task, "Runtime", {"container"});
-    warn_if_set(task, {"LogDriver"});
+    in.skip({"Networks"});  // The complete spec also has them in TaskTemplate.
     // A changed environment replaces the tasks.
     if (const std::uint32_t counter = task.whole("ForceUpdate", 0, UINT32_MAX))
       stage_.command.environment["SWARM_FORCE_UPDATE"] = std::to_string(counter);
@@ -145,8 +152,7 @@ class SwarmServiceReader {
     for (const double cpus : {0.05, cpu_limit, cpu_request})
       set("cpus", cpus);  // The last one wins.
     settings_.cpu_burst = cpu_limit <= 0 || (cpu_request > 0 && cpu_limit > cpu_request);
-    if (settings_.cpu_burst && cpu_limit > 0)
-      limits.note("NanoCPUs", "is not enforced beside a lower reservation");
+    if (settings_.cpu_burst && cpu_limit > 0) settings_.cpus_max = cpu_limit;
     set("mem", limits.number("MemoryBytes", 0) / (1 << 20));
     if (reserved.number("MemoryBytes", 0) > 0 && stage_.resources.mem() == Scalar())
       reserved.note("MemoryBytes", "has no effect without a memory limit");
@@ -157,6 +163,11 @@ class SwarmServiceReader {
       ObjectReader discrete(generic, "DiscreteResourceSpec");
       const std::string kind = discrete.text("Kind");
       set(lower_case(kind).ends_with("gpu") ? "gpus" : kind, discrete.number("Value", 0));
+      if (ObjectReader named(generic, "NamedResourceSpec"); !named.is_missing()) {
+        settings_.placement.push_back(
+            {.attribute = named.text("Kind"), .value = named.text("Value")});
+        named.note("Kind", "selects nodes with this label, and reserves nothing");
+      }
       generic.finish();
     });
     warn_if_set(in, {"SwapBytes", "MemorySwappiness"});
@@ -166,14 +177,15 @@ class SwarmServiceReader {
   void read_placement(ObjectReader& task) {
     ObjectReader in(task, "Placement");
     for (const std::string& text : in.texts("Constraints"))
-      read_constraint(in, text, settings_.placement);
+      read_constraint(in, text, context_.agents, settings_.placement);
     std::uint32_t weight = 64;  // Earlier preferences outweigh all later ones.
     in.each("Preferences", [&](const Json& item, const std::string& place) {
       const std::string attribute =
           attribute_of_node_key(text_at(json_at(item, "Spread"), "SpreadDescriptor"));
       if (attribute.empty())
         return findings_.push_back(
-            {place, "must spread over node.labels.NAME or engine.labels.NAME"});
+            {place, "is ignored, as in Swarm; write node.labels.NAME or engine.labels.NAME",
+             false});
       settings_.placement.push_back(
           {.attribute = attribute, .rule = PlacementOperator::spread, .weight = weight});
       weight = std::max(weight / 2, 1U);
@@ -197,10 +209,14 @@ class SwarmServiceReader {
     const std::uint32_t restarts = in.whole("MaxAttempts", 0, UINT32_MAX - 1);
     settings_.keep_going = is_batch;
     if (!is_batch) {
-      if (condition != "any")
-        in.note("Condition", "is treated as any: tasks also restart after the exit code 0");
+      if (condition != "any") settings_.restart_when = RestartCondition::on_failure;
       if (delay != default_delay) in.note("Delay", "is replaced by an exponential backoff");
-      warn_if_set(in, {"MaxAttempts"});
+      // A limit for the whole life would stop a service that fails once a month.
+      if (read_nanoseconds(in, "Window") == Duration()) {
+        settings_.restart_limit = restarts;
+      } else if (restarts > 0) {
+        in.note("MaxAttempts", "has no effect together with Window");
+      }
     } else if (condition != "none") {
       stage_.attempts_max =
           restarts == 0 ? rules::attempts_limit : std::min(restarts + 1, rules::attempts_limit);
@@ -301,60 +317,11 @@ class SwarmServiceReader {
   Findings findings_;
 };
 
-void set_if_null(Json& object, const char* name, Json value) {
-  if (object[name].is_null()) object[name] = std::move(value);
-}
-
-// Go ignores the case of keys, and docker-py relies on that here.
-Result<Json> complete_mode(const Json& given) {
-  Json mode = Json::object();
-  std::size_t count = 0;
-  for (const auto& entry : given.items()) {
-    if (entry.value().is_null()) continue;
-    ++count;
-    for (const char* name : {"Replicated", "Global", "ReplicatedJob", "GlobalJob"}) {
-      if (lower_case(name) == lower_case(entry.key()) && entry.value().is_object())
-        mode[name] = entry.value();
-    }
-  }
-  if (count > 1 || mode.size() != count)
-    return Error{Errc::invalid_argument,
-                 "Mode must have one of Replicated, Global, ReplicatedJob and GlobalJob"};
-  if (mode.empty() || mode.contains("Replicated")) set_if_null(mode["Replicated"], "Replicas", 1);
-  if (mode.contains("ReplicatedJob")) {
-    Json& job = mode["ReplicatedJob"];
-    set_if_null(job, "MaxConcurrent", 1);
-    set_if_null(job, "TotalCompletions", job["MaxConcurrent"]);
-  }
-  return mode;
-}
-
 }  // namespace
 
-Result<Json> complete_service_spec(Json spec) {
-  if (!spec.is_object())
-    return Error{Errc::invalid_argument, "the spec of a service must be an object"};
-  for (const char* name : {"Labels", "TaskTemplate", "Mode", "EndpointSpec"}) {
-    set_if_null(spec, name, Json::object());
-    if (!spec[name].is_object())
-      return Error{Errc::invalid_argument, std::string(name) + " must be an object"};
-  }
-  auto mode = complete_mode(spec["Mode"]);
-  if (!mode) return mode;
-  spec["Mode"] = *std::move(mode);
-  set_if_null(spec["EndpointSpec"], "Mode", "vip");
-  Json& task = spec["TaskTemplate"];
-  set_if_null(task, "Runtime", "container");
-  set_if_null(task, "ForceUpdate", 0);
-  if (json_at(task, "Networks").empty() && !json_at(spec, "Networks").empty())
-    task["Networks"] = spec["Networks"];
-  spec.erase("Networks");
-  return spec;
-}
-
-std::string service_mode(const Json& spec) {
-  const Json& mode = json_at(spec, "Mode");
-  return mode.is_object() && !mode.empty() ? mode.begin().key() : "Replicated";
+bool is_manager_node(const AgentInfo& agent) {
+  return agent.state != AgentPresence::gone && agent.labels.contains(node_role_label) &&
+         agent.labels.at(node_role_label) == "manager";
 }
 
 Result<ConvertedService> convert_service(const Json& complete_spec, const ServiceContext& context) {

@@ -15,6 +15,13 @@ namespace cluster::docker {
 // TaskTemplate, Mode and EndpointSpec are objects.
 Result<Json> complete_service_spec(Json spec);
 
+// Adds the values that apply where a complete spec has none.
+Json with_implied_defaults(Json spec);
+
+// `docker node promote` gives an agent this label, which only matters to constraints on node.role.
+inline constexpr const char* node_role_label = "swarm_role";
+bool is_manager_node(const AgentInfo&);
+
 // Returns "Replicated", "Global", "ReplicatedJob" or "GlobalJob" for a complete spec.
 std::string service_mode(const Json& spec);
 
@@ -40,7 +47,7 @@ void spread_over_agents(const std::vector<AgentInfo>&, JobSpec&);
 // Returns the name of the native secret with the value of a "secret" or "config".
 std::string native_secret_name(const std::string& kind, const std::string& id);
 
-// Reads TaskTemplate.ContainerSpec. It is a part of `convert_service`.
+// Reads TaskTemplate.ContainerSpec. `convert_service` calls it once the network is known.
 void read_container_spec(ObjectReader& task, const std::string& service_id, ConvertedService&);
 
 }  // namespace cluster::docker

@@ -29,15 +29,46 @@ Result<Json> service_status_json(const Scope& scope, const SwarmService& service
               {"CompletedTasks", counts.succeeded}};
 }
 
+// Each machine has its own virtual addresses, so a service shows that of a ready task, which all
+// machines reach.
+Result<Labels> addresses_of_services(const Scope& scope, const std::vector<InstanceInfo>& instances,
+                                     const std::string& only) {
+  Labels of_services;
+  if (instances.empty()) return of_services;
+  const auto tasks = scope.client.tasks({.job = only, .open_only = true}).get();
+  if (!tasks) return tasks.error();
+  Labels of_tasks;
+  for (const TaskInfo& task : *tasks) of_tasks[task.id] = task.address;
+  for (const InstanceInfo& one : instances) {
+    const std::string address =
+        of_tasks[one.task].empty() ? machine_address_of(one) : of_tasks[one.task];
+    if (one.is_ready && !address.empty()) of_services.emplace(one.service, address);
+  }
+  return of_services;
+}
+
+Json service_json(const SwarmService& service, const Labels& addresses) {
+  Json json = service.object;
+  const auto address = addresses.find(service.native.name);
+  if (address == addresses.end() || !json_at(json, "Endpoint").is_object() ||
+      text_at(json_at(service.spec(), "EndpointSpec"), "Mode") == "dnsrr")
+    return json;
+  Json& all = json["Endpoint"]["VirtualIPs"] = Json::array();
+  for (const std::string& id : swarm_networks_of(service, json_at(service.spec(), "TaskTemplate")))
+    all.push_back({{"NetworkID", id}, {"Addr", address->second + "/32"}});
+  return json;
+}
+
 Result<Reply> get_services(Request& request) {
   const auto filters = Filters::parse(request.query, {"id", "label", "mode", "name", "runtime"});
   if (!filters) return filters.error();
   const auto services = list_services(request);
   if (!services) return services.error();
   const bool has_status = query_flag(request.query, "status");
-  const auto instances =
-      has_status ? request.client.instances().get() : std::vector<InstanceInfo>();
+  const auto instances = request.client.instances().get();
   if (!instances) return instances.error();
+  const auto addresses = addresses_of_services(request, *instances, "");
+  if (!addresses) return addresses.error();
   Json list = Json::array();
   for (const SwarmService& service : *services) {
     std::string mode = lower_case(service_mode(service.spec()));
@@ -46,7 +77,7 @@ Result<Reply> get_services(Request& request) {
         !filters->equals("mode", mode) || !filters->equals("runtime", "container") ||
         !filters->match_labels(labels_at(service.spec(), "Labels")))
       continue;
-    list.push_back(service.object);
+    list.push_back(service_json(service, *addresses));
     if (!has_status) continue;
     const auto status = service_status_json(request, service, *instances);
     if (!status) return status.error();
@@ -58,7 +89,14 @@ Result<Reply> get_services(Request& request) {
 Result<Reply> inspect_service(Request& request) {
   const auto service = find_service(request, request.name);
   if (!service) return service.error();
-  return json_reply(service->object);
+  const auto instances = request.client.instances({.service = service->native.name}).get();
+  if (!instances) return instances.error();
+  const auto addresses = addresses_of_services(request, *instances, service->native.name);
+  if (!addresses) return addresses.error();
+  Json json = service_json(*service, *addresses);
+  if (query_flag(request.query, "insertDefaults"))
+    json["Spec"] = with_implied_defaults(service->spec());
+  return json_reply(json);
 }
 
 // Swarm frees a name at once, but a native service keeps it until its tasks have ended.

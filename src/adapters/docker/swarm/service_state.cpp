@@ -147,6 +147,26 @@ std::string swarm_task_id(const SwarmService& service, const std::string& native
   return sha256_hex(service.id + native_task).substr(0, id_size);
 }
 
+std::vector<std::string> swarm_networks_of(const SwarmService& service, const Json& task_template) {
+  std::vector<std::string> ids;
+  if (!swarm_ports_of(service, "ingress").empty()) ids.push_back(sha256_hex("ingress"));
+  for (const Json& use : json_at(task_template, "Networks")) ids.push_back(text_at(use, "Target"));
+  return ids;
+}
+
+Json swarm_ports_of(const SwarmService& service, const std::string& mode) {
+  Json ports = Json::array();
+  for (const Json& port : json_at(json_at(service.object, "Endpoint"), "Ports")) {
+    if ((text_at(port, "PublishMode") == "host") == (mode == "host")) ports.push_back(port);
+  }
+  return ports;
+}
+
+std::string machine_address_of(const InstanceInfo& instance) {
+  return instance.address.find_first_not_of("0123456789.") == std::string::npos ? instance.address
+                                                                                : "";
+}
+
 Json swarm_task_json(const SwarmService& service, const TaskInfo& task,
                      const InstanceInfo* instance) {
   const auto version = service.specs.find(task.job);
@@ -175,6 +195,9 @@ Json swarm_task_json(const SwarmService& service, const TaskInfo& task,
   } else {
     json["NodeID"] = task.agent;
   }
+  if (Json ports = swarm_ports_of(service, "host");
+      !ports.empty() && task.state == TaskState::running)
+    json["Status"]["PortStatus"]["Ports"] = std::move(ports);
   if (!mode.starts_with("Global")) json["Slot"] = task.index + (is_job ? 0 : 1);
   if (is_job) {
     json["JobIteration"] = task.job == service.job

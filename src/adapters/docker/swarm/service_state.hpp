@@ -47,6 +47,15 @@ bool is_job_of(const SwarmService&, const std::string& job);
 
 std::string swarm_task_id(const SwarmService&, const std::string& native_task);
 
+// Returns the ids of the networks of a task with this TaskTemplate. That of the network "ingress"
+// is among them if the service publishes a port in that mode.
+std::vector<std::string> swarm_networks_of(const SwarmService&, const Json& task_template);
+// Returns the ports that are published in the mode "ingress" or "host".
+Json swarm_ports_of(const SwarmService&, const std::string& mode);
+
+// Returns an empty text unless the machine is known by an IPv4 address.
+std::string machine_address_of(const InstanceInfo&);
+
 // `instance` is null if the task is not among the service's instances.
 Json swarm_task_json(const SwarmService&, const TaskInfo&, const InstanceInfo* instance);
 

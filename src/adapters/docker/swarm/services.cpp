@@ -42,10 +42,11 @@ std::string volume_group_of(const Json& spec, const JobSpec& job) {
   if (service_mode(spec).starts_with("Global")) return "";
   std::string key = text_at(json_at(spec, "Labels"), "com.docker.stack.namespace");
   for (const PlacementRule& rule : job.stages.front().settings.placement) {
+    if (rule.rule > PlacementOperator::unlike && job.stages.front().instances <= 1) continue;
     if (rule.rule > PlacementOperator::unlike) return "";  // Its tasks are meant to run apart.
     key += " " + rule.attribute + (rule.rule == PlacementOperator::is ? "=" : "!") + rule.value;
   }
-  return key.empty() ? application_group : volume_named_after(key);
+  return key.empty() ? volume_group_prefix + job.name : volume_named_after(key);
 }
 
 Json endpoint_json(const Json& spec, const std::vector<PublishedPort>& published) {
@@ -136,9 +137,13 @@ Result<Deployment> deploy_batch(const Client& client, JobSpec batch, Json note,
 }
 
 // The change has happened, so a lost event must not fail it.
-void announce_service(const Scope& scope, const char* action, const SwarmService& service) {
-  static_cast<void>(
-      scope.records.write({event_record("service", action, service.id, {{"name", service.name}})}));
+void announce_service(const Scope& scope, const char* action, const SwarmService& service,
+                      const std::vector<std::string>& warnings = {}) {
+  Labels attributes{{"name", service.name}};
+  // `docker stack deploy` does not print the warnings about a new service.
+  for (std::size_t i = 0; i < warnings.size(); ++i)
+    attributes["warning." + std::to_string(i + 1)] = warnings[i];
+  static_cast<void>(scope.records.write({event_record("service", action, service.id, attributes)}));
 }
 
 }  // namespace
@@ -161,14 +166,19 @@ Result<std::vector<std::string>> apply_service(const Scope& scope, const SwarmSe
                                                Json spec, ServiceChange change) {
   auto networks = resolve_references(scope, spec["TaskTemplate"]);
   if (!networks) return networks.error();
-  auto agents = service_mode(spec).starts_with("Global") ? scope.client.agents().get()
-                                                         : std::vector<AgentInfo>();
+  if (spec.contains("Networks")) spec["Networks"] = spec["TaskTemplate"]["Networks"];
+  const bool needs_agents =
+      service_mode(spec).starts_with("Global") ||
+      marathon::printed(json_at(spec["TaskTemplate"], "Placement")).find("node.role") !=
+          std::string::npos;
+  auto agents = needs_agents ? scope.client.agents().get() : std::vector<AgentInfo>();
   if (!agents) return agents.error();
   const ServiceContext context{before.id, change, *std::move(networks), *std::move(agents)};
   auto converted = convert_service(spec, context);
   if (!converted) return converted.error();
   JobSpec& job = converted->job;
   TaskSettings& settings = job.stages.front().settings;
+  for (auto& [name, volume] : converted->volumes) volume["Status"] = {{"Service", job.name}};
   const auto created =
       create_mounted_volumes(scope, settings, converted->volumes, volume_group_of(spec, job));
   if (!created) return created.error();
@@ -185,7 +195,8 @@ Result<std::vector<std::string>> apply_service(const Scope& scope, const SwarmSe
   auto deployed = job.kind == JobKind::service ? deploy_unless_changed(client, job, before)
                                                : deploy_batch(client, job, note, before, context);
   if (!deployed) return deployed.error();
-  announce_service(scope, change == ServiceChange::creation ? "create" : "update", before);
+  announce_service(scope, change == ServiceChange::creation ? "create" : "update", before,
+                   converted->warnings);
   converted->warnings.insert(converted->warnings.end(), deployed->warnings.begin(),
                              deployed->warnings.end());
   return std::move(converted->warnings);

@@ -24,14 +24,16 @@ struct SwarmTask {
   Json json{};
 };
 
-Json attachments_json(const Json& task_spec, const std::string& address,
+Json attachments_json(const std::vector<std::string>& ids, const std::string& address,
                       const std::vector<StoredObject>& networks) {
   Json all = Json::array();
-  for (const Json& use : json_at(task_spec, "Networks")) {
-    const auto network = std::ranges::find(networks, text_at(use, "Target"), &StoredObject::id);
+  for (const std::string& id : ids) {
+    const auto network = std::ranges::find(networks, id, &StoredObject::id);
     if (network == networks.end()) continue;
-    const Json spec = {
-        {"Name", network->name}, {"Labels", json_at(network->json, "Labels")}, {"Scope", "swarm"}};
+    const Json spec = {{"Name", network->name},
+                       {"Labels", json_at(network->json, "Labels")},
+                       {"Scope", "swarm"},
+                       {"Ingress", json_at(network->json, "Ingress") == true}};
     all.push_back(
         {{"Network", {{"ID", network->id}, {"Spec", spec}}}, {"Addresses", Json::array()}});
     if (!address.empty()) all.back()["Addresses"].push_back(address + "/32");
@@ -67,7 +69,12 @@ Result<std::vector<SwarmTask>> list_swarm_tasks(const Scope& scope,
         (json.contains("Slot") ? std::to_string(number_at(json, "Slot")) : native.agent);
     if (!has_all_history && is_terminal(native.state) && ++ended[slot] > ended_tasks_per_slot)
       continue;
-    json["NetworksAttachments"] = attachments_json(json["Spec"], native.address, *networks);
+    // A task of an agent without root has no address of its own.
+    const InstanceInfo* instance = instance_of[native.id];
+    const std::string address =
+        native.address.empty() && instance ? machine_address_of(*instance) : native.address;
+    json["NetworksAttachments"] =
+        attachments_json(swarm_networks_of(*service, json["Spec"]), address, *networks);
     const std::string id = text_at(json, "ID");
     tasks.push_back({id, slot + "." + id, &*service, std::move(native), std::move(json)});
   }
