@@ -2,6 +2,8 @@
 import json
 import os
 import pathlib
+import pty
+import select
 import shutil
 import subprocess
 import unittest
@@ -67,6 +69,22 @@ class LocalVolumesTest(unittest.TestCase):
             terminal.read_until(r"db\.0\.data on agent-1\s+Delete this data")
             terminal.type(answer)
             self.assertEqual(terminal.wait(), code)
+        self.assertFalse(os.path.exists(self.cluster.directory))
+
+    def test_down_asks_although_its_output_is_piped_and_tells_scripts_what_it_deleted(self):
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        os.write(keyboard, b"n\n")
+        self.assertEqual(self.cluster("down", stdin=terminal).returncode, 1)
+        screen = b""
+        while b"Delete this data" not in screen:
+            self.assertTrue(select.select([keyboard], [], [], 10)[0], screen)
+            screen += os.read(keyboard, 4096)
+        self.assertEqual(inside(self.cluster.directory, "cat data/file"), "precious\n")
+
+        self.assertRegex(self.cluster("down", input="", check=True).stdout,
+                         r"deleted \S+ with 1 volume:\s+db\.0\.data on agent-1")
         self.assertFalse(os.path.exists(self.cluster.directory))
 
 

@@ -22,16 +22,22 @@ struct DownOptions {
   Duration timeout = std::chrono::seconds(20);
 };
 
-// Asks only on a terminal, and only if there are volumes.
+std::string list_volumes(const LocalCluster& cluster, const std::vector<std::string>& volumes) {
+  std::string text = cluster.directory + " with " + count_of(volumes.size(), "volume") + ":\n";
+  for (const std::string& volume : volumes) text += "  " + for_terminal(volume) + "\n";
+  return text;
+}
+
+// Asks only if the input is a terminal, and only if there are volumes.
 bool may_delete_volumes(const LocalCluster& cluster) {
-  if (::isatty(STDIN_FILENO) == 0 || ::isatty(STDOUT_FILENO) == 0) return true;
+  if (::isatty(STDIN_FILENO) == 0) return true;
   const std::vector<std::string> volumes = volumes_on_disk(cluster);
   if (volumes.empty()) return true;
-  std::printf("this deletes %s with %s:\n", cluster.directory.c_str(),
-              count_of(volumes.size(), "volume").c_str());
-  for (const std::string& volume : volumes) std::printf("  %s\n", for_terminal(volume).c_str());
-  std::printf("Delete this data? [y/N] ");
-  std::fflush(stdout);
+  const std::string question =
+      "this deletes " + list_volumes(cluster, volumes) + "Delete this data? [y/N] ";
+  // Both outputs may be redirected, so the question goes where the answer comes from.
+  if (::write(STDIN_FILENO, question.data(), question.size()) < 0)
+    std::fputs(question.c_str(), stderr);
   std::string answer;
   std::getline(std::cin, answer);
   return answer == "y" || answer == "Y" || answer == "yes";
@@ -72,7 +78,9 @@ int cmd_down(const DownOptions& options) {
   }
   if (removes) {
     std::printf("\n");
+    const std::vector<std::string> volumes = volumes_on_disk(cluster);
     if (auto emptied = empty_local_cluster(cluster); !emptied) return fail(emptied.error());
+    if (!volumes.empty()) std::printf("deleted %s", list_volumes(cluster, volumes).c_str());
     std::error_code failure;
     std::filesystem::remove_all(directory, failure);
     if (!failure) return 0;
@@ -106,7 +114,8 @@ void add_down(CliCommand program) {
       "  cluster down\n"
       "  cluster down --dir /tmp/c --keep\n\n"
       "Tasks stop first (SIGTERM, grace period, SIGKILL), then agents, then masters.\n"
-      "Without --keep, here or at `up`, the directory is deleted with all volumes.");
+      "Without --keep, here or at `up`, the directory is deleted with all volumes.\n"
+      "If there are any and the input is a terminal, it asks first.");
 }
 
 }  // namespace cluster::app
