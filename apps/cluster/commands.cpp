@@ -11,7 +11,7 @@ namespace cluster::app {
 void add_commands(CliCommand program) {
   program.footer(
       "Quick start:\n"
-      "  cluster up                                 # three masters, three agents, on this "
+      "  cluster up                                 # three masters and an agent, on this "
       "machine\n"
       "  cluster status\n"
       "  cluster run --instances 5 -- sh -c 'echo hello from $CLUSTER_INDEX'\n"

@@ -23,7 +23,7 @@ def published(name: str, text: str, expose: str) -> str:
 
 @unittest.skipUnless(HAPROXY, "needs the package haproxy")
 class IngressTest(ClusterTest):
-    up = ()  # As everybody starts it.
+    up = ("--agents", "3")
 
     def setUp(self) -> None:
         self.http, self.https = free_ports(2)

@@ -96,7 +96,7 @@ network = {{ {network} }}
 
 @unittest.skipUnless(HAPROXY, "needs haproxy")
 class NamesTest(ClusterTest):
-    up = ()  # As everybody starts it.
+    up = ("--agents", "3")
 
     def output(self, job: str) -> str:
         tasks = self.cluster.tasks(job)

@@ -26,7 +26,7 @@ class SiteDrain(ClusterTest):
     @classmethod
     def setUpClass(cls):
         command("ip", "link", "set", "lo", "up")
-        cls.cluster = Cluster()
+        cls.cluster = Cluster("--agents", "3")
         base = cls.cluster.base
         os.chmod(base, 0o755)
         os.makedirs(f"{base}/files/bin")

@@ -235,7 +235,7 @@ class TaskDnsTest(MachinesTest):
         def local(*arguments, **options):
             return program(*arguments, env={**os.environ, "CLUSTER_DIR": f"{directory}/c"}, timeout=90, **options)
 
-        local("up", "--masters", "1", check=True)
+        local("up", "--masters", "1", "--agents", "3", check=True)
         self.addCleanup(local, "down")
         with socket.create_server(("", 3200)):
             local("deploy", self.cluster.file(service("web", 0, "one", 'publish = ["3200:8080"]')), check=True)

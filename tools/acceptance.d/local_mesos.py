@@ -136,7 +136,8 @@ class Servers:
 
 class Cluster(Servers):
     def __init__(self, build: pathlib.Path, *options: str) -> None:
-        self.options = options  # They are passed to `cluster up`.
+        # They are passed to `cluster up`. Most scenarios place tasks on several agents, or kill one.
+        self.options = options if "--agents" in options else ("--agents", "3", *options)
         self.program = str(build / "apps/cluster/cluster")
         if not os.path.exists(self.program):
             raise Failure(f"there is no {self.program}: build the target cluster_program")

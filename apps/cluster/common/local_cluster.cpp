@@ -166,6 +166,7 @@ std::vector<std::string> LocalCluster::arguments_of(const LocalDaemon& daemon) c
     // People know the agent by its name, and frameworks connect to its machine.
     add({"--hostname", daemon.name, "--attribute", "hostname=" + own_host_name(), "--listen",
          to_string(daemon.endpoint), "--masters", list_of(masters, false)});
+    if (::geteuid() != 0) add({"--network-router-dir", directory + "/router"});
   } else {
     add({"--secrets-key", secrets_key_in(secrets_directory())});
     // These arguments are ignored if the directory already belongs to a member.

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 
+#include "agent_resources.hpp"
 #include "cli.hpp"
 #include "cluster/agent.hpp"
 #include "cluster_starter.hpp"
@@ -32,7 +33,7 @@ std::string host_path_setting(const std::string& path) {
 struct UpOptions {
   std::string directory;
   std::uint32_t masters = 3;
-  std::uint32_t agents = 3;
+  std::uint32_t agents = 0;  // Counts only if it is given.
   bool keep = false;
   bool insecure = false;
   bool follow_links = false;
@@ -59,34 +60,10 @@ std::uint64_t choose_first_port() {
   return task_port_min + random_number() % (task_port_end - task_ports - task_port_min);
 }
 
-// Returns what each agent offers: an equal share of the machine and of the disk with `directory`,
-// and its own range of ports. Many tasks want a whole cpu, so each agent has at least one. Agents
-// don't enforce shares of cpus here, so together they may offer more than there are.
-std::string resources_of(const UpOptions& options, std::uint32_t number,
-                         const std::string& directory, std::uint64_t first_port) {
-  Resources machine = detect_resources();
-  auto share = [&](double wanted, Scalar total) {
-    return wanted > 0 ? Scalar::from_double(wanted)
-                      : Scalar::thousandths(total.in_thousandths() / options.agents);
-  };
-  Resources part;
-  const Scalar cpus = share(options.agent_cpus, machine.cpus());
-  part.set("cpus", options.agent_cpus > 0 ? cpus : std::max(cpus, Scalar::whole(1)));
-  Scalar mem = share(options.agent_mem, machine.mem());
-  if (options.agent_mem <= 0) {  // Whole MiB are easier to read in tables than 7693.666.
-    mem = Scalar::thousandths(mem.in_thousandths() / 1000 * 1000);
-  }
-  part.set("mem", mem);
-  std::error_code failure;
-  const fs::space_info disk = fs::space(directory, failure);
-  if (!failure) {  // A tenth remains for images, downloads and the system.
-    const std::uint64_t megabytes = (disk.capacity >> 20) / 10 * 9 / options.agents;
-    part.set("disk", Scalar::whole(static_cast<std::int64_t>(megabytes)));
-  }
-  std::uint64_t ports = task_ports / options.agents;
-  std::uint64_t first = first_port + (number - 1) * ports;
-  part.set("ports", Ranges{{.first = first, .end = first + ports}});
-  return part.to_string();
+AgentShares shares_of(const UpOptions& options) {
+  AgentShares shares{.cpus = options.agent_cpus, .mem = options.agent_mem};
+  if (std::ranges::count(options.given, "--agents") > 0) shares.agents = options.agents;
+  return shares;
 }
 
 // True for the files that an `up` leaves if it is interrupted before it has described the cluster.
@@ -136,14 +113,15 @@ Result<LocalCluster> new_cluster(const UpOptions& options, const std::string& di
     cluster.masters.push_back(*std::move(master));
   }
   const std::uint64_t first_port = choose_first_port();
-  for (std::uint32_t number = 1; number <= options.agents; ++number) {
+  const AgentShares shares = shares_of(options);
+  for (std::uint32_t number = 1; number <= shares.count(); ++number) {
     auto agent = make("agent", number);
     if (!agent) return std::move(agent).error();
     auto http = take_free_port(taken, usual_http_of_agent);
     if (!http) return std::move(http).error();
     agent->settings.insert(
         agent->settings.end(),
-        {"--resources", resources_of(options, number, directory, first_port), "--no-cpu-quota",
+        {"--resources", shares.resources_of(number, directory, first_port), "--no-cpu-quota",
          "--http", to_string(Endpoint{.host = "127.0.0.1", .port = *http}), "--http-optional"});
     for (const std::string& path : options.host_paths) {
       agent->settings.insert(agent->settings.end(), {"--host-path", host_path_setting(path)});
@@ -175,7 +153,7 @@ Result<std::optional<LocalCluster>> known_cluster(const std::string& directory) 
 // Returns the options that differ from those with which the cluster was made.
 std::vector<std::string> differing_options(const LocalCluster& cluster, const UpOptions& options) {
   std::vector<std::string> differing;
-  UpOptions same_agents = options;
+  AgentShares same_agents = shares_of(options);
   same_agents.agents = static_cast<std::uint32_t>(
       std::ranges::count(cluster.agents, false, &LocalDaemon::is_of_pool));
   auto check = [&](const std::string& name, bool differs) {
@@ -189,10 +167,10 @@ std::vector<std::string> differing_options(const LocalCluster& cluster, const Up
   };
   check("--insecure", options.insecure != cluster.insecure);
   check("--masters", options.masters != cluster.masters.size());
-  check("--agents", options.agents != same_agents.agents);
-  if (same_agents.agents > 0) {
+  check("--agents", options.agents != same_agents.count());
+  if (same_agents.count() > 0) {
     auto has = Resources::parse(cluster.agents.front().value_of("--resources"));
-    auto wanted = Resources::parse(resources_of(same_agents, 1, cluster.directory, task_port_min));
+    auto wanted = Resources::parse(same_agents.resources_of(1, cluster.directory, task_port_min));
     check("--agent-cpus", has && wanted && has->cpus() != wanted->cpus());
     check("--agent-mem", has && wanted && has->mem() != wanted->mem());
   }
@@ -354,7 +332,10 @@ void add_up(CliCommand program) {
       .number("--masters", options->masters, "How many masters; 3 survive the loss of one", 1,
               masters_max)
       .shows_default();
-  command.number("--agents", options->agents, "How many agents", 0, 64).shows_default();
+  command.number(
+      "--agents", options->agents,
+      "How many agents share the machine; default: 1, or 3 with --agent-cpus or --agent-mem", 0,
+      64);
   command.option("--dir", options->directory,
                  "Directory for its state and logs; default: CLUSTER_DIR, else "
                  "~/.local/state/cluster");
@@ -365,7 +346,7 @@ void add_up(CliCommand program) {
                "Plain text instead of TLS with certificates made for this cluster");
   command.amount("--agent-cpus", options->agent_cpus,
                  "CPUs that each agent offers; default: an equal share of the "
-                 "machine, at least 1",
+                 "machine, at least 1, and 3 in all without --agents",
                  Scalar::thousandths(1));
   command.space("--agent-mem", options->agent_mem,
                 "Memory that each agent offers, in MiB or as in 2GiB; default: an "
@@ -388,7 +369,8 @@ void add_up(CliCommand program) {
   add_log_level(command, options->log_level);
   command.footer(
       "Examples:\n"
-      "  cluster up                       # three masters, three agents\n"
+      "  cluster up                       # three masters, one agent with the whole machine\n"
+      "  cluster up --agents 3            # to try drains and failures of agents\n"
       "  cluster run -- echo hello        # finds the cluster by itself\n"
       "  cluster down                     # stops it and removes everything\n"
       "  cluster up --masters 1 --agents 2 --dir /tmp/c --keep\n\n"
