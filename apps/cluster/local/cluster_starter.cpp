@@ -12,6 +12,7 @@
 #include <optional>
 
 #include "cluster/node_setup.hpp"
+#include "machine_notes.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -73,14 +74,6 @@ void enter_scope_for_agents() {
       "your systemd gave the agents no scope ({}); it needs the package dbus-user-session, and a "
       "login as this user, not su or sudo",
       left.error().context));
-}
-
-void warn_of_missing_limits(const std::vector<AgentInfo>& rows) {
-  constexpr std::string_view none = "none: ";
-  for (const AgentInfo& row : rows) {
-    if (!row.is_connected || !row.isolation.starts_with(none)) continue;
-    return say("note: " + row.isolation.substr(none.size()));
-  }
 }
 
 }  // namespace
@@ -233,7 +226,7 @@ Result<void> ClusterStarter::wait_for_agents(CliClient& client) {
       const bool is_usable = std::ranges::all_of(*rows, has_address);
       // Masters of an earlier version do not store addresses.
       if (is_usable || ++looks_without_address > looks_without_address_max) {
-        warn_of_missing_limits(*rows);
+        for (const std::string& note : machine_notes(*rows)) say("note: " + note);
         return {};
       }
     }

@@ -179,10 +179,13 @@ Result<std::vector<NetworkPlugin>> user_network_plugins(const NetworkSettings& n
   };
   if (network.mode == NetworkMode::cni) return lacks("only root can use networks of CNI");
   NetworkPlugin plugin{.program = find_program(user_network_program)};
-  if (plugin.program.empty()) return lacks("slirp4netns is not installed (package slirp4netns)");
-  if (::access("/dev/net/tun", R_OK | W_OK) != 0)
-    return lacks(
-        "it may not open /dev/net/tun; run `sudo modprobe tun; sudo chmod 666 /dev/net/tun`");
+  std::string missing =
+      plugin.program.empty() ? "slirp4netns is not installed (package slirp4netns)" : "";
+  if (::access("/dev/net/tun", R_OK | W_OK) != 0) {
+    missing += missing.empty() ? "" : ", and ";
+    missing += "it may not open /dev/net/tun (sudo modprobe tun; sudo chmod 666 /dev/net/tun)";
+  }
+  if (!missing.empty()) return lacks(missing);
   const std::vector<std::uint64_t> ports = mapped_ports(resources, network, network.ports.size());
   for (std::size_t i = 0; i < ports.size(); ++i) {
     const PortMapping& port = network.ports[i];

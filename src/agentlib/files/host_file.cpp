@@ -70,8 +70,10 @@ Error not_readable(const std::string& path, const TaskUser& reader) {
 }  // namespace
 
 Error not_allowed(const std::string& path) {
-  return {Errc::permission, "the agent's operator does not allow tasks to use " + path +
-                                "; `cluster agent --host-path DIR` allows a directory"};
+  return {Errc::permission,
+          "the agent's operator does not allow tasks to use " + path +
+              "; allow it with `cluster up --host-path " + path +
+              "` on a local cluster, and otherwise with `cluster agent --host-path DIR`"};
 }
 
 Result<std::string> find_allowed(const std::string& path, const std::vector<std::string>& allowed) {

@@ -77,8 +77,11 @@ NetworkSupport find_subnet(const AgentOptions& agent, const AgentId& id) {
   if (!expects_guard_news(agent.directory)) {
     return {.missing = "the agent gives services no addresses", .maps_ports = true};
   }
-  if (!has_program("nft")) return {.missing = "nft is not installed (package nftables)"};
-  if (!has_program("ip")) return {.missing = "ip is not installed (package iproute2)"};
+  std::string missing = has_program("nft") ? "" : "nft is not installed (package nftables)";
+  if (!has_program("ip"))
+    missing.append(missing.empty() ? "" : ", and ")
+        .append("ip is not installed (package iproute2)");
+  if (!missing.empty()) return {.missing = missing};
   const std::string directory = network_directory(agent.directory);
   ::mkdir(directory.c_str(), 0700);
   AgentNetwork network = network_in(*range, options);
