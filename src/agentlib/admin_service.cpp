@@ -172,8 +172,7 @@ void AdminService::serve(runtime::SessionId session, std::uint64_t id,
     return answer(session, id, wire::HostPaths{.directory = directory_, .paths = host_paths_});
   if (const auto* resolve = body.get_if<wire::ResolveImage>()) {
     return launcher_.resolve_image(
-        resolve->image, TaskId(resolve->task), resolve->credentials, resolve->pulls,
-        [answer = answerer(session, id)](Result<std::string> digest) {
+        *resolve, [answer = answerer(session, id)](Result<std::string> digest) {
           answer(digest ? Result<wire::AdminBody>(wire::ImageDigest{*digest}) : digest.error());
         });
   }

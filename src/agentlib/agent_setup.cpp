@@ -73,13 +73,13 @@ std::string why_missing(const std::string& need, const AgentOptions& options,
   if (need.starts_with("downloads") || need == "checks.https") return why_no_downloads();
   const bool is_of_agent =
       need.starts_with("volumes") || need.starts_with("checks") || need == "cpu_burst" ||
-      need == "restart" || need == "time_max" || need == "is_executor" || need == "executor" ||
-      need == "unreachable_max" || need == "project" || need == "stop_signal" ||
-      need.starts_with("outputs") || need == "uploads" || need == "results_from" ||
-      need == "files_from" || need.starts_with("standard_input") || need == "builtin" ||
-      need == "templates" || need == "secrets.mode" || need.starts_with("containers.") ||
-      need == "network.service_port" || need == "network.host_port" || need == "network.near" ||
-      is_for_masters(need);
+      need == "image_volumes" || need == "image_check" || need == "restart" || need == "time_max" ||
+      need == "is_executor" || need == "executor" || need == "unreachable_max" ||
+      need == "project" || need == "stop_signal" || need.starts_with("outputs") ||
+      need == "uploads" || need == "results_from" || need == "files_from" ||
+      need.starts_with("standard_input") || need == "builtin" || need == "templates" ||
+      need == "secrets.mode" || need.starts_with("containers.") || need == "network.service_port" ||
+      need == "network.host_port" || need == "network.near" || is_for_masters(need);
   return is_of_agent ? "" : "this version of the agent does not support it";
 }
 

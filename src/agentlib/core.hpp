@@ -52,6 +52,9 @@ class AgentCore {
   void on_extra_ports(const TaskKey& key, const std::string& ports) {
     tasks_.on_extra_ports(key, ports);
   }
+  void on_image_check(const TaskKey& key, const HealthCheck& check) {
+    tasks_.on_image_check(key, check);
+  }
   void on_started(const Timestamp&, const TaskKey&, Effects&);
   // Says what a task that has not started is waiting for.
   void on_progress(const Timestamp&, const TaskKey&, const std::string& message, Effects&);

@@ -152,6 +152,10 @@ void AgentDriver::on_close(runtime::SessionId session, const Error& why) {
   });
 }
 
+void AgentDriver::on_image_check(const TaskKey& key, const HealthCheck& check) {
+  feed([&](const Timestamp&, Effects&) { core_.on_image_check(key, check); });
+}
+
 void AgentDriver::on_task_ports(const TaskKey& key, const std::string& ports) {
   feed([&](const Timestamp&, Effects&) { core_.on_extra_ports(key, ports); });
 }

@@ -88,6 +88,7 @@ class AgentDriver final : public runtime::SessionHandler,
   void on_open(runtime::SessionId session, const Endpoint& peer) override;
   void on_message(runtime::SessionId session, Bytes message) override;
   void on_close(runtime::SessionId session, const Error& why) override;
+  void on_image_check(const TaskKey& key, const HealthCheck& check) override;
   void on_task_ports(const TaskKey& key, const std::string& ports) override;
   void on_task_started(const TaskKey& key) override;
   void on_task_progress(const TaskKey& key, const std::string& message) override;

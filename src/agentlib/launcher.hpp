@@ -8,6 +8,10 @@
 
 #include "agentlib/model.hpp"
 
+namespace cluster::wire {
+struct ResolveImage;
+}
+
 namespace cluster::agentlib {
 
 // Called on the node thread, never inside a call of the launcher.
@@ -17,6 +21,8 @@ class LaunchObserver {
   virtual void on_task_started(const TaskKey&) = 0;
   // Lists the task's extra ports (base/task/extra_ports.hpp). Called before `on_task_started`.
   virtual void on_task_ports(const TaskKey&, const std::string& /*ports*/) {}
+  // Gives the check of `TaskSettings::image_check`. Called before `on_task_started`.
+  virtual void on_image_check(const TaskKey&, const HealthCheck&) {}
   // Says what a task that has not started waits for: "pulling alpine:3, 40 of 61 MB". Called at
   // most every few seconds for each task.
   virtual void on_task_progress(const TaskKey&, const std::string& /*message*/) {}
@@ -65,10 +71,9 @@ class Launcher {
   // it.
   virtual void forget(const TaskKey&) = 0;
 
-  // See `wire::ResolveImage`. Calls `done` on the node thread, perhaps inside this call.
+  // Calls `done` on the node thread, perhaps inside this call.
   using OnDigest = std::function<void(Result<std::string>)>;
-  virtual void resolve_image(const std::string& /*image*/, const TaskId& /*task*/,
-                             const Bytes& /*credentials*/, bool /*pulls*/, OnDigest done) {
+  virtual void resolve_image(const wire::ResolveImage&, OnDigest done) {
     done(Error{Errc::unsupported, "the agent's launcher knows no digests of images"});
   }
 

@@ -12,10 +12,18 @@ constexpr Duration eviction_grace_max = std::chrono::seconds(5);
 
 }  // namespace
 
+void Tasks::on_image_check(const TaskKey& key, const HealthCheck& check) {
+  if (const auto known = tasks_.find(key); known != tasks_.end())
+    known->second.policy.image_check = check;
+}
+
 // The task's process runs.
 void Tasks::watch(const Timestamp& at, Task& task) {
-  if (!task.policy.checks.empty() || !task.policy.container_checks.empty()) {
+  if (!task.policy.checks.empty() || !task.policy.container_checks.empty() ||
+      task.policy.image_check) {
     task.checks.emplace(task.policy.checks, at.now, task.row.status);
+    if (task.policy.image_check)
+      task.checks->add_of_image(*task.policy.image_check, at.now, task.row.status);
     for (const auto& [container, checks] : task.policy.container_checks) {
       task.checks->add(container, checks, at.now, task.row.status);
     }

@@ -43,10 +43,8 @@ bool has_ties(const TaskSettings& settings) {
 TaskTies ties_of(const JobSpec& job, std::size_t stage, std::uint32_t instance) {
   const TaskSettings& settings = job.stages[stage].settings;
   if (!has_ties(settings)) return {};
-  TaskSettings named{.volumes = settings.volumes};
-  if (settings.ordered && !job.service.empty()) name_volumes(named, job.service, instance);
   TaskTies ties{.group = qualified_name(settings.project, settings.colocate)};
-  for (const VolumeMount& mount : named.volumes) {
+  for (const VolumeMount& mount : mounts_of(settings, job.service, instance)) {
     if (mount.kind != VolumeKind::persistent) continue;
     (is_external(mount) ? ties.external : ties.volumes).push_back(mount.source);
   }

@@ -31,6 +31,7 @@ TaskSettings settings_of_hook(const TaskSettings& from) {
   // These belong to the stage's own command.
   hook.outputs.clear();
   hook.checks.clear();
+  hook.image_check = {};
   hook.containers.clear();
   hook.network.ports.clear();
   hook.restart = {};

@@ -11,19 +11,13 @@ namespace {
 
 constexpr std::string_view volumes_prefix = "volumes/";
 
-// Returns the sources of the volumes to which a task writes alone, each once.
-std::vector<std::string> lone_sources(const TaskSettings& settings) {
-  std::vector<std::string> sources;
-  for (const VolumeMount& volume : settings.volumes) {
-    const bool is_known = std::ranges::find(sources, volume.source) != sources.end();
-    if (is_lone(volume) && !is_known) sources.push_back(volume.source);
-  }
-  return sources;
-}
-
-std::string own_name(const std::string& service, std::uint32_t instance,
-                     const std::string& volume) {
-  return service + "." + std::to_string(instance) + "." + std::string(unqualified_name(volume));
+// Returns the name that the source of a lone mount has for an instance.
+std::string own_name(const TaskSettings& settings, const std::string& service,
+                     std::uint32_t instance, const VolumeMount& mount) {
+  const std::string number = std::to_string(instance);
+  if (settings.ordered)
+    return service + "." + number + "." + std::string(unqualified_name(mount.source));
+  return mount.per_instance && instance > 0 ? mount.source + "-" + number : mount.source;
 }
 
 // Returns the place of a volume in the ordered list.
@@ -43,9 +37,12 @@ bool is_lone(const VolumeMount& volume) {
 std::vector<std::string> volumes_of(const JobSpec& job, std::uint32_t instance) {
   if (job.service.empty() || instance >= instances_with_homes_max) return {};
   const TaskSettings& settings = job.stages.front().settings;
-  std::vector<std::string> names = lone_sources(settings);
-  if (!settings.ordered) return names;
-  for (std::string& name : names) name = own_name(job.service, instance, name);
+  std::vector<std::string> names;
+  for (const VolumeMount& mount : settings.volumes) {
+    if (!is_lone(mount)) continue;
+    std::string name = own_name(settings, job.service, instance, mount);
+    if (std::ranges::count(names, name) == 0) names.push_back(std::move(name));
+  }
   return names;
 }
 
@@ -54,19 +51,24 @@ std::vector<std::string> local_volumes_of(const JobSpec& job, std::uint32_t inst
   const TaskSettings& settings = job.stages.front().settings;
   for (const VolumeMount& volume : settings.volumes) {
     if (volume.csi.driver.empty()) continue;
-    std::erase(names,
-               settings.ordered ? own_name(job.service, instance, volume.source) : volume.source);
+    std::erase(names, own_name(settings, job.service, instance, volume));
   }
   return names;
 }
 
-void name_volumes(TaskSettings& settings, const std::string& service, std::uint32_t instance) {
-  const std::vector<std::string> own = lone_sources(settings);
-  for (VolumeMount& volume : settings.volumes) {
-    const bool is_own =
-        volume.kind == VolumeKind::persistent && std::ranges::find(own, volume.source) != own.end();
-    if (is_own) volume.source = own_name(service, instance, volume.source);
+std::vector<VolumeMount> mounts_of(const TaskSettings& settings, const std::string& service,
+                                   std::uint32_t instance) {
+  std::map<std::string, std::string> names;
+  for (const VolumeMount& mount : settings.volumes) {
+    if (is_lone(mount)) names.emplace(mount.source, own_name(settings, service, instance, mount));
   }
+  std::vector<VolumeMount> mounts = settings.volumes;
+  for (VolumeMount& mount : mounts) {
+    if (mount.kind == VolumeKind::persistent && names.contains(mount.source))
+      mount.source = names.at(mount.source);
+    mount.per_instance = false;
+  }
+  return mounts;
 }
 
 std::optional<std::string> owner_of_volume(std::string_view volume) {
@@ -107,8 +109,7 @@ bool has_home_on(const ServiceVolumes& volumes, const AgentId& agent) {
 const VolumeMount* find_mount(const JobSpec& job, const VolumeHome& home) {
   const TaskSettings& settings = job.stages.front().settings;
   for (const VolumeMount& mount : settings.volumes) {
-    const std::string name =
-        settings.ordered ? own_name(job.service, home.instance, mount.source) : mount.source;
+    const std::string name = own_name(settings, job.service, home.instance, mount);
     if (is_lone(mount) && name == home.volume) return &mount;
   }
   return nullptr;

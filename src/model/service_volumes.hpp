@@ -91,9 +91,10 @@ std::vector<std::string> local_volumes_of(const JobSpec& job, std::uint32_t inst
 // anywhere. `job` is of any kind.
 std::vector<std::string> volumes_of(const JobSpec& job, std::uint32_t instance);
 
-// Gives such volumes of an ordered service the names that belong to one instance: "data" becomes
-// "db.0.data".
-void name_volumes(TaskSettings&, const std::string& service, std::uint32_t instance);
+// Returns the mounts of one instance's task. In an ordered service "data" becomes "db.1.data", and
+// with `per_instance` "data-1".
+std::vector<VolumeMount> mounts_of(const TaskSettings&, const std::string& service,
+                                   std::uint32_t instance);
 // Returns the service to whose instance a volume with this name would belong, if it is ordered.
 std::optional<std::string> owner_of_volume(std::string_view volume);
 

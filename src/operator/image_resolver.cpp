@@ -31,6 +31,20 @@ bool resolves_images(const AgentId& agent, const master::Core& core) {
          unmet_need({std::string(feature_image_digests)}, core.features(agent).get()).empty();
 }
 
+std::vector<std::string> images_to_pin(const wire::DeployRequest& deploy) {
+  if (!deploy.settings.pin_images) return {};
+  return unpinned_images(deploy.job.stages.front().settings, deploy.images);
+}
+
+// Returns the image whose volumes must be looked up, or "".
+std::string image_with_volumes(const wire::DeployRequest& deploy) {
+  const TaskSettings& tasks = deploy.job.stages.front().settings;
+  if (!tasks.image_volumes || !deploy.image_volumes.empty()) return {};
+  TaskSettings pinned{.image = tasks.image};
+  apply_pins(pinned, deploy.images, {});
+  return pinned.image;
+}
+
 }  // namespace
 
 ImageResolver::ImageResolver(runtime::Host& host, const ClusterState& state,
@@ -47,22 +61,23 @@ bool ImageResolver::is_needed(const wire::AdminBody& body) const {
   const wire::DeployRequest* deploy = deployment_in(body);
   return deploy != nullptr && state_.format() >= registry::format_of_image_pins &&
          deploy->job.kind == JobKind::service && deploy->job.stages.size() == 1 &&
-         deploy->settings.pin_images &&
-         !unpinned_images(deploy->job.stages.front().settings, deploy->images).empty() &&
+         (!images_to_pin(*deploy).empty() || !image_with_volumes(*deploy).empty()) &&
          problem_of(deploy->job.stages.front().settings).empty();
 }
 
 void ImageResolver::resolve(wire::AdminBody body, const master::Core& core,
                             std::function<void(wire::AdminBody)> done) {
   const wire::DeployRequest& wanted = *deployment_in(body);
-  const auto images = unpinned_images(wanted.job.stages.front().settings, wanted.images);
+  const auto images = images_to_pin(wanted);
+  const std::string with_volumes = image_with_volumes(wanted);
   const auto sources = sources_for(wanted.job.name, core);
   // Clients of earlier versions repeat a request after three seconds, which must not restart the
   // wait.
   std::vector<std::string> key = images;
   key.push_back(wanted.job.name);
+  key.push_back(with_volumes);
   if (!waiting_.contains(key)) {
-    ask(images, sources, [this, key](const services::VersionImages& found) {
+    ask(images, with_volumes, sources, [this, key](const services::VersionImages& found) {
       const auto all = waiting_.extract(key);
       for (const OnImages& one : all.mapped()) one(found);
     });
@@ -73,6 +88,7 @@ void ImageResolver::resolve(wire::AdminBody body, const master::Core& core,
     deploy.images.insert(found.pins.begin(), found.pins.end());
     deploy.images = kept_images(deploy.job.stages.front().settings, deploy.images);
     deploy.image_problem = found.problem;
+    if (deploy.image_volumes.empty()) deploy.image_volumes = found.volumes;
     done(std::move(body));
   });
 }
@@ -116,19 +132,19 @@ std::vector<ImageResolver::Source> ImageResolver::sources_for(const std::string&
   return sources;
 }
 
-void ImageResolver::ask(const std::vector<std::string>& images, const std::vector<Source>& sources,
-                        OnImages done) {
+void ImageResolver::ask(const std::vector<std::string>& images, const std::string& with_volumes,
+                        const std::vector<Source>& sources, OnImages done) {
   struct Lookup {
     std::map<std::string, std::vector<Result<std::string>>> answers;
-    std::size_t open = 0;
+    std::string volumes = "unknown";
+    std::size_t open = 1;
     OnImages done;
   };
   const auto lookup = std::make_shared<Lookup>();
-  lookup->open = images.size() * sources.size() + 1;
   lookup->done = std::move(done);
   const auto count_down = [lookup] {
     if (--lookup->open > 0) return;
-    services::VersionImages found;
+    services::VersionImages found{.volumes = lookup->volumes};
     for (const auto& [image, answers] : lookup->answers) {
       const auto digest = services::agreed_digest(answers);
       if (!digest) {
@@ -144,26 +160,31 @@ void ImageResolver::ask(const std::vector<std::string>& images, const std::vecto
   };
   if (!agents_)
     agents_ = std::make_unique<admin::Client>(host_, std::vector{master_.own_endpoint()});
+  const auto send = [&](const Source& source, const std::string& image, bool lists_volumes) {
+    ++lookup->open;
+    const auto add = lifeline_.guard(
+        [lookup, image, lists_volumes, count_down](const Result<std::string>& text) {
+          if (!lists_volumes) lookup->answers[image].push_back(text);
+          if (lists_volumes && text && !text->empty()) lookup->volumes = *text;
+          count_down();
+        });
+    const wire::ResolveImage request{.image = image,
+                                     .task = source.task,
+                                     .credentials = source.credentials,
+                                     .lists_volumes = lists_volumes};
+    agents_->ask_agent(source.agent, request, resolve_time_max)
+        .then([&host = host_, add](Result<wire::AdminBody> body) {
+          const auto answer = admin::expect<wire::ImageDigest>(std::move(body));
+          const auto text = answer ? Result<std::string>(answer->digest) : answer.error();
+          // A program that embeds the master may have results delivered on a thread of its own.
+          host.post([add = add, text]() mutable { add(text); });
+        });
+  };
   for (const std::string& image : images) {
     lookup->answers.try_emplace(image);
-    for (const Source& source : sources) {
-      agents_
-          ->ask_agent(source.agent,
-                      wire::ResolveImage{
-                          .image = image, .task = source.task, .credentials = source.credentials},
-                      resolve_time_max)
-          .then([&host = host_, add = lifeline_.guard(
-                                    [lookup, image, count_down](const Result<std::string>& digest) {
-                                      lookup->answers[image].push_back(digest);
-                                      count_down();
-                                    })](Result<wire::AdminBody> body) {
-            const auto answer = admin::expect<wire::ImageDigest>(std::move(body));
-            const auto digest = answer ? Result<std::string>(answer->digest) : answer.error();
-            // A program that embeds the master may have results delivered on a thread of its own.
-            host.post([add = add, digest]() mutable { add(digest); });
-          });
-    }
+    for (const Source& source : sources) send(source, image, false);
   }
+  if (!with_volumes.empty() && !sources.empty()) send(sources.front(), with_volumes, true);
   host_.post(lifeline_.guard(count_down));
 }
 
@@ -214,9 +235,10 @@ bool ImageResolver::examine(const std::string& service, Retry& retry, const mast
     const auto sources = running_instances(*job, core);
     if (sources.empty()) continue;
     retry.pause = std::min(2 * retry.pause, pin_pause_max);
-    ask(images, sources, [this, service, id = version->job](const services::VersionImages& found) {
-      if (!found.pins.empty()) store(service, id, found.pins);
-    });
+    ask(images, "", sources,
+        [this, service, id = version->job](const services::VersionImages& found) {
+          if (!found.pins.empty()) store(service, id, found.pins);
+        });
   }
   retry.due = host_.now() + retry.pause;
   return is_open;

@@ -47,7 +47,9 @@ class ImageResolver {
 
   std::vector<Source> running_instances(const JobRecord&, const master::Core&) const;
   std::vector<Source> sources_for(const std::string& service, const master::Core&) const;
-  void ask(const std::vector<std::string>& images, const std::vector<Source>&, OnImages);
+  // The first source also lists the volumes of the image `with_volumes`, unless that is empty.
+  void ask(const std::vector<std::string>& images, const std::string& with_volumes,
+           const std::vector<Source>&, OnImages);
   void mark(const std::string& document);
   void examine_due(const master::Core&);
   // Returns false if the service has nothing left to pin.

@@ -10,6 +10,7 @@
 #include "cluster/project_names.hpp"
 #include "jobs/placement_rules.hpp"
 #include "model/service_volumes.hpp"
+#include "services/image_mounts.hpp"
 #include "services/route_claims.hpp"
 #include "services/version_images.hpp"
 #include "services/volume_growth.hpp"
@@ -170,7 +171,7 @@ Names dependencies_of(const ClusterState&, const ServiceRecord& service) {
 // without checks stay ready.
 Names causes_of_restarts(const TaskSettings& tasks) {
   Names names;
-  if (tasks.checks.empty()) return names;
+  if (tasks.checks.empty() && !tasks.image_check.enabled) return names;
   for (const ConfigTemplate& one : tasks.templates) {
     if (one.on_change != "restart") continue;
     const auto parsed = parse_task_template(one.text);
@@ -394,7 +395,10 @@ Result<ChangedService> deploy(const ClusterState& state, const ServiceRecord* kn
   if (std::string problem = problem_of_request(state, request); !problem.empty()) {
     return wrong(std::move(problem));
   }
-  JobSpec job = request.job;
+  auto mounted =
+      with_image_mounts(state, request, known == nullptr ? nullptr : latest_tasks(state, *known));
+  if (!mounted) return std::move(mounted).error();
+  JobSpec job = *std::move(mounted);
   if (request.settings.every_agent) {
     std::string problem = limit_to_one_per_agent(request.settings, job.stages.front().settings);
     if (!problem.empty()) return wrong(std::move(problem));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/metrics/metrics.hpp"
+#include "model/image_volumes.hpp"
 #include "registry/state/project_gate.hpp"
 #include "services/departures.hpp"
 #include "services/evacuation/facts.hpp"
@@ -93,6 +94,9 @@ void ServiceCore::on(Time now, const std::vector<ClusterEvent>& events) {
       const JobRecord* job = state_.find(event.job);
       if (job == nullptr || job->spec.service.empty()) continue;  // Finding a task takes longer.
       const TaskRecord* task = event.task.task ? state_.find(event.task) : nullptr;
+      if (task != nullptr && event.kind == Kind::task_ended &&
+          parse_image_volumes(task->status.message) && services_.contains(job->spec.service))
+        services_[job->spec.service].missing_volumes = {job->spec.version, task->status.message};
       const bool has_index = task != nullptr && task->job;
       mark(event.job, now, has_index ? std::optional(task->job->index) : std::nullopt,
            event.kind == Kind::task_ended);
@@ -212,7 +216,7 @@ void ServiceCore::examine(Round& round) {
     return;
   }
   if (round.is_ordered && !round.are_homes_changing && give_up_homes(round)) return;
-  if (follow_agents(round)) return;
+  if (add_image_mounts(round) || follow_agents(round)) return;
   const bool is_active = is_deploying(round.service);
   if (is_active && (postpone_deployment(round) || check_deployment(round))) return;
   if (round.is_ordered ? adjust_in_order(round) : adjust(round)) return;
@@ -230,8 +234,6 @@ void ServiceCore::count_instances(Round& round) {
     if (job == nullptr || job->state != JobState::active) continue;
     const TaskSettings& settings = job->spec.stages.front().settings;
     round.is_ordered = round.is_ordered || settings.ordered;
-    const Duration healthy_for = version.settings.deployment.healthy_for.value_or(
-        settings.checks.empty() ? tuning_.healthy_for : Duration::zero());
     std::vector<Live::Readiness>& readiness = round.live.readiness[version.number];
     readiness.resize(job->tasks.front().size());
     const auto judge = [&](const TaskRecord& task, Instance& one) {
@@ -252,6 +254,8 @@ void ServiceCore::count_instances(Round& round) {
       if (known.attempt != task.job->attempt || known.since == time_never) {
         known = {.attempt = task.job->attempt, .since = round.at.now};
       }
+      const Duration healthy_for = version.settings.deployment.healthy_for.value_or(
+          is_checked(*status, settings) ? Duration::zero() : tuning_.healthy_for);
       const bool is_proven = round.at.now >= known.since + healthy_for;
       one.health = is_proven ? Instance::Health::ready : Instance::Health::doubtful;
       if (!is_proven) {

@@ -150,6 +150,9 @@ class ServiceCore {
   void save(Round&, const ServiceRecord&);
   void propose(Round&, ClusterCommand);
 
+  // image_mounts.cpp
+  bool add_image_mounts(Round&);
+
   // every_agent.cpp
   bool follow_agents(Round&);
 

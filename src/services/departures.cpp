@@ -136,6 +136,13 @@ std::vector<std::uint64_t> misfits_of(const JobSpec& job,
 
 std::vector<const Instance*> departure_order(const ClusterState& state, const Instances& now) {
   Order order(state, now);
+  const auto& mounts = now.job->spec.stages.front().settings.volumes;
+  if (std::ranges::any_of(mounts, &VolumeMount::per_instance)) {
+    // The next version starts the lowest numbers, and must find the data that was in use.
+    std::vector<const Instance*> all = order.instances();
+    std::ranges::sort(all, std::ranges::greater(), &Instance::index);
+    return all;
+  }
   std::vector<std::size_t> agents(order.agents().size());
   for (std::size_t i = 0; i < agents.size(); ++i) agents[i] = i;
   order.prefer_largest(agents);

@@ -36,6 +36,10 @@ bool is_ready(const TaskStatus& status, const TaskSettings& settings) {
          status.ready.value_or(!has(CheckPurpose::readiness));
 }
 
+bool is_checked(const TaskStatus& status, const TaskSettings& settings) {
+  return !settings.checks.empty() || (settings.image_check.enabled && status.ready.has_value());
+}
+
 bool is_leaving(const AgentRecord& agent) {
   return agent.service == AgentRecord::Service::draining ||
          agent.service == AgentRecord::Service::drained;

@@ -13,6 +13,9 @@ namespace cluster::services {
 // True if the task can serve: it runs, and all its kinds of health checks succeed.
 bool is_ready(const TaskStatus&, const TaskSettings&);
 
+// True if the running task has a health check of its own or of its image.
+bool is_checked(const TaskStatus&, const TaskSettings&);
+
 bool is_leaving(const AgentRecord&);  // True if it drains, or is drained.
 
 // True if the tasks write to a persistent volume that they do not share. Then instances of two

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "services/balance.hpp"
@@ -53,6 +54,8 @@ struct LiveService {
   std::map<std::uint32_t, std::vector<Readiness>> readiness;
   // As of the last examination.
   std::vector<wire::VersionCount> counts;
+  // A version, and the `image_volumes_text` with which an agent has refused one of its tasks.
+  std::pair<std::uint32_t, std::string> missing_volumes;
   std::uint32_t desired = 0;    // For metrics: without the extra instances of a deployment.
   std::uint32_t instances = 0;  // Includes those that are being stopped.
   bool is_healthy = false;      // Enough of them were ready.

@@ -13,6 +13,7 @@ namespace cluster::services {
 struct VersionImages {
   ImagePins pins{};
   std::string problem{};  // See `ServiceVersion::image_problem`.
+  std::string volumes{};  // See `wire::DeployRequest::image_volumes`.
 };
 
 // Returns the images of the version that a request deploys. `running` is the version that the

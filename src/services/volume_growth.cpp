@@ -19,10 +19,9 @@ Result<wire::DeployRequest> deployment_to_grow(const ServiceRecord& service,
                                              "deployment, or change the size in its job file"};
   }
   StageSpec stage = current->spec.stages.front();
-  TaskSettings named = stage.settings;
-  if (named.ordered) name_volumes(named, service.name, request.volume.instance);
-  const auto found = std::ranges::find(named.volumes, request.volume.volume, &VolumeMount::source);
-  if (found == named.volumes.end() || found->kind != VolumeKind::persistent) {
+  const auto mounts = mounts_of(stage.settings, service.name, request.volume.instance);
+  const auto found = std::ranges::find(mounts, request.volume.volume, &VolumeMount::source);
+  if (found == mounts.end() || found->kind != VolumeKind::persistent) {
     return Error{Errc::not_found, "service " + service.name + " does not use the volume any more"};
   }
   if (request.size < found->size_max) {
@@ -31,8 +30,7 @@ Result<wire::DeployRequest> deployment_to_grow(const ServiceRecord& service,
         fmt::format("the volume has a size of {} MiB, and can only grow", found->size_max >> 20)};
   }
   const std::uint64_t before = disk_of_volumes(stage.settings);
-  stage.settings.volumes[static_cast<std::size_t>(found - named.volumes.begin())].size_max =
-      request.size;
+  stage.settings.volumes[static_cast<std::size_t>(found - mounts.begin())].size_max = request.size;
   const auto more = static_cast<std::int64_t>(disk_of_volumes(stage.settings) - before);
   if (more > 0) stage.resources.set("disk", stage.resources.scalar("disk") + Scalar::whole(more));
   stage.instances = service.instances;

@@ -1,10 +1,8 @@
 #include "adapters/import/application_volumes.hpp"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <set>
-#include <string_view>
 #include <utility>
 
 #include "base/task/external_volumes.hpp"
@@ -12,38 +10,6 @@
 
 namespace cluster::importing {
 namespace {
-
-// Only agents can read an image, but a task must be known to have data before it is placed.
-void add_database_volume(const std::string& service, StageSpec& stage) {
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 6> directories{
-      {{"postgres", "/var/lib/postgresql"},
-       {"postgis", "/var/lib/postgresql"},
-       {"mysql", "/var/lib/mysql"},
-       {"mariadb", "/var/lib/mysql"},
-       {"mongo", "/data/db"},
-       {"redis", "/data"}}};
-  TaskSettings& settings = stage.settings;
-  std::string image = settings.image.substr(settings.image.rfind('/') + 1);
-  image.resize(std::min(image.find_first_of(":@"), image.size()));
-  for (const auto& [name, directory] : directories) {
-    if (name != image || stage.instances != 1) continue;
-    const std::string target(directory);
-    std::string data = target;
-    if (target.ends_with("postgresql")) {
-      const auto chosen = stage.command.environment.find("PGDATA");
-      data = chosen == stage.command.environment.end() ? target + "/data" : chosen->second;
-    }
-    // A mount below the data directory, such as a configuration file, does not keep the data.
-    const bool is_mounted = std::ranges::any_of(settings.volumes, [&](const VolumeMount& one) {
-      const std::string inside = one.target.ends_with('/') ? one.target : one.target + "/";
-      return (data + "/").starts_with(inside) || (target + "/").starts_with(inside);
-    });
-    if (!is_mounted)
-      settings.volumes.push_back({.kind = VolumeKind::persistent,
-                                  .source = anonymous_volume(service, target),
-                                  .target = target});
-  }
-}
 
 void mount_parents_first(std::vector<VolumeMount>& mounts) {
   for (auto at = mounts.begin(); at != mounts.end(); ++at) {
@@ -105,18 +71,11 @@ void form_group(const std::string& name, const std::vector<TaskSettings*>& membe
 
 }  // namespace
 
-std::string anonymous_volume(const std::string& service, const std::string& target) {
-  return volume_named_after(service + ":" + target);
-}
-
 void colocate_volume_users(const std::vector<JobSpec*>& jobs) {
   for (const auto& [volume, members] : volume_groups_of(jobs)) form_group(volume, members);
 }
 
 void place_with_volumes(const std::vector<JobSpec*>& jobs) {
-  for (JobSpec* job : jobs) {
-    if (job->kind == JobKind::service) add_database_volume(job->name, job->stages.front());
-  }
   for (const auto& [volume, members] : volume_groups_of(jobs)) {
     const bool has_rules = std::ranges::any_of(
         members, [](const TaskSettings* one) { return !one->placement.empty(); });

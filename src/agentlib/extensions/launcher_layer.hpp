@@ -37,14 +37,16 @@ class LauncherLayer : public Launcher, protected LaunchObserver {
     inner_->set_limits(key, spec, for_tasks);
   }
   void forget(const TaskKey& key) override { inner_->forget(key); }
-  void resolve_image(const std::string& image, const TaskId& task, const Bytes& credentials,
-                     bool pulls, OnDigest done) override {
-    inner_->resolve_image(image, task, credentials, pulls, std::move(done));
+  void resolve_image(const wire::ResolveImage& request, OnDigest done) override {
+    inner_->resolve_image(request, std::move(done));
   }
   std::string isolation() const override { return inner_->isolation(); }
 
  protected:
   void on_task_started(const TaskKey& key) override { observer_->on_task_started(key); }
+  void on_image_check(const TaskKey& key, const HealthCheck& check) override {
+    observer_->on_image_check(key, check);
+  }
   void on_task_ports(const TaskKey& key, const std::string& ports) override {
     observer_->on_task_ports(key, ports);
   }

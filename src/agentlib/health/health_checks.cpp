@@ -33,6 +33,11 @@ void HealthChecks::add(const std::string& container, const std::vector<HealthChe
   }
 }
 
+void HealthChecks::add_of_image(const HealthCheck& check, Time started, const TaskStatus& known) {
+  add({}, {check}, started, known);
+  items_.back().is_of_image = true;
+}
+
 HealthChecks::Due HealthChecks::on_time(Time now) {
   Due due;
   for (Item& item : items_) {
@@ -140,7 +145,7 @@ std::optional<bool> HealthChecks::healthy() const {
 std::optional<bool> HealthChecks::ready() const {
   std::optional<bool> all;
   for (const Item& item : items_) {
-    if (item.check.purpose != CheckPurpose::readiness) continue;
+    if (item.check.purpose != CheckPurpose::readiness && !item.is_of_image) continue;
     if (item.is_passing != true) return false;
     all = true;
   }

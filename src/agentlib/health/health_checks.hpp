@@ -23,6 +23,9 @@ class HealthChecks {
   void add(const std::string& container, const std::vector<HealthCheck>& checks, Time started,
            const TaskStatus& known);
 
+  // Masters do not know whether an image has a check, so it always decides about readiness too.
+  void add_of_image(const HealthCheck& check, Time started, const TaskStatus& known);
+
   struct Probe {
     std::uint64_t number = 0;  // Unique within this object.
     HealthCheck check{};
@@ -64,6 +67,7 @@ class HealthChecks {
     Time timeout_at = time_never;
     std::uint32_t failures = 0;        // Since the last success.
     std::optional<bool> is_passing{};  // None: it has not decided yet.
+    bool is_of_image = false;
   };
 
   void finish(Time now, Item& item, const std::string& problem);

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,7 @@ struct TaskPolicy {
   Duration time_max{};                // 0: no limit.
   std::vector<HealthCheck> checks{};  // With the ports that they use.
   std::map<std::string, std::vector<HealthCheck>> container_checks{};  // By containers.
+  std::optional<HealthCheck> image_check{};                            // The launcher reports it.
 
   // `restarts` counts those that were made before this end.
   bool restarts_after(const TaskEnd& end, bool is_unhealthy, std::uint32_t restarts) const;

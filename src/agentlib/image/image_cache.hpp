@@ -62,6 +62,13 @@ class ImageCache final : public ImageStore {
   // Returns the digest that the name means now, without pulling the image.
   Result<std::string> resolve(const std::string& name, const std::stop_token& cancel,
                               std::string_view secret = {});
+  // Returns the configuration of the image that the name means now, without pulling its layers.
+  Result<ImageConfig> inspect(const std::string& name, const std::stop_token& cancel,
+                              std::string_view secret);
+  // Completes a result of `get`. The first call for a digest reads the image's source; if that
+  // fails, it logs a warning, so that a cached image still starts.
+  void add_health_check(const std::string& name, Image& image, const std::stop_token& cancel,
+                        std::string_view secret);
   // Returns the digest of the cached image with this name, if a task with these layers runs it.
   Result<std::string> digest_in_use(const std::string& name,
                                     const std::vector<std::string>& layers) const;
@@ -81,6 +88,10 @@ class ImageCache final : public ImageStore {
   Result<ImageName> checked_name(const std::string& text) const;
   Result<Image> get_current(const std::string& text, const PrepareCall& call,
                             std::string_view secret);
+  Result<ImageConfig> published_config(const std::string& text, const std::string& digest,
+                                       const std::stop_token& cancel, std::string_view secret);
+  Result<ImageName> source_of(const std::string& text, const std::string& digest,
+                              const std::stop_token& cancel);
   Result<Image> get_built(const std::string& text, const PrepareCall& call);
   Result<Image> get_named(const std::string& text, const PrepareCall& call,
                           std::string_view secret);

@@ -45,7 +45,7 @@ std::string without_algorithm(const std::string& digest) {
 ImageRecords::ImageRecords(std::string directory, LayerStore& layers, Clock::duration tag_age_max)
     : directory_(std::move(directory)), layers_(layers), tag_age_max_(tag_age_max) {
   std::error_code ignored;
-  for (const char* name : {"/names", "/manifests", "/directories"}) {
+  for (const char* name : {"/names", "/manifests", "/directories", "/configs"}) {
     fs::create_directories(directory_ + name, ignored);
   }
 }
@@ -205,6 +205,16 @@ Result<void> ImageRecords::save_name(const ImageName& name, const PulledImage& i
   return code == 0 ? Result<void>() : system_error("write to " + directory_, code);
 }
 
+std::optional<ImageConfig> ImageRecords::load_config(const std::string& digest) const {
+  auto config = decode_image_config(
+      read_file(directory_ + "/configs/" + without_algorithm(digest)).value_or(""));
+  return config ? std::optional(*std::move(config)) : std::nullopt;
+}
+
+void ImageRecords::save_config(const std::string& digest, std::string_view json) const {
+  write_file(directory_ + "/configs", without_algorithm(digest), json, {});
+}
+
 bool ImageRecords::is_complete(const std::string& digest) const {
   const auto record = read_file(manifest_of(digest));
   if (!record) return false;
@@ -229,7 +239,7 @@ bool ImageRecords::names_complete_image(const std::string& record) const {
 }
 
 void ImageRecords::forget_incomplete(Clock::time_point now, Clock::duration age_max) const {
-  for (const char* folder : {"/manifests", "/names"}) {
+  for (const char* folder : {"/manifests", "/configs", "/names"}) {
     std::error_code error;
     for (fs::directory_iterator at(directory_ + folder, error), last; !error && at != last;
          at.increment(error)) {
@@ -238,7 +248,8 @@ void ImageRecords::forget_incomplete(Clock::time_point now, Clock::duration age_
       if (Clock::from_time_t(info.st_mtime) + age_max > now) continue;
       const std::string name = at->path().filename().string();
       const bool is_manifest = folder == std::string_view("/manifests");
-      if (is_manifest ? is_complete(name) : names_complete_image(at->path().string())) continue;
+      const bool is_name = folder == std::string_view("/names");
+      if (is_name ? names_complete_image(at->path().string()) : is_complete(name)) continue;
       ::unlink(at->path().c_str());
       if (!is_manifest) continue;
       remove_tree(directories_of(name));

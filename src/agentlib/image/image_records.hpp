@@ -49,6 +49,10 @@ class ImageRecords {
   Result<void> save_name(const ImageName& name, const PulledImage& image) const;
   Result<void> save(const ImageName& name, const PulledImage& image) const;
 
+  // These cache the result of `inspect_config`. A failure to write is ignored.
+  std::optional<ImageConfig> load_config(const std::string& digest) const;
+  void save_config(const std::string& digest, std::string_view json) const;
+
   // Removes the small records of images whose layers are gone.
   void forget_incomplete(Clock::time_point now, Clock::duration age_max) const;
 

@@ -79,22 +79,34 @@ Result<std::string> read_image_document(int pipe, const std::stop_token& cancel)
   }
 }
 
-}  // namespace
-
-Result<std::string> inspect_digest(const SkopeoOptions& options, const ImageName& name,
-                                   const std::stop_token& cancel) {
-  auto process = Subprocess::start(
-      skopeo_command(options, options.directory, {"inspect", "--raw", to_string(name)}));
+Result<std::string> skopeo_output(const SkopeoOptions& options,
+                                  const std::vector<std::string>& command,
+                                  const std::stop_token& cancel) {
+  auto process = Subprocess::start(skopeo_command(options, options.directory, command));
   if (!process) return std::move(process).error();
-  auto manifest = read_image_document((*process)->output(), cancel);
-  if (!manifest) return manifest;
+  auto text = read_image_document((*process)->output(), cancel);
+  if (!text) return text;
   if (auto ended = (*process)->finish(); !ended) {
     const std::string& answer = ended.error().context;
     const std::size_t message = answer.find("msg=");  // The time and the log level come first.
     return Error{kind_of_answer(answer),
                  message == answer.npos ? answer : answer.substr(message + 4)};
   }
+  return text;
+}
+
+}  // namespace
+
+Result<std::string> inspect_digest(const SkopeoOptions& options, const ImageName& name,
+                                   const std::stop_token& cancel) {
+  auto manifest = skopeo_output(options, {"inspect", "--raw", to_string(name)}, cancel);
+  if (!manifest) return manifest;
   return "sha256:" + sha256_hex(*manifest);
+}
+
+Result<std::string> inspect_config(const SkopeoOptions& options, const ImageName& name,
+                                   const std::stop_token& cancel) {
+  return skopeo_output(options, {"inspect", "--config", "--raw", to_string(name)}, cancel);
 }
 
 Result<std::shared_ptr<SkopeoImage>> SkopeoImage::open(const SkopeoOptions& options,

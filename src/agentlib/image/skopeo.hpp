@@ -28,6 +28,11 @@ struct SkopeoOptions {
 Result<std::string> inspect_digest(const SkopeoOptions& options, const ImageName& name,
                                    const std::stop_token& cancel);
 
+// Returns the configuration as it was published. `SkopeoImage::config` has only the fields that OCI
+// defines, which exclude the health check.
+Result<std::string> inspect_config(const SkopeoOptions& options, const ImageName& name,
+                                   const std::stop_token& cancel);
+
 // One image, opened for reading. Several threads may read its layers at once.
 class SkopeoImage {
  public:

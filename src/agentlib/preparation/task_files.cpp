@@ -178,6 +178,7 @@ Result<PreparedTask> TaskFiles::prepare(PrepareRequest request, const PrepareCal
   PreparedTask prepared{.order = request.order, .images = std::move(request.images)};
   if (auto got = get_images(settings, request.registry_secret, prepared.images, call); !got)
     return std::move(got).error();
+  if (auto done = apply_image(request, prepared.images, call); !done) return done.error();
   if (!request.is_restart && !settings.downloads.empty()) {
     stages.begin("downloads");
     const auto reader = reader_of_downloads(request.spec, prepared.images);

@@ -81,6 +81,9 @@ class TaskFiles {
   Result<std::string> resolve_image(const std::string& image, const std::string& run,
                                     std::string_view registry_secret,
                                     const std::stop_token& cancel);
+  // Returns the `image_volumes_text` of an image.
+  Result<std::string> list_image_volumes(const std::string& image, std::string_view registry_secret,
+                                         const std::stop_token& cancel);
   // Gets an image before its first task. The result is empty.
   Result<std::string> pull_image(const std::string& image, const std::stop_token& cancel) {
     Images pulled;
@@ -93,6 +96,8 @@ class TaskFiles {
   // Adds the images that are not known yet.
   Result<void> get_images(const TaskSettings& settings, std::string_view registry_secret,
                           Images& images, const PrepareCall& call);
+  // Carries out `image_volumes` and `image_check`.
+  Result<void> apply_image(const PrepareRequest& request, Images& images, const PrepareCall& call);
   // Gets uploads and results from the masters.
   Result<void> get_inputs(const PrepareRequest& request, const PrepareCall& call);
   // Copies what earlier stages have left.

@@ -5,12 +5,13 @@
 #include "agentlib/process/process_launcher.hpp"
 #include "agentlib/process/task_directory.hpp"
 #include "model/job.hpp"
+#include "wire/monitor_messages.hpp"
 
 namespace cluster::agentlib {
 
-void ProcessLauncher::resolve_image(const std::string& image, const TaskId& task,
-                                    const Bytes& credentials, bool pulls, OnDigest done) {
+void ProcessLauncher::resolve_image(const wire::ResolveImage& request, OnDigest done) {
   constexpr std::size_t lookups_max = 64;
+  const TaskId task(request.task);
   const TaskKey key{jobs_framework(), task};
   if (task && !is_safe(key)) return done(Error{Errc::invalid_argument, "this is no id of a task"});
   if (lookups_.size() >= lookups_max) {
@@ -22,15 +23,13 @@ void ProcessLauncher::resolve_image(const std::string& image, const TaskId& task
     done(std::move(digest));
   });
   const std::string run = task ? run_directory(options_.directory, key) : "";
-  *lookup =
-      start_worker([this, image, run, credentials, pulls, finish](const std::stop_token& cancel) {
-        host_.post(
-            [finish = finish, digest = pulls ? files_.pull_image(image, cancel)
-                                             : files_.resolve_image(image, run, credentials.view(),
-                                                                    cancel)]() mutable {
-              finish(std::move(digest));
-            });
-      });
+  *lookup = start_worker([this, request, run, finish](const std::stop_token& cancel) {
+    const ByteView secret = request.credentials.view();
+    auto text = request.pulls           ? files_.pull_image(request.image, cancel)
+                : request.lists_volumes ? files_.list_image_volumes(request.image, secret, cancel)
+                                        : files_.resolve_image(request.image, run, secret, cancel);
+    host_.post([finish = finish, text = std::move(text)]() mutable { finish(std::move(text)); });
+  });
 }
 
 }  // namespace cluster::agentlib

@@ -13,6 +13,7 @@
 #include "agentlib/files/file_access.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/worker.hpp"
+#include "agentlib/health/image_check.hpp"
 #include "agentlib/health/task_policy.hpp"
 #include "agentlib/network/task_link.hpp"
 #include "agentlib/preparation/volume_health.hpp"
@@ -383,6 +384,11 @@ void ProcessLauncher::tell_start(const TaskKey& key, Run& run) {
   tell_stages(key, run);
   if (auto ports = read_file(run_directory(options_.directory, key) + "/" + extra_ports_file)) {
     tell([key, text = *std::move(ports)](LaunchObserver& to) { to.on_task_ports(key, text); });
+  }
+  if (const auto text =
+          read_file(run_directory(options_.directory, key) + "/" + image_check_file)) {
+    if (const auto stored = parse_task_settings(*text); stored && !stored->checks.empty())
+      tell([key, check = stored->checks[0]](LaunchObserver& to) { to.on_image_check(key, check); });
   }
   tell([key](LaunchObserver& to) { to.on_task_started(key); });
 }

@@ -223,6 +223,10 @@ std::string problem_of_volume(const std::string& place, const VolumeMount& volum
   if (volume.size_max > 0 && !has_size) {
     return place + ".size_max is only used with the kinds \"tmpfs\" and \"persistent\"";
   }
+  if ((volume.keep || volume.per_instance) && volume.kind != VolumeKind::persistent) {
+    return place + (volume.keep ? ".keep" : ".per_instance") +
+           " is only used with the kind \"persistent\"";
+  }
   if ((volume.map_ids || volume.create) && volume.kind != VolumeKind::host) {
     return place + (volume.create ? ".create" : ".map_ids") +
            " is only used with the kind \"host\"";

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "cluster/text.hpp"
+#include "model/image_volumes.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -29,7 +30,8 @@ DeploymentProgress version_progress(const wire::ServiceRow& row, const Deploymen
   const bool goes_back = awaited.goal == DeploymentGoal::rollback;
   const DeploymentState good_end =
       goes_back ? DeploymentState::rolled_back : DeploymentState::succeeded;
-  if (deployment.to != awaited.version) {
+  if (deployment.to != awaited.version &&
+      deployment.to != followed_version(row.record, awaited.version)) {
     // The result must not depend on how soon the caller asks.
     const ServiceVersion* version = find_version(row.record, awaited.version);
     if (version != nullptr && version->outcome == good_end) {
@@ -78,6 +80,15 @@ DeploymentProgress instance_progress(const wire::ServiceRow& row, const Deployme
 }
 
 }  // namespace
+
+std::uint32_t followed_version(const ServiceRecord& service, std::uint32_t awaited) {
+  for (const ServiceVersion& version : service.versions) {
+    if (version.number <= awaited) continue;
+    if (version.by != image_volumes_author) break;
+    awaited = version.number;
+  }
+  return awaited;
+}
 
 DeploymentProgress progress_of(const wire::ServiceRow& row, const Deployment& awaited) {
   if (awaited.goal == DeploymentGoal::removal) {

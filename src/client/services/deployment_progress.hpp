@@ -16,4 +16,7 @@ wire::Deployed infer_change(const ServiceRecord& now);
 // `before` is the service before the `DeployRequest`; none: there was no such service.
 wire::Deployed infer_deploy(const std::optional<ServiceRecord>& before, const ServiceRecord& now);
 
+// Returns `awaited`, or the version that has replaced it only to add its image's volumes.
+std::uint32_t followed_version(const ServiceRecord&, std::uint32_t awaited);
+
 }  // namespace cluster::calls

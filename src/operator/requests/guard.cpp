@@ -48,6 +48,7 @@ std::uint64_t fingerprint_of(wire::AdminBody body) {
     deploy->job.id = {};
     deploy->images.clear();
     deploy->image_problem.clear();
+    deploy->image_volumes.clear();
   } else if (auto* submit = body.get_if<wire::SubmitJobRequest>()) {
     submit->job.settings.deadline.clear();
   } else if (auto* change = body.get_if<wire::ChangeBookingRequest>()) {

@@ -5,9 +5,8 @@
 namespace cluster::importing {
 namespace {
 
-JobSpec service_mounting(const std::vector<std::string>& volumes,
-                         const std::string& image = "app") {
-  JobSpec job{.name = "db", .kind = JobKind::service, .stages = {{.settings = {.image = image}}}};
+JobSpec service_mounting(const std::vector<std::string>& volumes) {
+  JobSpec job{.name = "db", .kind = JobKind::service, .stages = {{.settings = {.image = "app"}}}};
   for (const std::string& one : volumes)
     job.stages[0].settings.volumes.push_back(
         {.kind = VolumeKind::persistent, .source = one, .target = "/" + one});
@@ -34,12 +33,8 @@ TEST_CASE("jobs that share volumes through others form one group with the rules 
   CHECK(stateless == service_mounting({}));
 }
 
-TEST_CASE("a database without a volume gets an anonymous one, whose name is stable", "[import]") {
-  JobSpec bare = service_mounting({}, "docker.io/library/redis:7");
-  JobSpec mounted = service_mounting({"data"}, "redis");
-  place_with_volumes({&bare, &mounted});
-  CHECK(bare.stages[0].settings.volumes.at(0).source == "db-data-f3a7f6");
-  CHECK(mounted.stages[0].settings.volumes.size() == 1);
+TEST_CASE("the names of anonymous volumes are stable", "[import]") {
+  CHECK(anonymous_volume("db", "/data") == "db-data-f3a7f6");
   CHECK(anonymous_volume("db", "/a/b") != anonymous_volume("db", "/a-b"));
 }
 

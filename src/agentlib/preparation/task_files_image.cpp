@@ -1,0 +1,38 @@
+// Applies what the image of a task declares: its volumes and its health check.
+#include "agentlib/files/whole_file.hpp"
+#include "agentlib/health/image_check.hpp"
+#include "agentlib/preparation/task_files.hpp"
+#include "model/image_volumes.hpp"
+
+namespace cluster::agentlib {
+
+Result<std::string> TaskFiles::list_image_volumes(const std::string& image,
+                                                  std::string_view registry_secret,
+                                                  const std::stop_token& cancel) {
+  const auto config = images_.inspect(image, cancel, registry_secret);
+  if (!config) return config.error();
+  return image_volumes_text(unmounted_volumes(config->volumes, {}));
+}
+
+Result<void> TaskFiles::apply_image(const PrepareRequest& request, Images& images,
+                                    const PrepareCall& call) {
+  const TaskSettings& settings = request.spec.settings;
+  if (settings.image.empty()) return {};
+  Image& image = images.at(settings.image);
+  if (settings.image_volumes && request.spec.job) {
+    // The masters answer this refusal with a version of the service that has the volumes.
+    const auto missing = unmounted_volumes(image.config.volumes, settings);
+    if (!missing.empty()) return Error{Errc::invalid_argument, image_volumes_text(missing)};
+  }
+  if (!settings.image_check.enabled && settings.builtin != BuiltinCommand::describe_image)
+    return {};
+  if (!options_.own_images)
+    images_.add_health_check(settings.image, image, call.cancel, request.registry_secret);
+  const auto check = check_of_image(image.config, settings.image_check);
+  const int code = check ? write_file(request.run, image_check_file,
+                                      to_json(TaskSettings{.checks = {*check}}), {})
+                         : 0;
+  return code == 0 ? Result<void>() : system_error("write to " + request.run, code);
+}
+
+}  // namespace cluster::agentlib
