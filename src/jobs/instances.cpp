@@ -5,6 +5,7 @@
 #include "base/check.hpp"
 #include "jobs/gangs.hpp"
 #include "model/lost_outputs.hpp"
+#include "model/restart_policy.hpp"
 
 namespace cluster::jobs {
 
@@ -352,7 +353,7 @@ void JobInstances::place(const InstanceRef& ref, JobProgress& book, const JobRec
       break;
     }
     case JobTask::State::waiting: {
-      if (!book.active || !instance.is_wanted) {
+      if (!book.active || !instance.is_wanted || !awaits_launch(record.spec, task)) {
         enter(ref, book, State::idle, now);
         break;
       }

@@ -6,6 +6,7 @@
 #include "base/check.hpp"
 #include "master/reservation_holder.hpp"
 #include "model/importance.hpp"
+#include "model/restart_policy.hpp"
 #include "registry/state/task_volumes.hpp"
 
 namespace cluster::jobs {
@@ -39,6 +40,8 @@ InstanceDemand demand_of(const ClusterState& state, const ServiceRecord& service
     demand.has_task |= is_known && tasks[instance].state == JobTask::State::launched;
     if (job->state != JobState::active || demand.is_wanted) continue;
     demand.is_wanted = is_known && is_wanted(tasks[instance]);
+    if (demand.is_wanted && effective_state(job->spec, tasks[instance]) != tasks[instance].state)
+      return {.job = &job->spec, .has_task = demand.has_task};
     if (demand.is_wanted || demand.job == nullptr || version.number == next)
       demand.job = &job->spec;
   }

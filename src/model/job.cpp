@@ -292,6 +292,8 @@ TaskSettings without_job_settings(const TaskSettings& all) {
   settings.retry_delay = {};
   settings.retry_delay_max = {};
   settings.stage_time_max = {};
+  settings.restart_when = {};
+  settings.restart_limit = {};
   return settings;
 }
 

@@ -10,6 +10,7 @@
 #include "jobs/homes.hpp"
 #include "model/importance.hpp"
 #include "model/project_scope.hpp"
+#include "model/restart_policy.hpp"
 #include "model/task_ends.hpp"
 #include "planner/remedies.hpp"
 #include "registry/state/access_objects.hpp"
@@ -44,12 +45,21 @@ void add_once(std::vector<std::string>& lines, std::string line) {
   if (std::ranges::find(lines, line) == lines.end()) lines.push_back(std::move(line));
 }
 
-std::size_t count_waiting(const JobTasks& tasks) {
+std::size_t count_waiting(const JobSpec& job, const JobTasks& tasks) {
   std::size_t waiting = 0;
   tasks.for_each_run([&](std::size_t, std::size_t count, const JobTask& task) {
-    if (task.state == JobTask::State::waiting && is_wanted(task)) waiting += count;
+    if (awaits_launch(job, task)) waiting += count;
   });
   return waiting;
+}
+
+void add_ended_instances(const JobRecord& job, Explanation& answer) {
+  for (const JobTask& task : job.tasks.front()) {
+    if (!is_wanted(task) || effective_state(job.spec, task) == task.state) continue;
+    add_once(answer.reasons, "an instance " + exit_sentence(*task.exit) +
+                                 ", and its restart policy allows no further run");
+    add_once(answer.changes, "run it again: `cluster restart " + job.spec.service + "`");
+  }
 }
 
 void add_aborted_gangs(const JobRecord& job, Explanation& answer) {
@@ -148,6 +158,7 @@ class Explainer {
       if (job.spec.service != service.name || is_terminal(job.state)) continue;
       const std::size_t its = add_tasks(job, answer);
       add_volume_failures(job, its, answer);
+      add_ended_instances(job, answer);
       const ServiceVersion* known = find_version(service, job.spec.version);
       const bool is_wanted_version = job.spec.version == (version == 0 ? service.current : version);
       if (is_wanted_version && known != nullptr && !known->image_problem.empty()) {
@@ -331,7 +342,7 @@ class Explainer {
       std::size_t count = tasks.size();
       // Only the first tasks of a large stage are listed. The others wait like the last of them.
       if (const auto& rows = listed[stage]; rows.back() == tasks.back()) {
-        count += std::max(count_waiting(job.tasks[stage]), rows.size()) - rows.size();
+        count += std::max(count_waiting(job.spec, job.tasks[stage]), rows.size()) - rows.size();
       }
       const std::string name =
           job.spec.stages.size() == 1 ? "" : " of stage " + job.spec.stages[stage].name;

@@ -11,6 +11,7 @@
 #include "jobs/instances.hpp"
 #include "model/evacuation.hpp"
 #include "model/pool.hpp"
+#include "model/restart_policy.hpp"
 #include "registry/state/task_secrets.hpp"
 
 namespace cluster::pools {
@@ -32,17 +33,18 @@ bool depends_on_other_agents(const StageSpec& stage) {
          });
 }
 
-std::uint32_t count_wanted(const JobTasks& tasks, bool only_waiting) {
+std::uint32_t count_unlaunched(const JobSpec& job, const JobTasks& tasks) {
   std::size_t sum = 0;
   tasks.for_each_run([&](std::size_t, std::size_t count, const JobTask& task) {
-    if (is_wanted(task) && (!only_waiting || task.state == JobTask::State::waiting)) sum += count;
+    if (awaits_launch(job, task)) sum += count;
   });
   return static_cast<std::uint32_t>(sum);
 }
 
 bool has_waiting_task(const JobRecord& job) {
-  return job.state == JobState::active && std::ranges::any_of(job.tasks, [](const JobTasks& tasks) {
-           return count_wanted(tasks, true) > 0;
+  return job.state == JobState::active &&
+         std::ranges::any_of(job.tasks, [&](const JobTasks& tasks) {
+           return count_unlaunched(job.spec, tasks) > 0;
          });
 }
 
@@ -55,7 +57,7 @@ std::uint32_t count_homeless(const JobRecord& job, std::size_t stage,
   }
   if (homes.home_of(job.spec, 0, stage)) return 0;
   // The scheduler's `ready` has only the next tasks of a large array.
-  const std::uint32_t waiting = count_wanted(job.tasks[stage], true);
+  const std::uint32_t waiting = count_unlaunched(job.spec, job.tasks[stage]);
   const std::uint32_t ready = waiting - std::min(waiting, progress.resting);
   return progress.running_max == 0 ? ready
                                    : std::min(ready, progress.running_max - progress.running);
@@ -140,7 +142,9 @@ void Forecast::release_homes(const std::set<AgentId>& agents) {
 
 // A service that has begun to replace an instance must not get a place for both.
 void Forecast::retire_if_replaced(const JobRef& instance, const ServiceRecord& service) {
-  if (count_wanted(state().find(instance.job)->tasks.front(), false) <= service.instances) return;
+  if (std::ranges::count_if(state().find(instance.job)->tasks.front(), is_wanted) <=
+      service.instances)
+    return;
   simulation_.apply(SetInstances{.job = instance.job,
                                  .ranges = {{.first = instance.index, .is_wanted = false}},
                                  .at = simulation_.now()});

@@ -9,6 +9,7 @@
 #include "base/task/task_template.hpp"
 #include "cluster/project_names.hpp"
 #include "jobs/placement_rules.hpp"
+#include "model/restart_policy.hpp"
 #include "model/service_volumes.hpp"
 #include "services/image_mounts.hpp"
 #include "services/route_claims.hpp"
@@ -128,6 +129,13 @@ bool has_same_tasks(const JobSpec& a, const JobSpec& b, bool has_served) {
   if (has_served) one.settings.colocate_resources = b.stages.front().settings.colocate_resources;
   one.instances = b.stages.front().instances;
   return one == b.stages.front();
+}
+
+// Only a new version runs such an instance again.
+bool has_failed_instance(const JobRecord& job) {
+  return std::ranges::any_of(job.tasks.front(), [&](const JobTask& task) {
+    return is_wanted(task) && effective_state(job.spec, task) == JobTask::State::failed;
+  });
 }
 
 // `outcome`: `succeeded` if the tasks are known to work, so that the deployment needs no batches.
@@ -428,7 +436,7 @@ Result<ChangedService> deploy(const ClusterState& state, const ServiceRecord* kn
       running != nullptr && has_same_tasks(running->spec, job, service.current != 0);
   auto images = images_to_deploy(state, request, version, is_unchanged);
   if (!images) return std::move(images).error();
-  if (!is_unchanged || images->pins != version->images) {
+  if (!is_unchanged || images->pins != version->images || has_failed_instance(*running)) {
     auto added = add_version(state, std::move(service), job, request.settings, instances, origin,
                              *std::move(images));
     return claim_routes(state, known, std::move(added), origin.at);

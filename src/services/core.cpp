@@ -281,14 +281,20 @@ void ServiceCore::count_instances(Round& round) {
     round.live.instances += now.wanted + now.stopping;
     round.live.awaited += now.wanted - now.ready + now.stopping;
     if (now.wanted > 0) {
-      counts.push_back(
-          {.version = version.number, .wanted = now.wanted, .running = now.up, .ready = now.ready});
+      counts.push_back({.version = version.number,
+                        .wanted = now.wanted,
+                        .running = now.up,
+                        .ready = now.ready - now.completed,
+                        .completed = now.completed,
+                        .failed = now.failed});
     }
     round.versions.emplace(version.number, std::move(now));
   }
   std::erase_if(round.live.readiness,
                 [&](const auto& entry) { return !round.versions.contains(entry.first); });
   round.live.desired = round.service.is_stopping ? 0 : round.service.instances;
+  for (const wire::VersionCount& count : counts)
+    round.live.desired -= std::min(round.live.desired, count.completed);
   if (std::exchange(round.live.counts, counts) != counts) {
     round.effects.changed_counts.push_back(round.name);
   }

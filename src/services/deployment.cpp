@@ -26,6 +26,16 @@ bool ServiceCore::check_deployment(Round& round) {
     fail(round, "the job of " + version_text(target) + " was stopped");
     return true;
   }
+  if (fresh->failed > 0) {
+    const std::string why =
+        "an instance of " + version_text(target) + " has failed, and is not restarted";
+    if (deployment.state == DeploymentState::rolling_back) {
+      end(round, DeploymentState::rolled_back, deployment.message + "; " + why);
+    } else {
+      fail(round, why);
+    }
+    return true;
+  }
   if (deployment.state == DeploymentState::rolling_back) return check_progress(round, *fresh);
   if (deployment.batch == 0 && fresh->wanted == 0 && check_dependencies(round)) return true;
   const std::uint32_t failures = failures_of(*fresh->job) - deployment.failures_before;

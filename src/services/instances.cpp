@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/task/spec_rules.hpp"
+#include "model/restart_policy.hpp"
 #include "model/service_volumes.hpp"
 
 namespace cluster::services {
@@ -74,6 +75,10 @@ Instances instances_of(const ClusterState& state, const JobRecord& job, const Ju
       if (one.is_running && !task->kill_requested) judge(*task, one);
     }
     if (one.is_wanted) {
+      const JobTask::State outcome = effective_state(job.spec, tasks[i]);
+      if (outcome == JobTask::State::succeeded) one.health = Instance::Health::ready;
+      result.completed += outcome == JobTask::State::succeeded ? 1 : 0;
+      result.failed += outcome == JobTask::State::failed ? 1 : 0;
       ++result.wanted;
       result.up += one.is_up ? 1 : 0;
       result.ready += one.health == Instance::Health::ready ? 1 : 0;

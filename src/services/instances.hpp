@@ -51,6 +51,10 @@ struct Instances {
   std::uint32_t stopping = 0;  // Running, but not wanted any more.
   std::uint32_t leaving = 0;   // Counts only wanted ones.
   std::uint32_t leaving_ready = 0;
+  // These wanted ones are not restarted. The completed ones also count as `ready`, because nothing
+  // has to wait for them.
+  std::uint32_t completed = 0;
+  std::uint32_t failed = 0;
 };
 
 // Returns the latest status of a running task; none if its agent has not reported to this leader,

@@ -71,8 +71,12 @@ bool ServiceCore::plan_moves(Round& round) {
   Live& live = round.live;
   const Instances* now = round.find(round.service.current);
   if (now != nullptr && !now->job->spec.stages.front().settings.colocate.empty()) return false;
+  // A move would run the command a second time.
+  if (now != nullptr &&
+      now->job->spec.stages.front().settings.restart_when == RestartCondition::never)
+    return false;
   if (live.balance_at == time_never || now == nullptr || !round.is_even || now->stopping > 0 ||
-      now->ready < now->wanted) {
+      now->ready < now->wanted || now->completed > 0) {
     return false;
   }
   if (round.at.now < live.balance_at) {

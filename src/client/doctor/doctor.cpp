@@ -128,7 +128,7 @@ void add_service_evidence(const wire::ServiceRows& services, Evidence& seen) {
         std::ranges::find(services.volumes, row.record.name, &ServiceVolumes::service);
     if (volumes != services.volumes.end()) seen.volumes.push_back(*volumes);
     std::uint32_t ready = 0;
-    for (const wire::VersionCount& count : row.counts) ready += count.ready;
+    for (const wire::VersionCount& count : row.counts) ready += count.ready + count.completed;
     if (row.record.is_stopping || ready >= row.record.instances) continue;
     const auto& deployment = row.record.deployment;
     seen.unready_services.push_back({.name = row.record.name,

@@ -196,7 +196,7 @@ Result<std::string> ClusterSite::find_unready_service() {
   if (!services) return services.error();
   for (const wire::ServiceRow& row : services->rows) {
     std::uint32_t ready = 0;
-    for (const VersionCount& count : row.counts) ready += count.ready;
+    for (const VersionCount& count : row.counts) ready += count.ready + count.completed;
     if (!own_.shows(row.record.name) || row.record.is_stopping || ready >= row.record.instances)
       continue;
     return fmt::format(

@@ -20,6 +20,7 @@ std::string text_of_deployment(const wire::ServiceRow& row) {
     if (count.wanted == 0 && count.running == 0) continue;
     text += ", " + std::to_string(count.ready) + " of " + std::to_string(count.wanted) +
             " instances of version " + std::to_string(count.version) + " ready";
+    if (count.completed > 0) text += fmt::format(", {} completed", count.completed);
   }
   return text + (deployment.message.empty() ? "" : "; " + deployment.message);
 }
@@ -63,19 +64,27 @@ DeploymentProgress instance_progress(const wire::ServiceRow& row, const Deployme
   }
   std::uint32_t ready = 0;
   std::uint32_t kept = 0;
+  std::uint32_t completed = 0;
+  std::uint32_t failed = 0;
   std::uint32_t running = 0;
   for (const wire::VersionCount& count : row.counts) {
     ready += count.ready;
     kept += count.wanted;
+    completed += count.completed;
+    failed += count.failed;
     running += count.running;
   }
   DeploymentProgress progress{
       .text = fmt::format("{} of {} ready", ready, count_of(wanted, "instance"))};
+  if (completed > 0) progress.text += fmt::format(", {} completed", completed);
+  if (failed > 0) progress.text += fmt::format(", {} failed", failed);
   if (running > wanted) progress.text += fmt::format(", {} to end", running - wanted);
   const bool is_deployed = is_deploying(service) && !needs_operator(*service.deployment);
-  const bool is_complete = ready >= wanted && kept == wanted && running <= wanted;
+  const bool is_complete =
+      ready + completed + failed >= wanted && kept == wanted && running <= wanted;
   if (is_deployed) progress.text += "; " + text_of_deployment(row);
-  if (!is_deployed && is_complete) progress.outcome = DeploymentOutcome::reached;
+  if (!is_deployed && is_complete)
+    progress.outcome = failed > 0 ? DeploymentOutcome::failed : DeploymentOutcome::reached;
   return progress;
 }
 

@@ -15,6 +15,7 @@
 #include "master/parts/offers.hpp"
 #include "master/parts/reserves.hpp"
 #include "master/parts/secrets.hpp"
+#include "model/restart_policy.hpp"
 #include "registry/state/format.hpp"
 
 namespace cluster::master {
@@ -170,8 +171,11 @@ void Tasks::on_update(Timestamp at, const AgentId& agent, const FrameworkId& fra
     // An acknowledgement needs a sequence number, which starts at 1.
     status.sequence = std::max<std::uint64_t>(status.sequence, 1);
     if (status.at == WallTime{}) status.at = at.wall;
-    if (const TaskRecord* record = parts_.state.find(key))
+    if (const TaskRecord* record = parts_.state.find(key)) {
       explain_kill(parts_.state, *record, status);
+      if (const JobRecord* job = record->job ? parts_.state.find(record->job->job) : nullptr)
+        classify_end(job->spec, status);
+    }
     if (!status.data.empty() && parts_.state.format() < registry::format_of_status_data) {
       ends_with_data_[key] = status;
     }

@@ -71,10 +71,25 @@ operators::Json services_before(const ServiceInfo& service) {
 }
 
 operators::Json count_json(const VersionCount& count) {
-  return {{"version", count.version},
-          {"wanted", count.wanted},
-          {"running", count.running},
-          {"ready", count.ready}};
+  operators::Json json = {{"version", count.version},
+                          {"wanted", count.wanted},
+                          {"running", count.running},
+                          {"ready", count.ready}};
+  if (count.completed > 0) json["completed"] = count.completed;
+  if (count.failed > 0) json["failed"] = count.failed;
+  return json;
+}
+
+std::string service_message(const ServiceInfo& service) {
+  std::string text = service.deployment ? service.deployment->message : "";
+  const auto add = [&](std::uint32_t count, const char* what) {
+    if (count > 0) text += (text.empty() ? "" : "; ") + std::to_string(count) + what;
+  };
+  for (const VersionCount& count : service.counts) {
+    add(count.completed, " completed");
+    add(count.failed, " failed");
+  }
+  return text;
 }
 
 }  // namespace
@@ -117,8 +132,7 @@ Listing list_of(const std::vector<ServiceInfo>& services, WallTime now) {
               deployment ? operators::time_cell(
                                is_active ? deployment->started_at : deployment->ended_at, now)
                          : Cell::none(),
-              deployment ? deployment->message : "",
-              is_active ? Cell::number(deployment->to) : Cell::none(),
+              service_message(service), is_active ? Cell::number(deployment->to) : Cell::none(),
               Cell::structure(operators::text_of(operators::list_json(service.counts, count_json))),
               Cell::structure(operators::text_of(operators::Json(service.exposed))),
               Cell::structure(operators::text_of(services_before(service)))});

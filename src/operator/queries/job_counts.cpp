@@ -1,6 +1,7 @@
 // Counts the tasks of jobs, and says how far their stages are.
 #include <algorithm>
 
+#include "model/restart_policy.hpp"
 #include "operator/lists/lists.hpp"
 
 namespace cluster::operators {
@@ -29,7 +30,7 @@ JobCount count_tasks(const JobRecord& job, std::size_t stage) {
     const bool is_idle = !is_wanted(task) && task.state != JobTask::State::launched;
     if (is_idle || outcome == Outcome::skipped) return;
     all.total += count;
-    switch (task.state) {
+    switch (effective_state(job.spec, task)) {
       case JobTask::State::waiting: all.waiting += outcome == Outcome::open ? count : 0; break;
       case JobTask::State::launched: all.launched += count; break;
       case JobTask::State::succeeded: all.succeeded += count; break;

@@ -23,7 +23,7 @@ ServiceReport report_on(const wire::ServiceRow& row) {
   const ServiceRecord& service = row.record;
   if (service.is_stopping) return {.health = ServiceHealth::deploying};
   std::uint32_t ready = 0;
-  for (const wire::VersionCount& count : row.counts) ready += count.ready;
+  for (const wire::VersionCount& count : row.counts) ready += count.ready + count.completed;
   const auto& deployment = service.deployment;
   const bool is_deploying = deployment && !has_ended(deployment->state);
   ServiceReport report{.health = is_deploying ? ServiceHealth::deploying : ServiceHealth::well,

@@ -1,0 +1,20 @@
+// Says which instances of a service have ended for good (`TaskSettings::restart_when`).
+//
+// The state records them as waiting, with their last exit. The leader records an exit only if the
+// program has ended by itself, so every later leader comes to the same result (ADR 0050).
+#pragma once
+
+#include "cluster/job_spec.hpp"
+#include "model/job_tasks.hpp"
+
+namespace cluster {
+
+// Returns the instance's state, or `succeeded` or `failed` if its policy allows no further run.
+JobTask::State effective_state(const JobSpec&, const JobTask&);
+// True if the instance is wanted and has to be launched.
+bool awaits_launch(const JobSpec&, const JobTask&);
+
+// Must be called before the end of one of the job's tasks is proposed.
+void classify_end(const JobSpec&, TaskStatus& end);
+
+}  // namespace cluster
