@@ -154,6 +154,7 @@ class JobCore {
   const AgentRecord* choose_anywhere(Time now, const StageKey&, const JobRecord&,
                                      std::uint32_t index, const std::vector<AgentRoom*>& excluded,
                                      Round&);
+  const AgentRecord* choose_only(const AgentId&, Time now, const StageKey&, Round&);
   const AgentRecord* choose_home(const StageKey&, const AgentId& home);
   void make_room(Time now, Round&);
 

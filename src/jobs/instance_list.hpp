@@ -38,6 +38,7 @@ struct Instance {
   TaskId task;  // Set while launching.
   // Where its last run failed quickly: another agent may have what it lacks there, such as a port.
   AgentId avoided;
+  AgentId with_files;  // For `keep_files`: where its last run has left them.
 };
 
 // Needs no memory for long rows of instances that nobody has asked for. An array may have a million

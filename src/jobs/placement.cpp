@@ -14,6 +14,7 @@
 #include "jobs/streak.hpp"
 #include "jobs/task.hpp"
 #include "jobs/volume_locations.hpp"
+#include "model/job_task_ids.hpp"
 #include "registry/state/task_secrets.hpp"
 
 namespace cluster::jobs {
@@ -419,6 +420,9 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     images_.apply(registry_, record.spec, rooms_.features_of(agent->id), task);
     drop_optional_settings(task, rooms_.features_of(agent->id));
     task.resources = std::move(need);
+    if (task.settings.keep_files)
+      task.labels[job_instance_label] =
+          std::to_string(record.submitted_at.time_since_epoch().count());
     task.labels.erase(task_address_label);
     if (address) give_address(task, *address, stage, index);
     if (!without_address.empty()) refused_.erase(stage);
@@ -564,6 +568,20 @@ const AgentRecord* JobCore::choose_apart_from(const AgentId& avoided, Time now,
   return other == nullptr ? best : other;
 }
 
+// Returns this agent if it has room and all rules allow it, or else null.
+const AgentRecord* JobCore::choose_only(const AgentId& agent, Time now, const StageKey& stage,
+                                        Round& round) {
+  std::vector<AgentRoom*> others;
+  for (auto& [id, room] : rooms_.all()) {
+    if (id != agent && !std::exchange(room.is_closed, true)) others.push_back(&room);
+  }
+  round.streaks.erase(stage);
+  const AgentRecord* chosen = choose(now, stage, round, false);
+  round.streaks.erase(stage);
+  for (AgentRoom* room : others) open_again(*room, stage, round);
+  return chosen;
+}
+
 // Returns the agent for an instance that has no home, or null if there is none yet.
 const AgentRecord* JobCore::choose_anywhere(Time now, const StageKey& stage, const JobRecord& job,
                                             std::uint32_t index,
@@ -571,6 +589,17 @@ const AgentRecord* JobCore::choose_anywhere(Time now, const StageKey& stage, con
   const StageSpec& spec = job.spec.stages[stage.second];
   const StageProgress& progress = instances_.jobs().at(stage.first).stages[stage.second];
   const AgentId preferred = preferred_volume_agent(registry_, spec.settings);
+  const Instance& instance = progress.instances[index];
+  const AgentRecord* last = instance.with_files ? registry_.find(instance.with_files) : nullptr;
+  if (last != nullptr && excluded.empty() && last->state == AgentRecord::State::registered &&
+      last->service == AgentRecord::Service::active) {
+    if (const AgentRecord* same = choose_only(last->id, now, stage, round)) return same;
+    // After a restart of the cluster, that agent may connect later than others.
+    if (const Time until = instance.since + std::chrono::seconds(10); now < until) {
+      round.next = std::min(round.next, until);
+      return nullptr;
+    }
+  }
   const auto choose_without = [&](std::vector<AgentRoom*> kept) {
     std::ranges::copy(rooms_of_absent(job, progress, index, homes_, rooms_),
                       std::back_inserter(kept));

@@ -29,6 +29,12 @@ TaskId task_id_of(const JobSpec& job, const JobRef& ref) {
                 std::to_string(ref.attempt));
 }
 
+TaskId previous_attempt(const TaskId& task) {
+  std::string_view rest = task.value();
+  const std::uint32_t attempt = take_last_number(rest);
+  return attempt < 2 ? TaskId() : TaskId(std::string(rest) + "." + std::to_string(attempt - 1));
+}
+
 JobId job_of_task_id(std::string_view task) {
   for (int part = 0; part < 3; ++part) take_last_number(task);
   return JobId(std::string(task));

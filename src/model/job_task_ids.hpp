@@ -18,4 +18,10 @@ JobId job_of_task_id(std::string_view task);
 // The inverse of `task_id_of`. None: the job has no such instance.
 std::optional<JobRef> parse_task_id(const JobSpec&, std::string_view task);
 
+// With `keep_files`, this label tells apart the tasks of jobs that have had the same id.
+inline constexpr const char* job_instance_label = "job_submitted_at";
+
+// Returns the id that the same instance had one attempt earlier; empty for its first attempt.
+TaskId previous_attempt(const TaskId& task);
+
 }  // namespace cluster

@@ -339,6 +339,11 @@ Result<void> TaskFiles::prepare_program(const Program& program, const Images& im
   auto volumes = prepare_volumes(program.view.spec, order.sandbox, options_.volumes,
                                  root ? &*root : nullptr, call.cancel);
   if (!volumes) return std::move(volumes).error();
+  if (root && settings.keep_files && !program.is_container && volumes->root.empty()) {
+    auto layer = open_kept_layer(program.view.spec, program.run, *root);
+    if (!layer) return std::move(layer).error();
+    volumes->root = *std::move(layer);
+  }
   if (root && !options_.has_overlay) {
     auto copied = volumes->root.empty() ? copy_image(program, *root, call) : with_file_access([&] {
       return copy_image_once(volumes->root, program.run, *root, call);

@@ -117,6 +117,9 @@ class TaskFiles {
                                const PrepareCall& call);
   Result<void> prepare_containers(const PrepareRequest& request, PreparedTask& prepared,
                                   const PrepareCall& call);
+  // Returns the `layer_directory`. It is emptied if it comes from another job or image.
+  static Result<std::string> open_kept_layer(const TaskSpec& spec, const std::string& run,
+                                             const Image& image);
   // Makes a copy of the image for a machine without overlayfs.
   static Result<void> copy_image(const Program& program, Image& image, const PrepareCall& call);
   void clean_regularly(const std::stop_token& stop);

@@ -1,8 +1,13 @@
-// Applies what the image of a task declares: its volumes and its health check.
+// Applies what the image of a task declares: its volumes and its health check. Also opens the
+// writable layer that `keep_files` has kept.
+#include <filesystem>
+
+#include "agentlib/container/remove_tree.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/health/image_check.hpp"
 #include "agentlib/preparation/task_files.hpp"
 #include "model/image_volumes.hpp"
+#include "model/job_task_ids.hpp"
 
 namespace cluster::agentlib {
 
@@ -33,6 +38,20 @@ Result<void> TaskFiles::apply_image(const PrepareRequest& request, Images& image
                                       to_json(TaskSettings{.checks = {*check}}), {})
                          : 0;
   return code == 0 ? Result<void>() : system_error("write to " + request.run, code);
+}
+
+Result<std::string> TaskFiles::open_kept_layer(const TaskSpec& spec, const std::string& run,
+                                               const Image& image) {
+  const std::string layer = std::filesystem::path(run).replace_filename("layer").string();
+  const auto job = spec.labels.find(job_instance_label);
+  const std::string origin = image.digest + " " + (job == spec.labels.end() ? "" : job->second);
+  if (read_file(layer + "/origin") == origin) return layer;
+  remove_tree(layer);
+  std::error_code error;
+  std::filesystem::create_directory(layer, error);
+  const int code = error ? error.value() : write_file(layer, "origin", origin, {});
+  if (code != 0) return system_error("create " + layer, code);
+  return layer;
 }
 
 }  // namespace cluster::agentlib

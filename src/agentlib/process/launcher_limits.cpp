@@ -70,7 +70,8 @@ void ProcessLauncher::watch_disk(const TaskKey& key, const Run& run) {
   std::vector<DiskWatchPlace> places = run.volumes;
   if (run.disk_bytes_max != 0) {
     const std::string directory = run_directory(options_.directory, key);
-    places.push_back({.directories = {sandbox_directory(options_.directory, key), directory},
+    places.push_back({.directories = {sandbox_directory(options_.directory, key), directory,
+                                      layer_directory(options_.directory, key) + "/upper"},
                       .free_bytes = image_copy_size(directory),
                       .bytes_max = run.disk_bytes_max});
   }

@@ -18,6 +18,7 @@
 #include "agentlib/process/task_result.hpp"
 #include "base/check.hpp"
 #include "base/task/registry_secret.hpp"
+#include "model/job_task_ids.hpp"
 #include "wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
@@ -96,6 +97,7 @@ void ProcessLauncher::begin(const TaskKey& key, Run& run, const Request& request
   if (auto closed = close_task_directory(task_directory(options_.directory, key)); !closed) {
     return fail(key, run, "disk", closed.error().context);
   }
+  if (spec->settings.keep_files && spec->job) take_over_layer(key);
   store_job_role(options_.directory, key, spec->job_role);
   if (const int code = write_host_file(*spec, sandbox); code != 0) {
     return fail(key, run, "disk",
@@ -118,6 +120,20 @@ void ProcessLauncher::begin(const TaskKey& key, Run& run, const Request& request
            .is_restart = request.restarts > 0,
            .images = run.images,
            .key = key});
+}
+
+void ProcessLauncher::take_over_layer(const TaskKey& key) {
+  constexpr int attempts_max = 20;  // Agents may have dropped the attempts in between.
+  TaskKey earlier = key;
+  for (int i = 0; i < attempts_max; ++i) {
+    earlier.task = previous_attempt(earlier.task);
+    const auto run = runs_.find(earlier);
+    if (earlier.task.empty() || (run != runs_.end() && run->second.phase != Phase::ended)) return;
+    std::error_code error;
+    fs::rename(layer_directory(options_.directory, earlier),
+               layer_directory(options_.directory, key), error);
+    if (error != std::errc::no_such_file_or_directory) return;
+  }
 }
 
 void ProcessLauncher::prepare(const TaskKey& key, Run& run, const Request& request,

@@ -406,6 +406,8 @@ void ProcessLauncher::end(const TaskKey& key, Run& run, TaskEnd how) {
   tell_stages(key, run);
   outputs_.end(key);
   disks_.end(key);
+  // With these files, every further run would exceed the limit too.
+  if (how.reason == "disk_limit") removed_.remove(layer_directory(options_.directory, key));
   groups_.add(std::exchange(run.cgroup, {}));
   tell([key, how = std::move(how)](LaunchObserver& to) { to.on_task_ended(key, how); });
 }
@@ -438,7 +440,9 @@ void ProcessLauncher::forget_run(const TaskKey& key) {
   removed_.remove(run_directory(options_.directory, key));
   std::error_code error;
   if (!fs::exists(sandbox_directory(options_.directory, key), error)) return;
-  keeper_.add(key, SandboxKeeper::Clock::now(), has_failed);
+  // A layer stays as long as the output of a failure, because the cluster may be stopped for days.
+  const bool has_layer = fs::exists(layer_directory(options_.directory, key), error);
+  keeper_.add(key, SandboxKeeper::Clock::now(), has_failed || has_layer);
   keeper_.collect(SandboxKeeper::Clock::now());
 }
 

@@ -1,5 +1,5 @@
-// The paths of a task's files: <agent's directory>/tasks/<framework>/<task>/{sandbox,run}. Keys
-// must be safe names (`is_safe`).
+// The paths of a task's files: <agent's directory>/tasks/<framework>/<task>/{sandbox,run,layer}.
+// Keys must be safe names (`is_safe`).
 #pragma once
 
 #include <string>
@@ -20,6 +20,10 @@ inline std::string sandbox_directory(const std::string& agent_directory, const T
 }
 inline std::string run_directory(const std::string& agent_directory, const TaskKey& key) {
   return task_directory(agent_directory, key) + "/run";
+}
+// With `keep_files`, the writable layer is here, until the instance's next task takes it over.
+inline std::string layer_directory(const std::string& agent_directory, const TaskKey& key) {
+  return task_directory(agent_directory, key) + "/layer";
 }
 
 // The name of an output file in the sandbox: "stdout", or "proxy.stderr" for the container "proxy".
