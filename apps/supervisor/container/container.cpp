@@ -126,7 +126,7 @@ void Container::run_first_process(const MappedMounts& mapped, const StandardFile
   die_with_supervisor();
   if ((plan.namespaces & CLONE_NEWNET) != 0 && shared_.is_empty()) {
     start_loopback(report);
-    allow_ping(plan);
+    set_network_sysctls(plan);
   }
   apply_kernel_settings(plan, sysctls, report);
   if (has_root) {

@@ -1,7 +1,10 @@
 #include "container/kernel_settings.hpp"
 
 #include <fcntl.h>
+#include <linux/nsfs.h>
 #include <sched.h>
+#include <sys/ioctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,12 +19,16 @@ namespace {
 
 constexpr std::string_view ping_setting = "net.ipv4.ping_group_range=";
 
+std::string path_of_sysctl(const std::string& setting) {
+  std::string path = "/proc/sys/" + setting.substr(0, setting.find('='));
+  std::ranges::replace(path, '.', '/');
+  return path;
+}
+
 // Takes "NAME=VALUE". Sets errno on failure.
 bool write_sysctl(const std::string& setting) {
-  const std::size_t equals = setting.find('=');
-  std::string path = "/proc/sys/" + setting.substr(0, equals);
-  std::ranges::replace(path, '.', '/');
-  const std::string value = setting.substr(equals + 1) + "\n";
+  const std::string path = path_of_sysctl(setting);
+  const std::string value = setting.substr(setting.find('=') + 1) + "\n";
   const cluster::agentlib::OwnedFile file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
   return file && ::write(file.get(), value.data(), value.size()) > 0;
 }
@@ -36,8 +43,25 @@ bool write_ping_range(const ContainerPlan& plan, unsigned long first, unsigned l
                       std::to_string(last));
 }
 
+// The first process of a rootless container may have another id than 0, and would lose its
+// capabilities by returning to it.
+bool write_sysctl_as_root(const std::string& setting) {
+  const pid_t child = ::fork();
+  if (child == 0) ::_exit(::setuid(0) == 0 && write_sysctl(setting) ? 0 : 1);
+  int status = 0;
+  return child > 0 && ::waitpid(child, &status, 0) == child && status == 0;
+}
+
+// The task's own command is in the user namespace that owns the network, and reports failures.
+bool is_in_foreign_network() {
+  const cluster::agentlib::OwnedFile network(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC));
+  return network && !cluster::agentlib::OwnedFile(::ioctl(network.get(), NS_GET_USERNS));
+}
+
 bool apply_sysctl(const ContainerPlan& plan, const std::string& setting) {
   if (write_sysctl(setting)) return true;
+  if (!setting.starts_with("net.")) return write_sysctl_as_root(setting);
+  if (is_in_foreign_network()) return true;
   if (!setting.starts_with(ping_setting)) return false;
   char* rest = nullptr;
   const unsigned long first = std::strtoul(setting.c_str() + ping_setting.size(), &rest, 10);
@@ -69,4 +93,9 @@ void apply_kernel_settings(const ContainerPlan& plan, const std::vector<std::str
   }
 }
 
-void allow_ping(const ContainerPlan& plan) { write_ping_range(plan, 0, INT32_MAX); }
+void set_network_sysctls(const ContainerPlan& plan) {
+  write_ping_range(plan, 0, INT32_MAX);
+  for (const std::string& setting : plan.sysctls) {
+    if (setting.starts_with("net.")) apply_sysctl(plan, setting);
+  }
+}

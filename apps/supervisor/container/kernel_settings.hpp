@@ -16,5 +16,6 @@ std::vector<std::string> set_early_sysctls(const cluster::agentlib::ContainerPla
 void apply_kernel_settings(const cluster::agentlib::ContainerPlan& plan,
                            const std::vector<std::string>& sysctls, const LaunchReport& report);
 
-// Lets all groups of a new network namespace use ping without a capability.
-void allow_ping(const cluster::agentlib::ContainerPlan& plan);
+// Lets all groups of a new network namespace use ping, and tries the plan's sysctls for it. A
+// container in a nested user namespace could not set those of its task's shared network.
+void set_network_sysctls(const cluster::agentlib::ContainerPlan& plan);

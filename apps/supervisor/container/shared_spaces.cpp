@@ -98,7 +98,7 @@ void SharedSpaces::prepare(const LaunchOrder& order, unsigned long flags, int go
   }
   if ((flags & CLONE_NEWNET) != 0) {
     start_loopback(report);
-    allow_ping(*order.container);
+    set_network_sysctls(*order.container);
   }
   if ((flags & CLONE_NEWNS) != 0 &&
       ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {

@@ -11,15 +11,11 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <utility>
 
+#include "agentlib/container/ids.hpp"
 #include "container/new_namespaces.hpp"
 
 int open_inverse_ids(const cluster::agentlib::ContainerPlan& plan) {
-  const auto inverse = [](std::vector<cluster::agentlib::IdRange> ranges) {
-    for (auto& range : ranges) std::swap(range.inside, range.outside);
-    return ranges;
-  };
   const pid_t supervisor = ::getpid();
   const pid_t holder = clone_process(CLONE_NEWUSER);
   if (holder < 0) return -1;
@@ -29,7 +25,7 @@ int open_inverse_ids(const cluster::agentlib::ContainerPlan& plan) {
     ::_exit(0);
   }
   const std::string path = "/proc/" + std::to_string(holder) + "/ns/user";
-  const int ids = write_id_maps(holder, inverse(plan.users), inverse(plan.groups))
+  const int ids = write_id_maps(holder, reverse_ids(plan.users), reverse_ids(plan.groups))
                       ? ::open(path.c_str(), O_RDONLY | O_CLOEXEC)
                       : -1;
   const int error = errno;
