@@ -31,6 +31,7 @@ nav:
       - Core concepts: concepts.md
       - Jobs and scheduling: jobs.md
       - Agents and containers: agent.md
+      - Inside a container: containers.md
       - Replicated log: log.md
       - Key-value store: registry.md
       - Sharding work: work.md
