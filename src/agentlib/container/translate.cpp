@@ -336,6 +336,7 @@ bool needs_container(const TaskSettings& settings) {
 
 TaskLimits limits_of(const TaskSpec& spec) {
   TaskLimits limits(spec.resources);
+  limits.mem_burst = spec.settings.mem_burst;
   limits.cpu_burst = spec.settings.cpu_burst;
   limits.processes_max = spec.settings.processes_max;
   if (limits.processes_max == 0 && is_isolated(spec.settings)) {

@@ -24,6 +24,7 @@ struct TaskLimits {
   std::uint32_t processes_max = 0;  // Processes and threads; 0: no limit.
   std::string cpuset;               // The processors that the task may use: "0-3,8". Empty: all.
   bool cpu_burst = false;           // `cpus` is only a weight.
+  bool mem_burst = false;           // `mem` is no limit.
   Scalar cpus_max{};                // The quota with `cpu_burst`; 0: none.
   std::vector<std::string> unreadable_devices{};  // Device files of the machine.
   std::vector<std::string> unwritable_devices{};
@@ -33,7 +34,9 @@ struct TaskLimits {
   bool restricts_devices() const {
     return !unreadable_devices.empty() || !unwritable_devices.empty();
   }
-  Scalar mem() const { return resources.mem() + resources.scalar(revocable_mem); }
+  Scalar mem() const {
+    return mem_burst ? Scalar() : resources.mem() + resources.scalar(revocable_mem);
+  }
 };
 
 // The groups of one task.
