@@ -83,4 +83,16 @@ Result<Json> describe_all(const Call& call, const char* list, const char* kind,
   return response;
 }
 
+Result<void> check_volumes_exist(const EcsCluster& cluster, const std::vector<std::string>& names) {
+  if (names.empty()) return {};
+  const auto list = cluster.client.volumes().get();
+  if (!list) return list.error();
+  for (const std::string& name : names) {
+    if (std::ranges::count(list->volumes, qualified_name(cluster.project.name, name),
+                           &VolumeInfo::name) == 0)
+      return invalid("no agent has the volume " + name + "; set autoprovision to create it");
+  }
+  return {};
+}
+
 }  // namespace cluster::ecs

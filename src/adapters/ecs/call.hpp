@@ -40,6 +40,9 @@ struct EcsCluster : ClusterName {
 Result<EcsCluster> open_cluster(const Call&, const std::string& name_or_arn);
 Result<EcsCluster> open_cluster(const Call&);  // Reads the field `cluster`.
 
+// Fails unless the cluster has all these volumes.
+Result<void> check_volumes_exist(const EcsCluster&, const std::vector<std::string>& names);
+
 // A record with a JSON object. One that does not exist is empty, and has the revision 0.
 struct Stored {
   std::string key{};
@@ -64,6 +67,7 @@ inline constexpr const char* definitions_note = "ecs-definitions";
 Result<Json> describe_task(const EcsCluster&, const std::string& id);
 Result<Json> describe_service(const EcsCluster&, const std::string& name);
 Result<Json> describe_instance(const EcsCluster&, const std::string& id);
+Error service_error(const Error&);  // Turns `not_found` into a ServiceNotFoundException.
 
 // Serves a Describe operation. `list` names its field in the request and in the response.
 using Describe = Result<Json> (*)(const EcsCluster&, const std::string&);

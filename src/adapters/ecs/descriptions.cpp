@@ -22,7 +22,23 @@ std::string last_status(const TaskInfo& task) {
 std::string health_status(const TaskInfo& task) {
   const std::optional<bool> passes = task.healthy ? task.healthy : task.ready;
   if (!passes) return "UNKNOWN";
-  return *passes ? "HEALTHY" : "UNHEALTHY";
+  if (*passes) return "HEALTHY";
+  // A task is also not ready while its check has no verdict yet.
+  const bool has_verdict =
+      task.healthy.has_value() || task.message.find("check failed") != std::string::npos;
+  return has_verdict ? "UNHEALTHY" : "UNKNOWN";
+}
+
+Json attachment_json(const TaskInfo& task) {
+  Json details = Json::array();
+  if (!task.address.empty())
+    details.push_back({{"name", "privateIPv4Address"}, {"value", task.address}});
+  const char* status =
+      task.state == TaskState::running || is_stopping(task) ? "ATTACHED" : "PRECREATED";
+  return {{"id", task.id},
+          {"type", "ElasticNetworkInterface"},
+          {"status", is_terminal(task.state) ? "DELETED" : status},
+          {"details", details}};
 }
 
 // The task's exit status is that of the container that has ended it.
@@ -39,7 +55,8 @@ Json container_json(const Json& fixed, const TaskInfo& task) {
   container["runtimeId"] = task.id;
   container["networkInterfaces"] = Json::array();
   if (!task.address.empty())
-    container["networkInterfaces"].push_back({{"privateIpv4Address", task.address}});
+    container["networkInterfaces"].push_back(
+        {{"attachmentId", task.id}, {"privateIpv4Address", task.address}});
   const bool has_run = task.state == TaskState::running ||
                        (task.exit && task.exit->signal == 0 && task.reason.empty());
   if (has_run && fixed.contains("condition")) container["lastStatus"] = "STOPPED";
@@ -161,6 +178,8 @@ Json task_json(const ClusterName& cluster, const std::string& id,
   json.update(pick(fixed,
                    "taskDefinitionArn launchType cpu memory group startedBy overrides createdAt "
                    "tags desiredStatus"));
+  if (text_in(fixed, "networkMode") == "awsvpc")
+    json["attachments"].push_back(attachment_json(task));
   if (!task.agent.empty())
     json["containerInstanceArn"] = cluster.arn("container-instance", task.agent);
   // A new leader knows only when the task was launched.

@@ -8,6 +8,7 @@
 #include "base/task/task_ports.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/rules.hpp"
+#include "model/colocation.hpp"
 
 namespace cluster::ecs {
 namespace {
@@ -59,10 +60,25 @@ Json with_overrides(Json definition, ObjectReader& parameters) {
   return definition;
 }
 
+// Tasks go to the data of their shared volumes, unless they must run on different or given agents.
+void follow_shared_volumes(ObjectReader& in, StageSpec& stage) {
+  TaskSettings& settings = stage.settings;
+  const auto volume =
+      std::ranges::find(settings.volumes, VolumeKind::persistent, &VolumeMount::kind);
+  const bool has_many = in.has("desiredCount") && in.number("desiredCount", 0) > 1;
+  const bool runs_apart =
+      (in.has("serviceName") && in.text("schedulingStrategy") == "DAEMON") ||
+      (has_many && count_ports(stage.resources) > 0) ||
+      std::ranges::count(settings.placement, PlacementOperator::unique, &PlacementRule::rule) > 0;
+  if (volume == settings.volumes.end() || runs_apart || in.has("containerInstances")) return;
+  join_colocation_group(settings, volume_group_prefix + volume_named_after(volume->source));
+}
+
 // Reads the parameters that tasks and services have in common, and returns `Launch::task`.
 Json read_common(const Json& definition, ObjectReader& in, ConvertedDefinition& converted) {
   StageSpec& stage = converted.job.stages.front();
   read_placement(in, stage.settings.placement);
+  follow_shared_volumes(in, stage);
   // This also makes each revision a new version of a service.
   stage.command.environment["ECS_TASK_DEFINITION"] =
       last_part(text_in(definition, "taskDefinitionArn"));
@@ -169,13 +185,15 @@ Launch task_launch(const Json& registered, ObjectReader& in) {
     rule.rule = PlacementOperator::apart;
     rule.value = job.name;
   }
-  return {.job = std::move(job), .task = std::move(task)};
+  return {.job = std::move(job),
+          .task = std::move(task),
+          .required_volumes = converted.required_volumes};
 }
 
 Launch service_launch(const Json& definition, ObjectReader& in) {
   ConvertedDefinition converted = convert_definition(definition, "/taskDefinition", in.findings());
   Json task = read_common(definition, in, converted);
-  JobSpec job = service_of(std::move(converted));
+  JobSpec job = service_of(converted);
   job.name = in.text("serviceName");
   if (!is_ecs_name(job.name))
     in.fatal("serviceName", "has 1 to 255 letters, digits, hyphens and underscores");
@@ -202,7 +220,9 @@ Launch service_launch(const Json& definition, ObjectReader& in) {
       in.refuse(name,
                 "is not supported: tasks reach a service by its name, and others at its hostPort");
   }
-  return {.job = std::move(job), .task = std::move(task)};
+  return {.job = std::move(job),
+          .task = std::move(task),
+          .required_volumes = converted.required_volumes};
 }
 
 void bind_ports(Launch& launch, const std::string& project, const std::string& seed) {

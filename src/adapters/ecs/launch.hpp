@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "adapters/ecs/protocol.hpp"
 #include "cluster/job_spec.hpp"
@@ -13,6 +14,7 @@ struct Launch {
   // The fields of ECS's Task that never change. Each container also has its "ports", and in
   // "native" its name in the job.
   Json task{};
+  std::vector<std::string> required_volumes{};  // As in `ConvertedDefinition`.
 };
 
 // Validates a RegisterTaskDefinition request, and returns the definition with ECS's defaults.

@@ -16,8 +16,15 @@ void import_task_definition(const Json& value, const std::string& place, Source&
   TaskSettings& settings = stage.settings;
   settings.image =
       image_name(settings.image, pointer(place, "containerDefinitions"), source.findings);
-  for (const PlacementRule& rule : settings.placement)
+  for (const PlacementRule& rule : settings.placement) {
+    if (rule.attribute == "arch" && rule.rule == PlacementOperator::unlike) continue;
     tell_attribute(rule.attribute, pointer(place, "placementConstraints"), source.findings);
+  }
+  for (const std::string& name : converted.required_volumes) {
+    source.findings.push_back(
+        {pointer(place, "volumes"),
+         "has " + name + " without autoprovision, but it is created if it is missing"});
+  }
   // A definition does not say whether a service uses it.
   const bool is_service = !settings.network.ports.empty() || count_ports(stage.resources) > 0 ||
                           !settings.checks.empty();

@@ -8,11 +8,13 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/ecs/definition/container_settings.hpp"
 #include "adapters/ecs/definition/fields.hpp"
 #include "adapters/ecs/definition/placement.hpp"
 #include "adapters/ecs/definition/shared_settings.hpp"
 #include "adapters/marathon/field_reader.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/task/container_selection.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/project_names.hpp"
 #include "cluster/rules.hpp"
@@ -30,31 +32,8 @@ struct DefinedContainer {
   TaskContainer native{};
   std::map<std::string, std::string> depends_on{};  // Maps containers to conditions.
   bool restarts = false;
+  ContainerSettings own{};
 };
-
-std::vector<HealthCheck> checks_of(ContainerFields& container) {
-  ObjectReader in(container, "healthCheck");
-  if (in.is_missing()) return {};
-  HealthCheck check{.purpose = CheckPurpose::readiness,
-                    .command = in.texts("command"),
-                    .grace = in.seconds("startPeriod", 0),
-                    .interval = in.seconds("interval", 30),
-                    .timeout = in.seconds("timeout", 5),
-                    .failures_max = in.whole("retries", 3, 10),
-                    .start_interval = std::chrono::seconds(1)};
-  in.finish();
-  // Docker's first check comes after one interval. Here, that time passes with quicker ones.
-  check.grace = std::max(check.grace, check.interval);
-  const std::string kind = check.command.empty() ? "" : check.command.front();
-  if (kind == "NONE") return {};
-  if (check.command.size() < 2 || (kind != "CMD" && kind != "CMD-SHELL")) {
-    in.fatal("command", "is a list that begins with CMD or CMD-SHELL");
-    return {};
-  }
-  check.command.erase(check.command.begin());
-  if (kind == "CMD-SHELL") check.command.insert(check.command.begin(), {"/bin/sh", "-c"});
-  return {check};
-}
 
 // Returns an init container that repeats the health check of `other` until it passes.
 TaskContainer health_gate(TaskContainer other) {
@@ -85,13 +64,16 @@ class DefinitionReader {
     });
     if (containers_.size() > containers_max)
       in_.fatal("containerDefinitions", "has at most 10 containers");
-    shared_.finish();
     read_size();
     read_placement(in_, stage_.settings.placement);
     ObjectReader platform(in_, "runtimePlatform");
     if (platform.text("operatingSystemFamily", "LINUX") != "LINUX")
       platform.fatal("operatingSystemFamily", "is not supported: agents run LINUX");
+    read_architecture(platform, stage_.settings.placement);
+    inherit_mounts();
     arrange();
+    shared_.finish();
+    result_.required_volumes = shared_.required_volumes();
     if (stage_.settings.network.mode == NetworkMode::host)
       result_.job.host_network_stages = {stage_.name};
     result_.job.stages.push_back(stage_);
@@ -109,8 +91,8 @@ class DefinitionReader {
                   .command = in.texts("entryPoint"),
                   .user = in.text("user"),
                   .directory = in.text("workingDirectory"),
-                  .essential = in.truth("essential", true),
-                  .checks = checks_of(in)};
+                  .essential = in.truth("essential", true)};
+    one.own = read_container_settings(in, shared_);
     if (one.native.image.empty()) in.fatal("image", "is missing");
     one.native.image_entrypoint = one.native.command.empty();
     for (std::string& word : in.texts("command")) one.native.command.push_back(std::move(word));
@@ -120,10 +102,6 @@ class DefinitionReader {
     one.restarts = restart.truth("enabled", false);
     restart.skip({"restartAttemptPeriod"});
     if (one.restarts) restart.finish();
-    ObjectReader log(in, "logConfiguration");
-    if (log.text("logDriver", "json-file") != "json-file")
-      log.refuse("logDriver",
-                 "is not supported: use json-file, and read the output with `cluster logs`");
     if (in.text("versionConsistency") == "disabled") result_.pins_images = false;
     stage_.kill_grace =
         std::clamp(in.seconds("stopTimeout", 30), stage_.kill_grace, rules::kill_grace_max);
@@ -140,7 +118,7 @@ class DefinitionReader {
     if (limit == 0 && in_.text("memory").empty()) {
       if (reserved == 0)
         in.fatal("memory", "is missing; set it, memoryReservation or the task's memory");
-      if (reserved > 0) in.note("memoryReservation", "is also the limit");
+      stage_.settings.mem_burst = true;
     }
     for (const auto& [type, value] : pairs_of(in, "resourceRequirements", "type", "value")) {
       const auto count = parse_whole_number(value, 0, 1000);
@@ -182,6 +160,34 @@ class DefinitionReader {
     return conditions;
   }
 
+  // Applies `volumesFrom`, which may lead through several containers.
+  void inherit_mounts() {
+    for (std::size_t rounds = containers_.size(); rounds > 0; --rounds) {
+      for (DefinedContainer& one : containers_) {
+        for (const auto& [name, only_reads] : one.own.volumes_from) {
+          const auto other = std::ranges::find(containers_, name, &DefinedContainer::name);
+          if (other == containers_.end()) return reject(one, "volumesFrom", "names no container");
+          if (rounds == 1 && other->own.mounts.empty()) {
+            reject(one, "volumesFrom",
+                   "names " + name +
+                       ", which has no mountPoints; the VOLUMEs of an image cannot be shared, so "
+                       "copy their files to a volume of the task");
+          }
+          for (VolumeMount mount : other->own.mounts) {
+            mount.read_only |= only_reads;
+            if (std::ranges::count(one.own.mounts, mount.target, &VolumeMount::target) == 0)
+              one.own.mounts.push_back(std::move(mount));
+          }
+        }
+      }
+    }
+  }
+
+  void give_mounts_and_secrets(const ContainerSettings& own, const std::string& name) {
+    for (const VolumeMount& one : own.mounts) add_for_container(stage_.settings.volumes, one, name);
+    for (const SecretUse& one : own.secrets) add_for_container(stage_.settings.secrets, one, name);
+  }
+
   // The task's own command starts last, so it is an essential container that no other waits for.
   void arrange() {
     const auto main = std::ranges::find_if(containers_, [&](const DefinedContainer& one) {
@@ -190,6 +196,7 @@ class DefinitionReader {
     if (main == containers_.end())
       return in_.fatal("containerDefinitions",
                        "needs an essential container on which no other container depends");
+    set_command(*main);
     std::set<std::string> started;
     for (std::size_t round = 0; round < containers_.size(); ++round) {
       for (const DefinedContainer& one : containers_) {
@@ -206,12 +213,22 @@ class DefinitionReader {
           reject(one, "dependsOn", "takes the conditions START, COMPLETE, SUCCESS and HEALTHY");
       }
     }
-    set_command(*main);
+    simplify_selections(stage_.settings);
+    // A mount must not hide one that is within it.
+    std::ranges::stable_sort(stage_.settings.volumes, {}, &VolumeMount::target);
   }
 
   void add_container(const DefinedContainer& one) {
     const std::set<std::string> conditions = conditions_on(one);
     TaskContainer native = one.native;
+    const container::ContainerOptions& options = one.own.options;
+    if (options.tty || options.stdin_open)
+      reject(one, options.tty ? "pseudoTerminal" : "interactive", "is only for the main container");
+    report_container_losses(container::apply_options(options, stage_.settings, native), one.place,
+                            in_.findings());
+    if (options.init == true) stage_.settings.init = true;
+    give_mounts_and_secrets(one.own, native.name);
+    const TaskContainer checked = native;
     // Only essential containers decide about a task's health.
     if (!native.essential) native.checks.clear();
     native.ignore_exit = !native.essential && !one.restarts;
@@ -225,9 +242,10 @@ class DefinitionReader {
     }
     stage_.settings.containers.push_back(std::move(native));
     if (!conditions.contains("HEALTHY")) return;
-    if (one.native.checks.empty())
+    if (checked.checks.empty())
       return reject(one, "healthCheck", "is missing, but another container waits for it");
-    stage_.settings.containers.push_back(health_gate(one.native));
+    stage_.settings.containers.push_back(health_gate(checked));
+    give_mounts_and_secrets(one.own, stage_.settings.containers.back().name);
   }
 
   void set_command(const DefinedContainer& main) {
@@ -238,7 +256,13 @@ class DefinitionReader {
     settings.image_entrypoint = main.native.image_entrypoint;
     settings.user = main.native.user;
     settings.directory = main.native.directory;
-    settings.checks = main.native.checks;
+    report_container_losses(
+        container::apply_options(main.own.options, settings, stage_.command.environment),
+        main.place, in_.findings());
+    for (VolumeMount& tmpfs : settings.volumes) {
+      if (tmpfs.target != "/dev/shm") tmpfs.containers = {main_container};
+    }
+    give_mounts_and_secrets(main.own, main_container);
     if (main.restarts) settings.restart = {.restarts_max = 1000, .on_success = true};
   }
 

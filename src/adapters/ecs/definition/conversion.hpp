@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "adapters/marathon/object_reader.hpp"
 #include "cluster/job_spec.hpp"
@@ -19,6 +20,7 @@ struct ConvertedDefinition {
   // Maps the names of containers to those in the job. The task's own command has an empty one.
   std::map<std::string, std::string> containers{};
   bool pins_images = true;
+  std::vector<std::string> required_volumes{};  // These must exist before a task starts.
 };
 
 // The job is usable unless a finding is fatal. `place` is the definition's JSON pointer.

@@ -33,13 +33,12 @@ inline constexpr FieldTable container_fields{
        "user workingDirectory hostname portMappings links dnsServers dnsSearchDomains extraHosts "
        "mountPoints volumesFrom dependsOn healthCheck stopTimeout restartPolicy privileged "
        "readonlyRootFilesystem linuxParameters ulimits logConfiguration resourceRequirements "
-       "versionConsistency dockerSecurityOptions"},
+       "versionConsistency dockerSecurityOptions interactive pseudoTerminal systemControls"},
       {without_effect, "dockerLabels startTimeout"},
       {unsupported, "repositoryCredentials", "store them as the secret cluster/registry-auth"},
       {unsupported, "environmentFiles", "use environment or secrets", true},
       {unsupported, "disableNetworking", "use the networkMode none", true},
-      {unsupported,
-       "interactive pseudoTerminal systemControls firelensConfiguration credentialSpecs"}}}};
+      {unsupported, "firelensConfiguration credentialSpecs"}}}};
 
 inline constexpr FieldTable port_fields{
     "port mapping",
@@ -49,8 +48,7 @@ inline constexpr FieldTable port_fields{
 
 inline constexpr FieldTable linux_fields{
     "linuxParameters",
-    {{{converted, "capabilities devices sharedMemorySize tmpfs"},
-      {without_effect, "initProcessEnabled"},
+    {{{converted, "capabilities devices sharedMemorySize tmpfs initProcessEnabled"},
       {unsupported, "maxSwap swappiness"}}}};
 
 inline constexpr FieldTable volume_fields{

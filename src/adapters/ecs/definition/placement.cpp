@@ -115,4 +115,21 @@ void read_placement(marathon::ObjectReader& in, std::vector<PlacementRule>& rule
   });
 }
 
+void read_architecture(marathon::ObjectReader& platform, std::vector<PlacementRule>& rules) {
+#if defined(__aarch64__)
+  constexpr std::string_view own = "ARM64";
+  constexpr const char* other_names = "amd64|x86_64";
+#else
+  constexpr std::string_view own = "X86_64";
+  constexpr const char* other_names = "arm64|aarch64";
+#endif
+  const std::string wanted = platform.text("cpuArchitecture");
+  if (wanted.empty()) return;
+  if (!has_word("X86_64 ARM64", wanted))
+    return platform.fatal("cpuArchitecture", "is X86_64 or ARM64");
+  rules.push_back({.attribute = "arch",
+                   .rule = wanted == own ? PlacementOperator::unlike : PlacementOperator::like,
+                   .value = other_names});
+}
+
 }  // namespace cluster::ecs

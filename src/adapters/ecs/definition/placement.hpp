@@ -20,4 +20,8 @@ void read_placement(marathon::ObjectReader&, std::vector<PlacementRule>&);
 // Returns the text as a regular expression that matches only itself.
 std::string literal_pattern(std::string_view);
 
+// Reads `cpuArchitecture`. Agents without the attribute `arch` are taken to have that of this
+// program.
+void read_architecture(marathon::ObjectReader& platform, std::vector<PlacementRule>&);
+
 }  // namespace cluster::ecs

@@ -1,11 +1,10 @@
-// Merges what ECS sets for each container, but the containers of a task share here: network,
-// volumes, secrets and privileges. Pure.
+// Reads what the containers of a task share here: the network and the volumes. Pure.
 #pragma once
 
 #include <map>
-#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "adapters/ecs/definition/fields.hpp"
 #include "adapters/marathon/field_reader.hpp"
@@ -25,22 +24,17 @@ class SharedSettings {
   SharedSettings(DefinitionFields&, StageSpec&);
   void add(ContainerFields&);
   void finish();
+  const std::map<std::string, VolumeMount>& volumes() const { return volumes_; }
+  const std::vector<std::string>& required_volumes() const { return required_volumes_; }
 
  private:
   void read_volume(const marathon::Json&, const std::string& place, marathon::Findings&);
-  void add_network(ContainerFields&);
-  void add_mounts(ContainerFields&);
-  void mount(VolumeMount, marathon::ObjectReader&);
-  void add_secrets(ContainerFields&);
-  void add_privileges(ContainerFields&);
-  void add_linux_parameters(ContainerFields&);
 
   StageSpec& stage_;
   TaskSettings& settings_;
   std::string mode_;
   std::map<std::string, VolumeMount> volumes_;
-  std::optional<bool> is_privileged_;
-  std::optional<bool> is_read_only_;
+  std::vector<std::string> required_volumes_;
 };
 
 }  // namespace cluster::ecs

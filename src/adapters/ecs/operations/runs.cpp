@@ -91,6 +91,8 @@ class TaskRun {
     launch.task["tags"] = json_of(tags);
     launch.task["createdAt"] = seconds_of(call_.now);
     if (auto valid = call_.validate(); !valid) return valid.error();
+    if (auto known = check_volumes_exist(cluster_, launch.required_volumes); !known)
+      return known.error();
     return launch;
   }
 

@@ -42,11 +42,6 @@ Result<ServiceInfo> find_service(const EcsCluster& cluster, const std::string& n
   return service;
 }
 
-Error service_error(const Error& error) {
-  return error.code == Errc::not_found ? fault("ServiceNotFoundException", "Service not found.")
-                                       : error;
-}
-
 Result<Json> service_response(const EcsCluster& cluster, const std::string& name) {
   const auto service = describe_service(cluster, name);
   if (!service) return service_error(service.error());
@@ -77,6 +72,27 @@ Result<Json> events_of(const EcsCluster& cluster, const std::string& name, const
   return events;
 }
 
+// Adds an event while an instance waits because it fits on no agent.
+void add_placement_event(const EcsCluster& cluster, const ServiceInfo& service, Json& json) {
+  if (service.is_stopping || json["pendingCount"] == 0) return;
+  const ServiceVersion& version = *primary_version(service);
+  const auto job = cluster.client.job(version.job, {.tasks = true}).get();
+  const auto is_unplaced = [](const JobTaskInfo& one) {
+    return one.state == JobTaskState::waiting && one.failures == 0 && one.retired_at == WallTime();
+  };
+  if (!job || job->stages.empty() || std::ranges::none_of(job->stages.front().tasks, is_unplaced))
+    return;
+  const auto why = cluster.client.why(version.job).get();
+  if (!why || why->changes.empty()) return;
+  const Json event = {
+      {"id", deployment_id(version) + "/unplaced"},
+      {"createdAt", json["events"].empty() ? json["createdAt"] : json["events"][0]["createdAt"]},
+      {"message", fmt::format("(service {}) was unable to place a task because no container "
+                              "instance met all of its requirements. Reason: {}.",
+                              text_in(json, "serviceName"), fmt::join(why->reasons, "; "))}};
+  json["events"].insert(json["events"].begin(), event);
+}
+
 // Deploys the parameters in `note` with the request's changes, if the service has this revision.
 Result<void> deploy_parameters(const Call& call, const EcsCluster& cluster, Json note,
                                std::uint64_t revision) {
@@ -103,6 +119,7 @@ Result<void> deploy_parameters(const Call& call, const EcsCluster& cluster, Json
     launch.task["tags"] = list_in(source == "SERVICE" ? note : found->record.value, "tags");
   in.finish();
   if (auto valid = check_findings(findings); !valid) return valid;
+  if (auto known = check_volumes_exist(cluster, launch.required_volumes); !known) return known;
   bind_ports(launch, cluster.project.name, launch.job.name);
   note["service"] = pick(parameters, stored_parameters);
   note["service"]["taskDefinition"] = arn;
@@ -115,6 +132,11 @@ Result<void> deploy_parameters(const Call& call, const EcsCluster& cluster, Json
 }
 
 }  // namespace
+
+Error service_error(const Error& error) {
+  return error.code == Errc::not_found ? fault("ServiceNotFoundException", "Service not found.")
+                                       : error;
+}
 
 Result<Json> describe_service(const EcsCluster& cluster, const std::string& name) {
   const auto service = find_service(cluster, name);
@@ -132,6 +154,7 @@ Result<Json> describe_service(const EcsCluster& cluster, const std::string& name
   auto events = events_of(cluster, name, json);
   if (!events) return events;
   json["events"] = *std::move(events);
+  add_placement_event(cluster, *service, json);
   return json;
 }
 

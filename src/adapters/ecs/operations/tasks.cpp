@@ -168,6 +168,10 @@ Result<Json> list_tasks(const Call& call) {
   if (!cluster) return cluster.error();
   const std::string agent = last_part(call.in.text("containerInstance"));
   const std::string service = last_part(call.in.text("serviceName"));
+  if (!service.empty()) {
+    const auto known = describe_service(*cluster, service);
+    if (!known) return service_error(known.error());
+  }
   const std::string family = call.in.text("family");
   const std::string status = call.in.text("desiredStatus", "RUNNING");
   const Tags wanted{{"startedBy", call.in.text("startedBy")},
