@@ -109,10 +109,12 @@ def replay_mesos_driver(session: Session) -> None:
 def run_dependent_containers(session: Session) -> None:
     definition = web_definition(session, 0, f"sleep 2; {SERVE}")
     definition.update(family="chain", networkMode="awsvpc")
+    pages = [{"sourceContainer": "web"}]
     definition["containerDefinitions"] += [
-        container(session, "Fetch", "wget -qO /www/copy 127.0.0.1", essential=False,
+        container(session, "Fetch", "wget -qO /www/copy 127.0.0.1", essential=False, volumesFrom=pages,
                   dependsOn=[{"containerName": "web", "condition": "HEALTHY"}]),
-        container(session, "main", "exit 1", dependsOn=[{"containerName": "Fetch", "condition": "SUCCESS"}])]
+        container(session, "main", "exit 1", volumesFrom=pages,
+                  dependsOn=[{"containerName": "Fetch", "condition": "SUCCESS"}])]
     session.ecs.register_task_definition(**definition)
     overrides = {"containerOverrides": [{"name": "web", "environment": [{"name": "WORD", "value": "7"}]},
                                         {"name": "main", "command": ["exit $(cat /www/copy)"]}]}

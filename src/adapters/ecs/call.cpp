@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bytes/sha256.hpp"
+#include "base/task/permitted_host_users.hpp"
 
 namespace cluster::ecs {
 
@@ -83,7 +84,10 @@ Result<Json> describe_all(const Call& call, const char* list, const char* kind,
   return response;
 }
 
-Result<void> check_volumes_exist(const EcsCluster& cluster, const std::vector<std::string>& names) {
+Result<void> admit_launch(const EcsCluster& cluster, Launch& launch) {
+  if (auto dropped = drop_forbidden_host_users(cluster.client, launch.job); !dropped)
+    return dropped.error();
+  const std::vector<std::string>& names = launch.required_volumes;
   if (names.empty()) return {};
   const auto list = cluster.client.volumes().get();
   if (!list) return list.error();

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "adapters/ecs/descriptions.hpp"
+#include "adapters/ecs/launch.hpp"
 #include "adapters/ecs/protocol.hpp"
 #include "adapters/hosting/optional_api.hpp"
 #include "cluster/client.hpp"
@@ -40,8 +41,8 @@ struct EcsCluster : ClusterName {
 Result<EcsCluster> open_cluster(const Call&, const std::string& name_or_arn);
 Result<EcsCluster> open_cluster(const Call&);  // Reads the field `cluster`.
 
-// Fails unless the cluster has all these volumes.
-Result<void> check_volumes_exist(const EcsCluster&, const std::vector<std::string>& names);
+// Checks that the required volumes exist, and drops `host_users` if the caller may not have it.
+Result<void> admit_launch(const EcsCluster&, Launch&);
 
 // A record with a JSON object. One that does not exist is empty, and has the revision 0.
 struct Stored {

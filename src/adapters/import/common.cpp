@@ -62,11 +62,6 @@ std::string variable_name(std::string_view text) {
   return name;
 }
 
-std::string capability_name(std::string_view text) {
-  const std::string name = upper_case(text);
-  return name.starts_with("CAP_") ? name.substr(4) : name;
-}
-
 std::string image_name(std::string text, const std::string& place, Findings& findings) {
   const auto name = agentlib::parse_image_name(text, "docker.io");
   if (text.empty() || text.starts_with("cluster://") || name) return text;

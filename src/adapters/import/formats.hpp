@@ -74,8 +74,6 @@ std::string named_job(const std::string& text, const std::string& place, Finding
 
 // Returns a name that a port or a variable may have: other characters become '_'.
 std::string variable_name(std::string_view text);
-// "cap_net_admin" -> "NET_ADMIN"
-std::string capability_name(std::string_view text);
 
 // Returns the image. Reports names that agents refuse, such as "shop:${TAG}", which another program
 // was meant to complete.

@@ -91,8 +91,7 @@ class TaskRun {
     launch.task["tags"] = json_of(tags);
     launch.task["createdAt"] = seconds_of(call_.now);
     if (auto valid = call_.validate(); !valid) return valid.error();
-    if (auto known = check_volumes_exist(cluster_, launch.required_volumes); !known)
-      return known.error();
+    if (auto admitted = admit_launch(cluster_, launch); !admitted) return admitted.error();
     return launch;
   }
 

@@ -83,7 +83,7 @@ void add_placement_event(const EcsCluster& cluster, const ServiceInfo& service, 
   if (!job || job->stages.empty() || std::ranges::none_of(job->stages.front().tasks, is_unplaced))
     return;
   const auto why = cluster.client.why(version.job).get();
-  if (!why || why->changes.empty()) return;
+  if (!why || why->changes.empty()) return;  // It waits only for the scheduler.
   const Json event = {
       {"id", deployment_id(version) + "/unplaced"},
       {"createdAt", json["events"].empty() ? json["createdAt"] : json["events"][0]["createdAt"]},
@@ -119,7 +119,7 @@ Result<void> deploy_parameters(const Call& call, const EcsCluster& cluster, Json
     launch.task["tags"] = list_in(source == "SERVICE" ? note : found->record.value, "tags");
   in.finish();
   if (auto valid = check_findings(findings); !valid) return valid;
-  if (auto known = check_volumes_exist(cluster, launch.required_volumes); !known) return known;
+  if (auto admitted = admit_launch(cluster, launch); !admitted) return admitted;
   bind_ports(launch, cluster.project.name, launch.job.name);
   note["service"] = pick(parameters, stored_parameters);
   note["service"]["taskDefinition"] = arn;
