@@ -3,18 +3,18 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "base/bytes/sha256.hpp"
-#include "base/task/task_ports.hpp"
 #include "client/applications/application_order.hpp"
 #include "client/applications/application_run.hpp"
 #include "client/services/deployment_progress.hpp"
 #include "cluster/text.hpp"
 #include "jobfile/job_id.hpp"
-#include "model/group_size.hpp"
+#include "model/image_volumes.hpp"
 #include "transfers/uploads.hpp"
 #include "wire/service_messages.hpp"
 
@@ -28,6 +28,12 @@ std::string failed_container(const TaskInfo& task) {
   return task.message.substr(title.size(), task.message.find(' ', title.size()) - title.size());
 }
 
+// Agents give this reason only after the check's `failures_max`.
+bool is_unhealthy_task(const TaskInfo& task) {
+  return task.state == TaskState::running && task.ready == false &&
+         task.message.find(" check failed ") != std::string::npos;
+}
+
 constexpr Duration rollout_poll_interval = std::chrono::milliseconds(150);
 constexpr Duration rollout_explain_interval = std::chrono::seconds(10);
 constexpr Duration rollout_hint_time = std::chrono::seconds(30);
@@ -35,16 +41,6 @@ constexpr Duration batch_start_time_max = std::chrono::minutes(10);
 constexpr Duration unawaited_batch_time = std::chrono::seconds(30);
 constexpr std::uint32_t failure_log_lines = 20;
 constexpr std::size_t failure_log_size_max = 64 << 10;
-
-// Guesses the protocol from well-known ports.
-std::string published_url(const std::string& machine, const PublishedPort& port) {
-  const std::set<int> not_http{21,   22,   25,   53,   143,  389,  465,  587,   993,
-                               1433, 1883, 3306, 5432, 5672, 6379, 9092, 11211, 27017};
-  std::string scheme = port.target % 1000 == 443 ? "https" : "http";
-  if (port.protocol != "tcp" || not_http.contains(port.target)) scheme = port.protocol;
-  return fmt::format("{}://{}:{}", scheme, port.address.empty() ? machine : port.address,
-                     port.port);
-}
 
 class ApplicationRollout {
  public:
@@ -69,7 +65,7 @@ class ApplicationRollout {
     for (const ApplicationJob& job : run_.spec.jobs) {
       if (phases_[job.spec.name] == JobPhase::failed) failed.push_back(job.spec.name);
       if (phases_[job.spec.name] == JobPhase::done && job.spec.kind == JobKind::service)
-        report_urls(job.spec);
+        report_urls(run_, job.spec, progress_[job.spec.name].job);
     }
     if (failed.empty()) return {};
     return Error{Errc::failed, fmt::format("project {} is incomplete: {} failed", run_.spec.project,
@@ -114,7 +110,7 @@ class ApplicationRollout {
     if (!spec.schedule.times.empty()) return start_schedule(spec);
     if (spec.kind == JobKind::batch) return start_batch(spec);
     const auto deployment =
-        client_.deploy(with_group_sizes(spec), {.force = run_.options.force}).get();
+        client_.deploy(with_group_sizes(run_.spec, spec), {.force = run_.options.force}).get();
     if (!deployment) return deployment.error();
     progress.deployment = *deployment;
     progress.job = fmt::format("{}.{}", deployment->service, deployment->version);
@@ -138,25 +134,6 @@ class ApplicationRollout {
       }
       if (!inputs.empty())
         stage.command.environment["CLUSTER_INPUTS_DIGEST"] = sha256_hex(inputs).substr(0, 16);
-    }
-    return spec;
-  }
-
-  // The first member of a co-location group chooses the agent before the masters know the others.
-  JobSpec with_group_sizes(JobSpec spec) const {
-    for (StageSpec& stage : spec.stages) {
-      TaskSettings& settings = stage.settings;
-      if (settings.colocate.empty() || !settings.colocate_resources.empty()) continue;
-      GroupSize size;
-      bool has_others = false;
-      for (const ApplicationJob& other : run_.spec.jobs) {
-        for (std::size_t i = 0; i < other.spec.stages.size(); ++i) {
-          if (other.spec.stages[i].settings.colocate != settings.colocate) continue;
-          size.add(other.spec, i, other.spec.stages[i].instances);
-          has_others |= other.spec.name != spec.name;
-        }
-      }
-      if (has_others) settings.colocate_resources = size.total().to_string();
     }
     return spec;
   }
@@ -205,7 +182,7 @@ class ApplicationRollout {
     }
     if (spec.id.empty()) spec.id = jobfile::new_job_id(spec.name);
     if (auto noted = run_.set_notes({{key, prefix + spec.id.value()}}); !noted) return noted;
-    const auto job = client_.submit(with_group_sizes(spec)).get();
+    const auto job = client_.submit(with_group_sizes(run_.spec, spec)).get();
     if (!job) return job.error();
     progress_[spec.name].job = job->id;
     phases_[spec.name] = JobPhase::launching;
@@ -223,12 +200,15 @@ class ApplicationRollout {
     if (found->rows.empty()) return Error{Errc::not_found, "somebody has removed the service"};
     const DeploymentProgress step = progress_of(found->rows.front(), deployment);
     const bool is_deploying = deployment.goal == DeploymentGoal::version;
-    if (step.outcome == DeploymentOutcome::reached) {
-      const bool is_same = deployment.is_unchanged && !is_deploying;
-      finish(name, is_same ? Kind::unchanged : Kind::deployed, is_same ? "unchanged" : "ready");
-      return {};
-    }
+    const std::uint32_t version = followed_version(found->rows.front().record, deployment.version);
+    progress.job = fmt::format("{}.{}", deployment.service, version);
+    if (step.outcome == DeploymentOutcome::reached)
+      return finish_service(job.spec, found->rows.front());
     const std::vector<TaskInfo> tasks = observe(name);
+    if (is_awaited(name, DependencyCondition::healthy)) {
+      const auto sick = std::ranges::find_if(tasks, is_unhealthy_task);
+      if (sick != tasks.end()) return Error{Errc::failed, "is unhealthy: " + sick->message};
+    }
     const TaskInfo* ended = last_ended(tasks);
     if (job.may_exit && is_deploying && ended != nullptr && ended->state == TaskState::finished) {
       const std::uint32_t serving = found->rows.front().record.current;
@@ -237,7 +217,11 @@ class ApplicationRollout {
     }
     if (step.outcome == DeploymentOutcome::failed) return Error{Errc::failed, step.text};
     if (step.outcome == DeploymentOutcome::paused) finish(name, Kind::warning, step.text);
-    if (is_deploying && ended != nullptr && !std::exchange(progress.has_crashed, true)) {
+    const RestartCondition restart = job.spec.stages.front().settings.restart_when;
+    const bool restarts =
+        ended != nullptr && restart != RestartCondition::never &&
+        (ended->state == TaskState::failed || restart == RestartCondition::always);
+    if (is_deploying && restarts && !std::exchange(progress.has_crashed, true)) {
       run_.report({.kind = Kind::warning,
                    .name = name,
                    .text = "an instance has ended and starts again" + cause_of(*ended),
@@ -247,6 +231,35 @@ class ApplicationRollout {
     if (!is_deploying &&
         now() > progress.started_at + job.spec.service_settings.deployment.deadline)
       return Error{Errc::failed, step.text};
+    return {};
+  }
+
+  // Ends the wait for a deployed service, unless another job waits for its completion.
+  Result<void> finish_service(const JobSpec& spec, const wire::ServiceRow& row) {
+    std::uint32_t completed = 0;
+    for (const VersionCount& count : row.counts) {
+      if (count.failed > 0)
+        return Error{Errc::failed, "an instance has failed, and is not restarted"};
+      completed += count.completed;
+    }
+    const bool is_complete = completed >= row.record.instances;
+    if (!is_complete && is_awaited(spec.name, DependencyCondition::completed)) {
+      const std::vector<TaskInfo> tasks = observe(spec.name);
+      const auto count = [&](TaskState state) {
+        return std::ranges::count(tasks, state, &TaskInfo::state);
+      };
+      if (count(TaskState::failed) >= spec.service_settings.deployment.failures_max)
+        return Error{Errc::failed, "keeps failing"};
+      // With the policy `always`, instances run again after their success.
+      if (count(TaskState::finished) < row.record.instances) return {};
+    }
+    const Deployment& deployment = progress_[spec.name].deployment;
+    if (deployment.is_unchanged && deployment.goal != DeploymentGoal::version) {
+      finish(spec.name, Kind::unchanged, "unchanged");
+    } else {
+      finish(spec.name, Kind::deployed,
+             is_complete && completed > 0 ? "exited with code 0, and is not restarted" : "ready");
+    }
     return {};
   }
 
@@ -296,10 +309,13 @@ class ApplicationRollout {
     return {};
   }
 
-  bool is_awaited(const std::string& name) const {
+  // Without a `condition`, any that needs more than the start counts.
+  bool is_awaited(const std::string& name,
+                  std::optional<DependencyCondition> condition = {}) const {
     return std::ranges::any_of(run_.spec.jobs, [&](const ApplicationJob& job) {
       const auto found = std::ranges::find(job.after, name, &ApplicationDependency::name);
-      return found != job.after.end() && found->condition == DependencyCondition::ready;
+      return found != job.after.end() && found->condition != DependencyCondition::started &&
+             found->condition == condition.value_or(found->condition);
     });
   }
 
@@ -345,6 +361,7 @@ class ApplicationRollout {
     const TaskInfo* last = nullptr;
     for (const TaskInfo& task : tasks) {
       if (task.state != TaskState::finished && task.state != TaskState::failed) continue;
+      if (parse_image_volumes(task.message)) continue;  // The masters add them.
       if (last == nullptr || rank(task) > rank(*last)) last = &task;
     }
     return last;
@@ -379,31 +396,6 @@ class ApplicationRollout {
       event.log = log_of(shown);
     }
     run_.report(std::move(event));
-  }
-
-  void report_urls(const JobSpec& spec) {
-    const auto show = [&](std::string url) {
-      run_.report({.kind = Kind::url, .name = spec.name, .text = std::move(url)});
-    };
-    const auto ports =
-        published_ports_of(run_.key(spec.name), spec.stages.front().settings.network);
-    for (const TaskInfo& task : ports.empty() ? std::vector<TaskInfo>() : tasks_of(spec.name)) {
-      if (task.state != TaskState::running || !task.agent_endpoint) continue;
-      for (const PublishedPort& port : ports) show(published_url(task.agent_endpoint->host, port));
-      break;
-    }
-    if (!spec.service_settings.expose) return;
-    const auto routes = client_.routes({.service = spec.name}).get();
-    if (!routes) return;
-    for (const IngressRouteInfo& route : *routes) {
-      if (!route.host.empty()) {
-        show("http://" + route.host + route.path);
-      } else {
-        run_.report({.name = spec.name,
-                     .text = "the ingress serves it at " +
-                             (route.tcp == 0 ? route.path : fmt::format("port {}", route.tcp))});
-      }
-    }
   }
 
   Time now() const { return run_.call.host().now(); }

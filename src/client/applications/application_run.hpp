@@ -36,6 +36,18 @@ Result<void> prepare_application(ApplicationRun&);
 // Deploys all jobs, each as soon as its dependencies allow, and reports their addresses.
 Result<void> roll_out_application(ApplicationRun&);
 
+// application_fit.cpp
+
+// Fails if a job suits no agent, and there is no node pool that could add one.
+Result<void> check_agents_suit(ApplicationRun&);
+// Sets `colocate_resources` in one of the application's jobs.
+JobSpec with_group_sizes(const ApplicationSpec&, JobSpec);
+
+// application_urls.cpp
+
+// `job` is the id of the version that serves.
+void report_urls(const ApplicationRun&, const JobSpec& service, const std::string& job);
+
 // earlier_deployments.cpp
 
 // Replaces a `sub_path` by the separate volume in which an earlier version has stored its data.

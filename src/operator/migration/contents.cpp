@@ -9,6 +9,7 @@
 #include "base/task/external_volumes.hpp"
 #include "base/text/base64.hpp"
 #include "model/colocation.hpp"
+#include "model/restart_policy.hpp"
 #include "model/volume_set.hpp"
 #include "operator/migration/workloads.hpp"
 #include "registry/state/projects.hpp"
@@ -74,9 +75,13 @@ class ProjectReader {
         return Error{Errc::failed, service.name + " has no version; deploy or remove it"};
       if (is_deploying(service) && gate() == ProjectGate::open)
         report_.problems.push_back(service.name + " is being deployed; finish or cancel that");
+      // The target must not repeat one-time commands.
+      std::uint32_t completed = 0;
+      for (const JobTask& task : job->tasks.front())
+        completed += effective_state(job->spec, task) == JobTask::State::succeeded ? 1U : 0U;
       const ServiceRecord portable{
           .name = service.name,
-          .instances = service.instances,
+          .instances = completed == job->tasks.front().size() ? 0 : service.instances,
           .versions = {{.settings = version->settings, .images = version->images}}};
       wire::MigratedService& added = report_.contents.services.emplace_back();
       added.record = to_json(portable);

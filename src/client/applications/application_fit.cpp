@@ -1,0 +1,117 @@
+// Compares what the jobs of an application need with what the agents have.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "base/task/task_needs.hpp"
+#include "client/applications/application_run.hpp"
+#include "jobs/placement_rules.hpp"
+#include "jobs/task.hpp"
+#include "model/group_size.hpp"
+#include "model/project_scope.hpp"
+#include "wire/resource_messages.hpp"
+
+namespace cluster::calls {
+namespace {
+
+// Says why the agent could not run the stage even if it were idle; empty if it could.
+std::string lasting_obstacle(const JobSpec& job, std::size_t number, const wire::AgentRow& agent) {
+  const StageSpec& stage = job.stages[number];
+  // The features of an absent agent may be unknown.
+  if (agent.connected) {
+    std::string why = unmet_need(jobs::needs_of_stage(job, number), agent.features);
+    if (!why.empty()) return why;
+  }
+  const Resources& total = agent.record.total;
+  const auto lack_of = [&](const Resources& need, const char* who) -> std::string {
+    // What an agent offers as revocable changes with its load.
+    if (is_revocable(need) || total.contains(need)) return {};
+    return fmt::format("{} {}, and it has {}", who, need.to_string(), total.to_string());
+  };
+  if (std::string why = lack_of(stage.resources, "a task needs"); !why.empty()) return why;
+  const auto group = Resources::parse(stage.settings.colocate_resources);
+  return group ? lack_of(*group, "the jobs that must share an agent need") : "";
+}
+
+// Rules that select no agent are no error, because labels change and suspended jobs have such
+// rules.
+std::string why_no_agent_suits(const JobSpec& job, std::size_t stage,
+                               const std::vector<wire::AgentRow>& agents) {
+  std::string example;
+  if (job.stages[stage].instances == 0) return {};
+  for (const wire::AgentRow& agent : agents) {
+    if (!jobs::PlacementRules::why_never(job, stage, agent.record).empty()) continue;
+    const std::string why = lasting_obstacle(job, stage, agent);
+    if (why.empty()) return {};
+    if (example.empty()) example = agent.record.hostname + ": " + why;
+  }
+  return example;
+}
+
+void warn_about_image_users(const ApplicationRun& run, const std::vector<wire::AgentRow>& agents) {
+  const bool has_images = std::ranges::any_of(run.spec.jobs, [](const ApplicationJob& job) {
+    return job.build || !job.spec.stages.front().settings.image.empty();
+  });
+  if (!has_images) return;
+  for (const wire::AgentRow& agent : agents) {
+    const auto feature = std::ranges::find(agent.features, "image.users", &AgentFeature::name);
+    if (feature == agent.features.end() || feature->missing.empty()) continue;
+    return run.report(
+        {.kind = ApplicationEventKind::warning,
+         .text = fmt::format("images that switch users or change owners fail on agent {}: {}",
+                             agent.record.hostname, feature->missing)});
+  }
+}
+
+}  // namespace
+
+// The first member of a co-location group chooses the agent before the masters know the others.
+JobSpec with_group_sizes(const ApplicationSpec& application, JobSpec spec) {
+  for (StageSpec& stage : spec.stages) {
+    TaskSettings& settings = stage.settings;
+    if (settings.colocate.empty() || !settings.colocate_resources.empty()) continue;
+    GroupSize size;
+    bool has_others = false;
+    for (const ApplicationJob& other : application.jobs) {
+      for (std::size_t i = 0; i < other.spec.stages.size(); ++i) {
+        if (other.spec.stages[i].settings.colocate != settings.colocate) continue;
+        size.add(other.spec, i, other.spec.stages[i].instances);
+        has_others |= other.spec.name != spec.name;
+      }
+    }
+    if (has_others) settings.colocate_resources = size.total().to_string();
+  }
+  return spec;
+}
+
+Result<void> check_agents_suit(ApplicationRun& run) {
+  // A caller may deploy without being allowed to list agents or pools.
+  auto agents = run.call.ask<wire::AgentRows>(wire::GetAgents()).get();
+  if (!agents) return {};
+  std::erase_if(agents->rows, [](const wire::AgentRow& one) {
+    return one.record.state == AgentRecord::State::gone;
+  });
+  warn_about_image_users(run, agents->rows);
+  if (run.options.force) return {};
+  for (const ApplicationJob& job : run.spec.jobs) {
+    // A group of an earlier deployment may run on several agents.
+    const bool is_known = run.notes.contains(std::string(job_note_prefix) + job.spec.name);
+    auto spec =
+        qualified(is_known ? job.spec : with_group_sizes(run.spec, job.spec), run.spec.project);
+    if (!spec) return spec.error();
+    for (std::size_t stage = 0; stage < spec->stages.size(); ++stage) {
+      if (job.build) spec->stages[stage].settings.image = built_image_prefix;
+      const std::string why = why_no_agent_suits(*spec, stage, agents->rows);
+      if (why.empty()) continue;
+      if (const auto pools = run.client.pools().get(); !pools || !pools->empty()) return {};
+      return Error{
+          Errc::failed,
+          fmt::format("no agent can run {} ({}); with --force, the deployment waits for one",
+                      job.spec.name, why)};
+    }
+  }
+  return {};
+}
+
+}  // namespace cluster::calls
