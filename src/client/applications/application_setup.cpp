@@ -10,6 +10,7 @@
 #include "client/applications/application_run.hpp"
 #include "client/images/build.hpp"
 #include "client/mounts/local_mounts.hpp"
+#include "client/projects/kept_volumes.hpp"
 #include "wire/access_messages.hpp"
 
 namespace cluster::calls {
@@ -169,6 +170,15 @@ Result<void> store_application_secrets(ApplicationRun& run) {
   return {};
 }
 
+Result<void> store_kept_volumes(ApplicationRun& run) {
+  std::map<std::string, std::string> notes;
+  for (const ApplicationJob& job : run.spec.jobs) note_kept_volumes(job.spec, notes);
+  std::erase_if(notes, [&](const auto& note) {
+    return note.second.empty() && !run.notes.contains(note.first);
+  });
+  return run.set_notes(std::move(notes));
+}
+
 template <class T>
 Result<void> outcome_only(const Result<T>& result) {
   return result ? Result<void>() : result.error();
@@ -244,7 +254,7 @@ Result<void> prepare_application(ApplicationRun& run) {
   for (const auto step :
        {open_application_project, select_due_jobs, keep_separate_volumes, check_external_secrets,
         check_host_users, provide_application_mounts, check_agents_suit, build_application_images,
-        store_application_secrets, reconcile_job_notes}) {
+        store_application_secrets, store_kept_volumes, reconcile_job_notes}) {
     if (auto done = step(run); !done) return done;
   }
   return {};

@@ -2,14 +2,17 @@
 // on what is left, so a repeated call continues an interrupted one.
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "client/mounts/local_mounts.hpp"
+#include "client/projects/kept_volumes.hpp"
 #include "client/projects/projects.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
+#include "model/project_scope.hpp"
 #include "wire/access_messages.hpp"
 #include "wire/resource_messages.hpp"
 #include "wire/schedule_messages.hpp"
@@ -62,6 +65,22 @@ Result<void> stop_project_work(const Call& call) {
       requests.emplace_back(wire::StopJobRequest{job.spec.id});
   }
   return send_removals(call, std::move(requests));
+}
+
+// Covers jobs that were deployed without an application. The latest job of each name decides.
+Result<void> remember_kept_volumes(const Call& call) {
+  const auto jobs = call.ask<wire::JobRows>(wire::GetJobs()).get();
+  if (!jobs) return jobs.error();
+  std::map<std::string, const JobRecord*> latest;
+  for (const JobRecord& job : jobs->jobs) {
+    if (!call.shows(job.spec.id.value())) continue;
+    const JobRecord*& known = latest[lookup_name_of(job.spec)];
+    if (known == nullptr || known->submitted_at < job.submitted_at) known = &job;
+  }
+  wire::ChangeProjectRequest request{.name = call.project(), .action = wire::ProjectAction::change};
+  for (const auto& [name, job] : latest) note_kept_volumes(job->spec, request.change.notes);
+  std::erase_if(request.change.notes, [](const auto& note) { return note.second.empty(); });
+  return request.change.notes.empty() ? Result<void>() : send_removals(call, {request});
 }
 
 Result<void> drain_project(const Call& call) {
@@ -122,10 +141,21 @@ Result<void> delete_project_data(const Call& call, const KnownVolumes& known) {
 
 // Without `deletes`, it releases only a project that has no data.
 Result<void> release_project(const Call& call, bool deletes) {
-  const auto known = project_volumes(call);
+  auto known = project_volumes(call);
   if (!known) return known.error();
   if (deletes) {
+    const auto project = get_project(call, call.project()).get();
+    if (!project) return project.error();
+    std::size_t kept = std::erase_if(known->users, [&](const VolumeUser& user) {
+      return is_kept_volume(project->notes, user.home.volume);
+    });
+    for (VolumesOfAgent& one : known->answers) {
+      kept += std::erase_if(one.answer.rows, [&](const wire::VolumeRow& row) {
+        return is_kept_volume(project->notes, row.name);
+      });
+    }
     if (auto deleted = delete_project_data(call, *known); !deleted) return deleted;
+    if (kept > 0) return {};  // The name stays reserved for the owner of the data.
   } else if (!std::ranges::all_of(known->answers,
                                   [](const auto& one) { return one.answer.rows.empty(); })) {
     return {};
@@ -143,6 +173,7 @@ Result<void> remove_project_call(const Call& unscoped, const std::string& name,
   const bool may_release = access->refusal.empty();
   if (removal.volumes && !may_release)
     return Error{Errc::permission, "to delete volumes, " + access->refusal};
+  if (auto noted = remember_kept_volumes(call); !noted) return noted;
   const wire::ChangeProjectRequest close{.name = name, .action = wire::ProjectAction::remove};
   if (auto closed = call.change<void>(close, options).get(); !closed) return closed;
   Result<void> done = drain_project(call);
