@@ -14,6 +14,8 @@
 #include "agentlib/built_images/blob_store.hpp"
 #include "agentlib/files/subprocess.hpp"
 #include "agentlib/files/whole_file.hpp"
+#include "agentlib/image/image_codec.hpp"
+#include "base/bytes/sha256.hpp"
 #include "model/image_pins.hpp"
 
 namespace cluster::transfers {
@@ -60,6 +62,7 @@ class Buildah {
     if (!pushed) return pushed;
     layout_.digest = agentlib::read_file(directory + "/digest").value_or("");
     if (!is_digest(layout_.digest)) return Error{Errc::failed, "buildah has reported no digest"};
+    if (auto kept = keep_health_check(id.substr(id.find(':') + 1)); !kept) return kept;
     const auto size = size_of_image(directory, layout_.digest);
     if (!size) return size.error();
     layout_.bytes = *size;
@@ -109,7 +112,34 @@ class Buildah {
     return all;
   }
 
-  Result<void> call(const std::vector<std::string>& arguments) {
+  // The conversion to OCI drops a HEALTHCHECK, so such an image gets its configuration back.
+  Result<void> keep_health_check(const std::string& id) {
+    const std::string& directory = layout_.directory;
+    if (auto read =
+            call({"inspect", "--type=image", "--format={{.Config}}", id}, directory + "/config");
+        !read)
+      return read;
+    std::string blob = agentlib::read_file(directory + "/config").value_or("");
+    const auto config = agentlib::decode_image_config(blob);
+    if (!config) return config.error();
+    if (config->health_check.test.empty()) return {};
+    for (const std::string& parent :
+         {agentlib::path_of_blob(directory, layout_.digest), directory + "/index.json"}) {
+      const std::string sum = sha256_hex(blob);
+      if (const int code = agentlib::write_file(directory + "/blobs/sha256", sum, blob, {}))
+        return agentlib::system_error("write to " + directory, code);
+      layout_.digest = "sha256:" + sum;
+      auto changed = agentlib::with_descriptor(agentlib::read_file(parent).value_or(""),
+                                               layout_.digest, blob.size());
+      if (!changed) return changed.error();
+      blob = *std::move(changed);
+    }
+    const int code = agentlib::write_file(directory, "index.json", blob, {});
+    return code == 0 ? Result<void>() : agentlib::system_error("write to " + directory, code);
+  }
+
+  // With an `output` file, the standard output goes there instead of to the user.
+  Result<void> call(const std::vector<std::string>& arguments, const std::string& output = {}) {
     // The shell only joins the two output streams.
     agentlib::SubprocessOptions command{.arguments = {"/bin/sh", "-c", "exec \"$0\" \"$@\" 2>&1",
                                                       agentlib::find_program("buildah")},
@@ -119,6 +149,10 @@ class Buildah {
       const std::string variable = *entry;
       const std::size_t equals = variable.find('=');
       command.environment[variable.substr(0, equals)] = variable.substr(equals + 1);
+    }
+    if (!output.empty()) {
+      command.arguments[2] += " >\"$CLUSTER_BUILD_OUTPUT\"";
+      command.environment["CLUSTER_BUILD_OUTPUT"] = output;
     }
     const auto process = agentlib::Subprocess::start(command);
     if (!process) return process.error();

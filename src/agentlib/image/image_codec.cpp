@@ -108,6 +108,18 @@ Result<std::vector<std::string>> decode_manifest_blobs(std::string_view json) {
   return digests;
 }
 
+Result<std::string> with_descriptor(std::string_view json, const std::string& digest,
+                                    std::size_t size) {
+  Json document = parse(json);
+  if (!document.is_object()) return bad_image("manifest is no JSON object");
+  Json& descriptor =
+      member(document, "manifests").is_array() ? document["manifests"][0] : document["config"];
+  if (!descriptor.is_object()) return bad_image("manifest names no configuration");
+  descriptor["digest"] = digest;
+  descriptor["size"] = size;
+  return printed(document);
+}
+
 Result<ImageConfig> decode_image_config(std::string_view json) {
   const Json document = parse(json);
   if (!document.is_object()) return bad_image("configuration is no JSON object");

@@ -25,6 +25,10 @@ Result<std::vector<LayerBlob>> decode_manifest(std::string_view json);
 // Returns the digests of its configuration and its layers.
 Result<std::vector<std::string>> decode_manifest_blobs(std::string_view json);
 
+// Makes a manifest name another configuration, or an index another first manifest.
+Result<std::string> with_descriptor(std::string_view json, const std::string& digest,
+                                    std::size_t size);
+
 Result<ImageConfig> decode_image_config(std::string_view json);
 // Returns the output of `BuiltinCommand::describe_image`. Its "config" is that of an OCI image.
 std::string encode_image_description(const Image&);
