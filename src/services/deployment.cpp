@@ -14,6 +14,16 @@ constexpr int status_refused = 403;
 
 std::string version_text(std::uint32_t version) { return "version " + std::to_string(version); }
 
+// True if the new version has exited, while the old one never has: that is more likely a wrong
+// command than a one-time command.
+bool ends_a_server(const Instances& fresh, const Instances* old) {
+  const RestartCondition restart = fresh.job->spec.stages.front().settings.restart_when;
+  if (fresh.completed == 0 || old == nullptr || restart == RestartCondition::never) return false;
+  return std::ranges::all_of(old->job->tasks.front(), [](const JobTask& task) {
+    return task.attempt > 0 && task.failures == 0 && !task.exit;
+  });
+}
+
 }  // namespace
 
 // Looks for reasons to end or to interrupt the deployment.
@@ -37,6 +47,12 @@ bool ServiceCore::check_deployment(Round& round) {
     return true;
   }
   if (deployment.state == DeploymentState::rolling_back) return check_progress(round, *fresh);
+  if (round.settings().deployment.rollback && ends_a_server(*fresh, round.find(deployment.from))) {
+    fail(round,
+         "the new version has exited, so the service returns to " + version_text(deployment.from) +
+             " (a one-time command needs restart_when = \"never\", or restart: \"no\" in Compose)");
+    return true;
+  }
   if (deployment.batch == 0 && fresh->wanted == 0 && check_dependencies(round)) return true;
   const std::uint32_t failures = failures_of(*fresh->job) - deployment.failures_before;
   if (failures >= round.settings().deployment.failures_max) {

@@ -67,8 +67,10 @@ int cmd_remove_project(const Client& client, const ProjectCommandOptions& option
   std::printf("removed project %s\n", name.c_str());
   std::fflush(stdout);
   if (client.project(name).get())
-    complain("its volumes and secrets are kept; `cluster projects remove --volumes " + name +
-             "` deletes them");
+    complain(options.removal.volumes
+                 ? "its external volumes (`keep`) stay; `cluster volumes remove` deletes them"
+                 : "its volumes and secrets are kept; `cluster projects remove --volumes " + name +
+                       "` deletes them");
   return 0;
 }
 
