@@ -55,10 +55,13 @@ std::vector<std::string> volumes_to_follow(const JobSpec& job, std::uint32_t ins
 std::optional<AgentId> home_of_group_volume(const ClusterState& state, const JobSpec& job,
                                             std::uint32_t instance, std::size_t stage) {
   const TaskSettings& settings = job.stages[stage].settings;
-  const bool spreads =
-      std::ranges::count(settings.placement, PlacementOperator::spread, &PlacementRule::rule) > 0;
-  if (settings.ordered || is_kept_apart(settings, instance) ||
-      (instance > 0 && (spreads || std::ranges::any_of(settings.volumes, is_lone))))
+  const auto has_rule = [&](PlacementOperator rule) {
+    return std::ranges::count(settings.placement, rule, &PlacementRule::rule) > 0;
+  };
+  const bool needs_own = has_rule(PlacementOperator::spread) ||
+                         has_rule(PlacementOperator::at_most) ||
+                         std::ranges::any_of(settings.volumes, is_lone);
+  if (settings.ordered || has_rule(PlacementOperator::unique) || (instance > 0 && needs_own))
     return std::nullopt;
   for (const VolumeMount& mount : settings.volumes) {
     if (!is_on_agent_disk(mount)) continue;

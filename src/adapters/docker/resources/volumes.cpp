@@ -82,7 +82,8 @@ Result<Reply> remove_volume(Request& request) {
     return unused.error();
   const auto destroyed = destroy_volumes(request, {*volume}, is_forced);
   if (!destroyed) return destroyed.error();
-  if (!destroyed->foreign.empty()) return destroyed->foreign.front();
+  if (!destroyed->foreign.empty())
+    return Error{Errc::permission, destroyed->foreign.front().context};
   return empty_reply();
 }
 

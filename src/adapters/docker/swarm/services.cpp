@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "adapters/docker/resources/resources.hpp"
+#include "base/task/permitted_host_users.hpp"
 #include "base/task/task_ports.hpp"
 #include "model/colocation.hpp"
 
@@ -177,6 +178,9 @@ Result<std::vector<std::string>> apply_service(const Scope& scope, const SwarmSe
   auto converted = convert_service(spec, context);
   if (!converted) return converted.error();
   JobSpec& job = converted->job;
+  const auto dropped = drop_forbidden_host_users(scope.client, job);
+  if (!dropped) return dropped.error();
+  if (!dropped->empty()) converted->warnings.push_back("the service " + *dropped);
   TaskSettings& settings = job.stages.front().settings;
   for (auto& [name, volume] : converted->volumes) volume["Status"] = {{"Service", job.name}};
   const auto created =
