@@ -83,12 +83,12 @@ class Registry(http.server.ThreadingHTTPServer):
         self.contents[digest] = (OCI + kind, body)
         return {"mediaType": OCI + kind, "digest": digest, "size": len(body)}
 
-    def push(self, tag: str, version: str) -> str:
+    def push(self, tag: str, version: str, **settings: object) -> str:
         """Returns the name of a new image."""
         layer = self.put("layer.v1.tar", busybox_layer(version))
         config = self.put("config.v1+json", {
             "os": "linux", "architecture": "arm64" if platform.machine() == "aarch64" else "amd64",
-            "config": {"Cmd": ["sh"], "Env": ["PATH=/bin"]},
+            "config": {"Cmd": ["sh"], "Env": ["PATH=/bin"], **settings},
             "rootfs": {"type": "layers", "diff_ids": [layer["digest"]]}})
         manifest = self.put("manifest.v1+json", {"schemaVersion": 2, "config": config, "layers": [layer]})
         self.contents[tag] = self.contents[str(manifest["digest"])]

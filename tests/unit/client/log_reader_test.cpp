@@ -63,6 +63,23 @@ TEST_CASE("a retry is read from its beginning, after the attempt before it", "[l
   CHECK(logs.result() == Errc::ok);
 }
 
+TEST_CASE("a lossless reader renews its hold without reading, and fails after a gap", "[logs]") {
+  LogReader reader({.follow = true, .standard_error = false, .lossless = true}, 7);
+  const Time now{};
+  reader.on_tasks({.rows = {logged_task(0, 1, TaskState::running)}, .is_final = true}, now);
+  reader.on_response(reader.take_reads(now).at(0), wire::LogChunk{Bytes("abc")}, now);
+
+  CHECK(reader.take_holds(now).at(0).request.offset == 3);
+  CHECK(reader.take_holds(now + 1s).empty());
+  CHECK(reader.take_holds(now + 10s).at(0).request.reader == 7);
+
+  reader.on_response(reader.take_reads(now).at(0), wire::LogChunk{Bytes("z"), 25, true}, now);
+  std::string text;
+  while (const auto event = reader.take_event()) text += event->is_gap ? "?" : event->data.view();
+  CHECK(text == "abc?z");
+  CHECK(reader.result().value().error().code == Errc::truncated);
+}
+
 TEST_CASE("logs of an unreachable agent fail after one timeout for all its tasks", "[logs]") {
   LogDialogue logs(false);
   logs.reader.on_tasks(

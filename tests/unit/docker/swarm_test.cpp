@@ -70,6 +70,23 @@ TEST_CASE("a global job has a stage for each node that its constraints allow", "
         std::vector<PlacementRule>{{.attribute = "agent", .value = "b"}});
 }
 
+TEST_CASE("a constraint on node.role selects the promoted nodes", "[swarm]") {
+  const std::vector<AgentInfo> agents{
+      {.id = AgentId("manager"), .labels = {{node_role_label, "manager"}}},
+      {.id = AgentId("worker")}};
+  const std::string role = GENERATE("manager", "worker");
+  const std::string patch = R"({"Mode":{"GlobalJob":{}},
+      "TaskTemplate":{"Placement":{"Constraints":["node.role==)" +
+                            role + "\"]}}}";
+  JobSpec job = convert_patched_service(patch, {.agents = agents}).value().job;
+
+  spread_over_agents(agents, job);
+
+  REQUIRE(job.stages.size() == 1);
+  CHECK(job.stages[0].settings.placement.front().value == role);
+  CHECK(convert_patched_service(patch, {.agents = {agents.back()}}).value().warnings.size() == 1);
+}
+
 TEST_CASE("a field of a service that cannot be honoured is named", "[swarm]") {
   for (const auto& [task, field] :
        Labels{{R"({"Runtime":"plugin"})", "TaskTemplate.Runtime"},
