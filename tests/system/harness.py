@@ -84,6 +84,8 @@ def kill_all(pids):
 
 def program(*arguments, timeout=60, check=False, **options):
     """Runs `cluster` until it exits. Its output is text."""
+    if options.get("input") is None:
+        options.setdefault("stdin", subprocess.DEVNULL)  # On a terminal, some commands ask.
     # Paths in the output may contain any bytes.
     done = subprocess.run([PROGRAM, *arguments], capture_output=True, text=True,
                           errors="surrogateescape", timeout=timeout * SLOWNESS, **options)

@@ -162,7 +162,7 @@ def run_here(build: pathlib.Path, images: str) -> None:
     with local_mesos.Cluster(build) as cluster:
         shop = local_mesos.Operator(cluster)
         use(shop, images, lambda: shop.run("up"), [""])
-        shop.run("down")
+        shop.run("down", "--yes")
         processes = [pathlib.Path(f"/proc/{one}/cmdline").read_text().replace("\0", " ")
                      for one in local_mesos.processes_below(cluster.home)]
         if left := [*(network() - before), *processes]:

@@ -104,7 +104,7 @@ def main() -> None:
         try:
             sys.exit(0 if check() else 1)
         finally:
-            cluster("down")
+            cluster("down", "--yes")
 
 
 if __name__ == "__main__":

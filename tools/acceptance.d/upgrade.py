@@ -148,5 +148,5 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
         for agent in cluster.daemons("agents"):
             upgrade.replace(agent["name"])
         upgrade.retire_old_tasks()
-        upgrade.new.run("down")
+        upgrade.new.run("down", "--yes")
         until(lambda: not local_mesos.processes_below(cluster.home), 30, "no process is left")

@@ -364,7 +364,7 @@ def main():
         prober.wait()
 
     say("stopping everything")
-    cluster("down")
+    cluster("down", "--yes")
     left = processes_below(DIRECTORY)
     check(not left, f"no process is left ({len(left)})")
     check(not os.path.exists(DIRECTORY), "the cluster's directory is gone")
