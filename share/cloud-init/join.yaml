@@ -26,6 +26,8 @@ write_files:
         fi
       done
       exit 1
-packages: [openssl, tzdata, curl, skopeo, nftables, iptables, containernetworking-plugins, rsync, zstd]
+packages: ["openssl", "ca-certificates", "tzdata", "curl", "skopeo", "uidmap", "slirp4netns", "haproxy", "nftables",
+           "iptables", "iproute2", "containernetworking-plugins", "wireguard-tools", "rsync", "zstd", "xz-utils",
+           "bzip2", "libarchive-tools"]
 runcmd:
   - [/usr/local/sbin/cluster-join]

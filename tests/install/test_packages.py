@@ -84,6 +84,9 @@ class Packages(unittest.TestCase):
         self.assertIn(f"libcluster1 (= {version})", self.field("libcluster-dev", "Depends"))
         self.assertIn(f"libcluster1 (>= {version})", self.field("python3-pylibcluster", "Depends"))
         self.assertIn(f"libcluster-dev (>= {version})", self.field("golang-libcluster-dev", "Depends"))
+        brought = ", ".join(self.field("libcluster-tools", name) for name in ("Depends", "Recommends"))
+        self.assertLessEqual(set(run(os.path.join(SOURCE, "tools/runtime-packages"), "--list").split()),
+                             set(brought.split(", ")))
         for package in ("python3-pylibcluster", "golang-libcluster-dev"):
             self.assertEqual("all", self.field(package, "Architecture"))
 

@@ -1,5 +1,7 @@
 """The tools explain themselves, refuse unknown arguments, and return correct exit codes."""
 import os
+import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -39,6 +41,15 @@ class Tools(unittest.TestCase):
             text = file.read()
         self.assertGreater(len(listed), 10)
         self.assertEqual([], [name for name in listed if f"`{name}`" not in text])
+
+    def test_provisioned_machines_get_each_package_that_agents_ask_for(self):
+        done = run("tools/runtime-packages", "--check")
+        self.assertEqual(0, done.returncode, done.stderr)
+        sources = [path for folder in ("agentlib", "proxy") for path in pathlib.Path(ROOT, "src", folder).rglob("*.cpp")
+                   if path.parent.name != "ingress"]
+        asked = {name for path in sources for name in re.findall(r"\(package ([\w-]+)\)", path.read_text())}
+        self.assertIn("haproxy", asked)
+        self.assertEqual(set(), asked - set(run("tools/runtime-packages", "--list").stdout.split()))
 
     def test_setup_says_what_to_run_when_it_cannot_install(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -14,7 +14,10 @@ import steps
 from local_mesos import Failure, until
 
 PACKAGES = """linux-image-cloud-amd64 tiny-initramfs systemd-sysv udev dbus dbus-user-session libpam-systemd kmod procps
-iproute2 tzdata skopeo haproxy nftables iptables apparmor openssh-server openssh-client busybox-static""".split()
+apparmor openssh-server openssh-client busybox-static""".split()
+# Agents get no more than on a provisioned machine.
+PACKAGES += subprocess.check_output([pathlib.Path(__file__).resolve().parents[1] / "runtime-packages", "--list"],
+                                    text=True).split()
 # Each request is a line with a script, and each response a line with its exit code and output, in base64.
 SERVER = """#!/bin/bash
 exec 3<>/dev/virtio-ports/scripts || exit

@@ -11,7 +11,7 @@ import steps
 from guest import Guest
 from systemd_story import expect
 
-PACKAGES = tuple("ansible-core python3-apt cloud-init curl openssl containernetworking-plugins rsync zstd".split())
+PACKAGES = ("ansible-core", "python3-apt", "cloud-init")
 # cloud-init reads only a local seed, and only when the story runs it. The guest cannot update apt's lists.
 CONFIGURE = """
 touch /etc/cloud/cloud-init.disabled

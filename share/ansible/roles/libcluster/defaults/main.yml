@@ -5,4 +5,6 @@ libcluster_masters: "{{ groups['libcluster_masters'] }}"
 libcluster_options: []
 libcluster_directory: /var/lib/cluster/node
 # Agents use these programs for images, networks and volumes.
-libcluster_packages: [openssl, tzdata, curl, skopeo, nftables, iptables, containernetworking-plugins, rsync, zstd]
+libcluster_packages: ["openssl", "ca-certificates", "tzdata", "curl", "skopeo", "uidmap", "slirp4netns", "haproxy",
+                      "nftables", "iptables", "iproute2", "containernetworking-plugins", "wireguard-tools", "rsync",
+                      "zstd", "xz-utils", "bzip2", "libarchive-tools"]
