@@ -1,5 +1,7 @@
 #include "agentlib/process/nomad_variables.hpp"
 
+#include <unistd.h>
+
 #include <filesystem>
 #include <system_error>
 
@@ -28,9 +30,9 @@ void add_nomad_variables(const TaskSpec& spec, const std::string& hostname, Laun
   }
   const NetworkSettings& network = spec.settings.network;
   const bool is_private = is_private_network(network.mode);
-  // A task with an address of its own has no open ports on its machine.
+  // A task with an address of its own has no open ports on its machine, except without root.
   const auto label = spec.labels.find(task_address_label);
-  const bool has_address = label != spec.labels.end();
+  const bool has_address = label != spec.labels.end() && ::geteuid() == 0;
   const std::string host =
       has_address ? label->second.substr(0, label->second.find('/')) : hostname;
   const auto ports = mapped_ports(spec.resources, network, network.ports.size());
