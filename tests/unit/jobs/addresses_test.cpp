@@ -14,7 +14,8 @@ struct AddressWorld : JobWorld {
     const AgentNetwork network{.subnet = parse_subnet_address(wanted)->address,
                                .subnet_bits = 24,
                                .range_bits = 23,
-                               .vxlan_port = 4789};
+                               .vxlan_port = 4789,
+                               .site = site};
     apply(RegisterAgent{
         {.id = AgentId(id), .hostname = id, .total = amount(machine), .network = network}});
     set_free(id, amount(machine), all_needs());
@@ -47,6 +48,7 @@ struct AddressWorld : JobWorld {
     return task.command.environment.at("CLUSTER_ADDRESS");
   }
 
+  std::string site;  // Of the agents that join next.
   static constexpr std::string_view machine = "cpus:1000;ports:[31000-31099]";
 };
 
@@ -128,6 +130,31 @@ TEST_CASE("members of a gang get each other's task addresses", "[jobs][addresses
   const auto environment = world.run("g", stage).at(1).command.environment;
   CHECK(environment.at("CLUSTER_PEERS") == "10.112.1.2:31000,10.112.1.3:31001");
   CHECK(environment.at("MASTER_ADDR") == "10.112.1.2");
+}
+
+TEST_CASE("a rootless gang uses its addresses only behind one router", "[jobs][addresses]") {
+  const bool shares_router = GENERATE(true, false);
+  AddressWorld world;
+  world.site = std::string(local_site_prefix) + "one";
+  world.join("a");
+  if (!shares_router) world.site += "-more";
+  world.join("b");
+  StageSpec stage = AddressWorld::stage(2);
+  stage.settings.gang = true;
+  stage.resources = amount("cpus:600");
+
+  const std::vector<TaskSpec> tasks = world.run("g", stage);
+
+  const auto& environment = tasks.at(0).command.environment;
+  CHECK((environment.at("MASTER_ADDR") == environment.at("CLUSTER_ADDRESS")) == shares_router);
+}
+
+TEST_CASE("an earlier agent on the task network takes internal tasks", "[jobs][addresses]") {
+  TaskSettings settings;
+  settings.network = {.mode = NetworkMode::cluster, .internal = true};
+  CHECK(unmet_need(needs_of(settings), {{"network.cluster", ""}, {"network.address", ""}}).empty());
+  CHECK(!unmet_need(needs_of(settings), {{"network.cluster", ""}, {"network.address", "no root"}})
+             .empty());
 }
 
 TEST_CASE("a dynamic port avoids the ports that jobs publish", "[jobs][addresses]") {
