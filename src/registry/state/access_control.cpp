@@ -198,8 +198,9 @@ std::string AccessControl::refusal(const Caller& caller, Right right,
     });
   }
   const std::string principal = caller.name.empty() ? "NAME" : caller.name;
+  const std::string project(project_of_name(object.job));
   return text + "; an admin can give it: cluster rights grant " + principal + " " +
-         std::string(to_string(right));
+         std::string(to_string(right)) + (project.empty() ? "" : " --project " + project);
 }
 
 }  // namespace cluster::registry
