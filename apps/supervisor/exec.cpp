@@ -184,6 +184,9 @@ void signal_command(const LaunchOrder& order, pid_t task, int number) {
                                      ? order.container->directory
                                      : order.sandbox;
   if (::chdir(directory.c_str()) != 0) fail("cannot open the directory " + directory);
+  if (request.way == exec_archive && request.arguments.front() == "export" && order.container &&
+      !order.container->layers.empty() && request.arguments.back() == "/" && !uncover_root())
+    fail("cannot reach the files below the task's mounts");
   const FileOwner owner = order.container && order.container->sets_user
                               ? FileOwner{order.container->user, order.container->group}
                               : FileOwner{::getuid(), ::getgid()};

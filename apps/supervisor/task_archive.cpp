@@ -7,6 +7,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include <sys/mount.h>
 #include <sys/xattr.h>
 #include <algorithm>
 #include <cerrno>
@@ -211,6 +212,11 @@ int extract_tar(const std::string& directory, std::optional<FileOwner> owner) {
 }
 
 }  // namespace
+
+bool uncover_root() {
+  const int root = ::open_tree(AT_FDCWD, "/", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+  return root >= 0 && ::fchdir(root) == 0 && ::chroot(".") == 0;
+}
 
 int run_archive(const std::string& action, const std::string& path, FileOwner of_task) {
   if (action == "extract") return extract_tar(path, std::nullopt);

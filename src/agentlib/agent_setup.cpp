@@ -64,7 +64,7 @@ std::string why_missing(const std::string& need, const AgentOptions& options,
   if (need == need_of_built_images && options.images)
     return "the agent has an image store of its own";
   if (need == "image" || need == need_of_built_images) return why_no_images(options, host);
-  if (need == "await_reader" || need == "network.links") return "";
+  if (need == "await_reader" || need == "network.links" || need == "network.mac_address") return "";
   if (need == "network.names") return why_no_service_names(host);
   if (need == "mem_burst" || need == "volume_group" || need.ends_with(".containers")) return {};
   if (need == need_of_plugins) return "the agent was started without --csi-plugin";

@@ -3,8 +3,17 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <linux/nsfs.h>
+#include <net/if.h>
+#include <net/if_arp.h>
+#include <sched.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
 #include <cerrno>
 #include <cstdint>
+#include <cstdlib>
+#include <cstring>
 #include <ctime>
 
 #include "agentlib/container/network_plugins.hpp"
@@ -20,6 +29,26 @@ std::string milliseconds_now() {
   timespec now{};
   ::clock_gettime(CLOCK_REALTIME, &now);
   return std::to_string(std::int64_t{now.tv_sec} * 1000 + now.tv_nsec / 1'000'000);
+}
+
+// A child does this, because an ordinary user must join the network's user namespace for good.
+bool set_mac_address(int network, const std::string& text) {
+  const pid_t child = ::fork();
+  if (child == 0) {
+    ifreq request{};
+    std::strcpy(request.ifr_name, "eth0");
+    request.ifr_hwaddr.sa_family = ARPHRD_ETHER;
+    for (std::size_t i = 0; i < IFHWADDRLEN && 3 * i < text.size(); ++i)
+      request.ifr_hwaddr.sa_data[i] = static_cast<char>(std::strtol(&text[3 * i], nullptr, 16));
+    if (::geteuid() != 0) ::setns(::ioctl(network, NS_GET_USERNS), CLONE_NEWUSER);
+    const bool is_set = ::setns(network, CLONE_NEWNET) == 0 &&
+                        ::ioctl(::socket(AF_INET, SOCK_DGRAM, 0), SIOCSIFHWADDR, &request) == 0;
+    ::_exit(is_set ? 0 : errno);
+  }
+  int status = 0;
+  if (child < 0 || ::waitpid(child, &status, 0) != child) return false;
+  errno = WEXITSTATUS(status);
+  return status == 0;
 }
 
 }  // namespace
@@ -40,6 +69,10 @@ bool NetworkLink::connect(pid_t process, const std::string& run_directory, std::
     why = connect_veth(plan_.plugins.front(), process, network_, result_);
     if (!why.empty()) return false;
   } else if (!add_network(plan_, path(), result_, why)) {
+    return false;
+  }
+  if (!plan_.mac_address.empty() && !set_mac_address(network_, plan_.mac_address)) {
+    why = "cannot set its MAC address";
     return false;
   }
   int error = write_file(run_directory, network_file, result_, {});

@@ -132,6 +132,7 @@ void put_plan(std::string& out, const ContainerPlan& plan) {
   for (const std::string& path : plan.masked) put_part(out, "masked", path);
   for (const std::string& path : plan.read_only_paths) put_part(out, "read_only_path", path);
   put_part(out, "hostname", plan.hostname);
+  put_part(out, "mac_address", plan.mac_address);
   put_part(out, "domainname", plan.domainname);
   for (const std::string& setting : plan.sysctls) put_part(out, "sysctl", setting);
   put_number(out, "omits_init", plan.omits_init);
@@ -180,6 +181,7 @@ bool take_plan_field(ContainerPlan& plan, std::string_view name, std::string_vie
   if (name == "masked") plan.masked.emplace_back(value);
   if (name == "read_only_path") plan.read_only_paths.emplace_back(value);
   if (name == "hostname") plan.hostname = value;
+  if (name == "mac_address") plan.mac_address = value;
   if (name == "domainname") plan.domainname = value;
   if (name == "sysctl") plan.sysctls.emplace_back(value);
   if (name == "omits_init") plan.omits_init = true;

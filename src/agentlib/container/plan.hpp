@@ -73,6 +73,7 @@ struct ContainerPlan {
   std::vector<NetworkPlugin> plugins{};
   std::string plugin_path{};  // The directories with plugins, separated by ':'.
   std::string network_id{};
+  std::string mac_address{};  // Empty: the plugins choose it.
   // A name for the address that the task gets from the plugins, for its /etc/hosts; empty: none.
   std::string name_of_address{};
 

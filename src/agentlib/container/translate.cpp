@@ -108,6 +108,7 @@ class Translator {
     // A longer name is only in /etc/hosts.
     if (settings_.domainname.size() <= HOST_NAME_MAX) plan_.domainname = settings_.domainname;
     if (!plan_.hostname.empty() || !plan_.domainname.empty()) spaces |= CLONE_NEWUTS;
+    plan_.mac_address = settings_.network.mac_address;
     plan_.omits_init = !settings_.init && settings_.builtin == BuiltinCommand::none;
     const bool has_files = settings_.read_only || !request_.volumes.empty() ||
                            has_secret_files(settings_) || !decision_.hosts.empty() ||

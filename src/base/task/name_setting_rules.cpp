@@ -81,6 +81,14 @@ std::string problem_of_published(const NetworkSettings& network) {
       });
 }
 
+bool is_unicast_mac(const std::string& text) {
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const std::string_view allowed = i % 3 == 2 ? ":" : i == 1 ? "02468ace" : "0123456789abcdef";
+    if (allowed.find(text[i]) == allowed.npos) return false;
+  }
+  return text.size() == 17 && text != "00:00:00:00:00:00";
+}
+
 }  // namespace
 
 std::string problem_of_service_names(const NetworkSettings& network) {
@@ -88,6 +96,7 @@ std::string problem_of_service_names(const NetworkSettings& network) {
       network.hosts, [](const auto& host) { return host.second == host_gateway; });
   for (const auto& [key, is_set] :
        {std::pair("aliases", !network.aliases.empty()), std::pair("links", !network.links.empty()),
+        std::pair("mac_address", !network.mac_address.empty()),
         std::pair("publish", !network.publish.empty()),
         std::pair("search", !network.search.empty()),
         std::pair("route_unready", network.route_unready),
@@ -102,6 +111,10 @@ std::string problem_of_service_names(const NetworkSettings& network) {
     if (is_dns_name(domain)) continue;
     return "network.search has " + quoted_setting(domain) +
            "; write domains such as \"example.org\"";
+  }
+  if (!network.mac_address.empty() && !is_unicast_mac(lower_case(network.mac_address))) {
+    return "network.mac_address is " + quoted_setting(network.mac_address) +
+           "; write a unicast address such as \"02:42:ac:11:00:02\"";
   }
   if (network.links.size() > 100) return "network.links has more than 100 names";
   for (const auto& [name, target] : network.links) {
