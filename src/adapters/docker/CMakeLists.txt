@@ -1,1 +1,1 @@
-cluster_layer(docker COLD LINK cluster_hosting cluster_marathon NEEDS json)
+cluster_layer(docker COLD LINK cluster_hosting cluster_marathon cluster_transfers NEEDS json fmt)

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "adapters/docker/common/body_schema.hpp"
 #include "adapters/docker/engine/container_store.hpp"
 #include "adapters/docker/engine/routes.hpp"
 #include "adapters/docker/resources/resources.hpp"
@@ -15,15 +16,17 @@ class DockerApi final : public hosting::OptionalApi {
  public:
   DockerApi() {
     for (const Routes& some :
-         {container_routes(), stream_routes(), exec_routes(), archive_routes(), image_routes(),
-          system_routes(), network_routes(), volume_routes(), swarm_routes()})
+         {container_routes(), connection_routes(), process_routes(), image_archive_routes(),
+          stream_routes(), exec_routes(), archive_routes(), image_routes(), system_routes(),
+          network_routes(), volume_routes(), swarm_routes()})
       routes_.insert(routes_.end(), some.begin(), some.end());
   }
 
   bool is_streamed(const http::HttpRequest& head) const override {
     return (head.method == "PUT" && head.path.ends_with("/archive")) ||
            (head.method == "POST" &&
-            (head.path.ends_with("/build") || head.path.ends_with("/images/load")));
+            (head.path.ends_with("/build") || head.path.ends_with("/images/load") ||
+             (head.path.ends_with("/images/create") && head.parameters.contains("fromSrc"))));
   }
 
   bool has_raw_input(const http::HttpRequest& head) const override {
@@ -76,7 +79,8 @@ class DockerApi final : public hosting::OptionalApi {
       if (!body) return Error{Errc::invalid_argument, "invalid JSON: " + body.error().context};
       if (!body->is_object())
         return Error{Errc::invalid_argument, "the body must be a JSON object"};
-      Request request{scope, exchange, head.parameters, *std::move(name), *std::move(body)};
+      Request request{scope, exchange, head.parameters, *std::move(name),
+                      canonical_body(route.path, *body)};
       return route.handle(request);
     }
     return Error{Errc::not_found, "page not found: this cluster does not serve " + head.method +

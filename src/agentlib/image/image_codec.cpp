@@ -4,6 +4,7 @@
 #include <charconv>
 #include <nlohmann/json.hpp>
 
+#include "agentlib/files/disk_use.hpp"
 #include "base/text/base64.hpp"
 #include "base/text/json_text.hpp"
 #include "base/text/lower_case.hpp"
@@ -176,7 +177,10 @@ std::string encode_image_description(const Image& image) {
     config["Healthcheck"] = encode_image_check(image.config.health_check);
   if (!image.config.shell.empty()) config["Shell"] = image.config.shell;
   if (!image.config.labels.empty()) config["Labels"] = image.config.labels;
+  std::uint64_t size = 0;
+  for (const std::string& layer : image.layers) size += disk_use(layer);
   return printed(Json{{"digest", image.digest},
+                      {"size", size},
                       {"config", config},
                       {"created", image.config.created},
                       {"author", image.config.author},

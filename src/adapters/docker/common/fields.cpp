@@ -1,7 +1,6 @@
 #include "adapters/docker/common/fields.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <chrono>
 #include <cmath>
 #include <utility>
@@ -61,51 +60,6 @@ Labels read_environment(ObjectReader& in) {
     }
   }
   return environment;
-}
-
-void read_health_check(ObjectReader& parent, CheckPurpose purpose, TaskSettings& settings) {
-  constexpr Duration usual = std::chrono::seconds(30);
-  constexpr Duration shortest = std::chrono::milliseconds(100);
-  ObjectReader in(parent, parent.has("HealthCheck") ? "HealthCheck" : "Healthcheck");
-  HealthCheck check{.purpose = purpose,
-                    .interval = std::max(read_nanoseconds(in, "Interval", usual), shortest),
-                    .timeout = read_nanoseconds(in, "Timeout", usual)};
-  if (const std::uint32_t retries = in.whole("Retries", 0, 1'000'000)) check.failures_max = retries;
-  // Docker's first check comes after one interval. Here, that time passes with quicker ones.
-  check.grace = std::max(read_nanoseconds(in, "StartPeriod"), check.interval);
-  check.start_interval = std::clamp(read_nanoseconds(in, "StartInterval", std::chrono::seconds(1)),
-                                    shortest, check.interval);
-  const std::vector<std::string> test = in.texts("Test");
-  in.finish();
-  if (in.is_missing() || (!test.empty() && test.front() == "NONE")) return;
-  if (test.empty()) return in.note("Test", "is missing, and the image's health check is not used");
-  if (test.size() < 2 || (test.front() != "CMD" && test.front() != "CMD-SHELL"))
-    return in.fatal("Test", "must be NONE, or CMD or CMD-SHELL with a command");
-  if (test.front() == "CMD-SHELL") check.command = {"/bin/sh", "-c"};
-  check.command.insert(check.command.end(), test.begin() + 1, test.end());
-  settings.checks.push_back(std::move(check));
-}
-
-void read_ulimits(ObjectReader& parent, TaskSettings& settings) {
-  parent.each("Ulimits", [&](const Json& item, const std::string& place) {
-    ObjectReader in(item, place, parent.findings());
-    const auto limit = [&](const char* name) {
-      const double value = in.number(name, 0);
-      return value < 0 || value > 1e18 ? unlimited_process_limit
-                                       : static_cast<std::uint64_t>(value);
-    };
-    settings.limits[in.text("Name")] = {.soft = limit("Soft"), .hard = limit("Hard")};
-    in.finish();
-  });
-}
-
-std::vector<std::string> read_capabilities(ObjectReader& in, std::string_view name) {
-  std::vector<std::string> names = in.texts(name);
-  for (std::string& one : names) {
-    for (char& c : one) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-    if (one.starts_with("CAP_")) one.erase(0, 4);
-  }
-  return names;
 }
 
 container::HealthOptions read_health_options(ObjectReader& parent, CheckPurpose purpose) {

@@ -28,10 +28,7 @@ void warn_if_set(ObjectReader&, std::initializer_list<std::string_view> names);
 Result<std::vector<std::string>> warnings_of(const Json& body, const Findings&);
 
 Duration read_nanoseconds(ObjectReader&, std::string_view name, Duration if_zero = {});
-Labels read_environment(ObjectReader&);                              // Env
-void read_health_check(ObjectReader&, CheckPurpose, TaskSettings&);  // Healthcheck
-void read_ulimits(ObjectReader&, TaskSettings&);                     // Ulimits
-std::vector<std::string> read_capabilities(ObjectReader&, std::string_view name);
+Labels read_environment(ObjectReader&);                                     // Env
 container::HealthOptions read_health_options(ObjectReader&, CheckPurpose);  // Healthcheck
 std::vector<container::Ulimit> read_ulimit_options(ObjectReader&);          // Ulimits
 

@@ -50,6 +50,11 @@ bool is_object_name(std::string_view name) {
              name, [&](char c) { return is_letter(c) || c == '_' || c == '.' || c == '-'; });
 }
 
+bool is_network_name(std::string name) {
+  std::ranges::replace(name, ' ', '_');
+  return is_object_name(name);
+}
+
 std::string time_text(WallTime time) {
   std::string text = utc_text(time);
   return text.empty() ? "0001-01-01T00:00:00Z" : text.insert(text.size() - 1, "000000");

@@ -29,6 +29,7 @@ std::vector<std::string> texts_at(const Json& object, std::string_view name);
 Labels labels_at(const Json& object, std::string_view name);
 
 bool is_object_name(std::string_view);  // [a-zA-Z0-9][a-zA-Z0-9_.-]*, at most 200 characters.
+bool is_network_name(std::string);      // It may also have spaces.
 
 std::string time_text(WallTime);  // RFC 3339 with nanoseconds. No time is Go's zero time.
 // Reads "1700000000.5", RFC 3339, or a duration before `now`. An empty text is no time.

@@ -4,10 +4,40 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "adapters/container/option_syntax.hpp"
 #include "base/random.hpp"
 #include "base/text/hex.hpp"
+#include "http/target.hpp"
 
 namespace cluster::docker {
+
+std::vector<std::string> query_values(const Request& request, const std::string& name) {
+  const std::string& target = request.exchange.request().target;
+  std::vector<std::string> values;
+  for (const std::string& part : container::split_at(target.substr(target.find('?') + 1), '&')) {
+    if (auto form = http::parse_form(part); form.contains(name)) values.push_back(form[name]);
+  }
+  return values;
+}
+
+agentlib::ByteSource streamed_body(Request& request) {
+  return [&request, pending = std::string()](
+             char* to, std::size_t size,
+             const std::stop_token& cancel) mutable -> Result<std::size_t> {
+    if (pending.empty()) {
+      auto more = request.exchange.read(cancel);
+      if (!more) return more.error();
+      pending = *std::move(more);
+    }
+    const std::size_t count = pending.copy(to, size);
+    pending.erase(0, count);
+    return count;
+  };
+}
+
+void discard_body(Request& request) {
+  for (auto part = request.exchange.read(); part && !part->empty();) part = request.exchange.read();
+}
 
 Reply json_reply(const Json& body, int status) {
   return {

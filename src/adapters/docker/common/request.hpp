@@ -9,6 +9,7 @@
 
 #include "adapters/docker/common/formats.hpp"
 #include "adapters/hosting/optional_api.hpp"
+#include "agentlib/files/byte_source.hpp"
 
 namespace cluster::docker {
 
@@ -20,6 +21,12 @@ struct Request : Scope {
   std::string name{};  // The part of the path that the route's "*" stands for.
   Json body{};         // An object, also if the request has none.
 };
+
+std::vector<std::string> query_values(const Request&,
+                                      const std::string& name);  // It may be repeated.
+agentlib::ByteSource streamed_body(Request&);
+// A client that is still sending would see a broken connection instead of an error.
+void discard_body(Request&);
 
 using Reply = http::HttpResponse;
 Reply json_reply(const Json&, int status = 200);

@@ -1,9 +1,11 @@
-// The routes of `docker cp`. Archives pass through the master without being stored or unpacked.
+// The routes of `docker cp`, `export` and `diff`. Archives pass through the master without being
+// stored or unpacked.
 #include <algorithm>
 #include <chrono>
 #include <functional>
 #include <utility>
 
+#include "adapters/docker/engine/container_files.hpp"
 #include "adapters/docker/engine/container_runs.hpp"
 #include "adapters/docker/engine/routes.hpp"
 #include "agentlib/files/decompressed.hpp"
@@ -20,19 +22,7 @@ std::string archive_path(const Request& request) {
 }
 
 Result<void> upload_archive(Request& request, const ExecSession& session) {
-  std::string pending;
-  const auto body = [&](char* to, std::size_t size,
-                        const std::stop_token& cancel) -> Result<std::size_t> {
-    if (pending.empty()) {
-      auto more = request.exchange.read(cancel);
-      if (!more) return more.error();
-      pending = *std::move(more);
-    }
-    const std::size_t count = pending.copy(to, size);
-    pending.erase(0, count);
-    return count;
-  };
-  const auto plain = agentlib::Decompressed::open(body, request.stop);
+  const auto plain = agentlib::Decompressed::open(streamed_body(request), request.stop);
   if (!plain) return plain.error();
   for (std::string part(256 << 10, 0);;) {
     const auto size = (*plain)->read(part.data(), part.size(), request.stop);
@@ -46,9 +36,10 @@ Result<void> upload_archive(Request& request, const ExecSession& session) {
 }
 
 Result<void> run_archive(Request& request, const std::string& task,
-                         const TaskArchiveOptions& options,
-                         const std::function<void(std::string_view)>& on_output) {
-  const auto session = request.client.start_archive(task, archive_path(request), options).get();
+                         const TaskArchiveOptions& options, const ArchiveSink& on_output) {
+  const auto session =
+      request.client.start_archive(task, options.skip_mounts ? "/" : archive_path(request), options)
+          .get();
   if (!session) return session.error();
   Result<void> result = options.extract ? upload_archive(request, *session) : Result<void>();
   auto events = request.client.exec_output(*session);
@@ -57,7 +48,7 @@ Result<void> run_archive(Request& request, const std::string& task,
     if (!next) result = next.error();
     if (!next || !*next) break;
     const ExecEvent& event = **next;
-    if (!event.output.empty()) on_output(event.output.view());
+    if (!event.output.empty()) result = on_output(event.output.view());
     problems += event.error.view();
     if (event.exit == TaskExit{.code = 2} && problems.find("Not a directory") == problems.npos) {
       result = Error{Errc::not_found, "Could not find the file " + archive_path(request) +
@@ -73,8 +64,10 @@ Result<void> run_archive(Request& request, const std::string& task,
 
 Result<Reply> stat_archive_path(Request& request, const std::string& task) {
   std::string bytes;
-  const auto read = run_archive(request, task, {.header_only = true},
-                                [&](std::string_view part) { bytes += part; });
+  const auto read = run_archive(request, task, {.header_only = true}, [&](std::string_view part) {
+    bytes += part;
+    return Result<void>();
+  });
   if (!read) return read.error();
   agentlib::TarReader archive([&](char* to, std::size_t size) -> Result<std::size_t> {
     const std::size_t count = bytes.copy(to, size);
@@ -108,25 +101,73 @@ Result<Reply> serve_archive(Request& request, const Container& container) {
   const std::string& method = request.exchange.request().method;
   return with_container_files(request, container, [&](const std::string& task) -> Result<Reply> {
     if (method == "PUT") {
-      if (auto done = run_archive(request, task, {.extract = true}, [](std::string_view) {}); !done)
+      const TaskArchiveOptions options{.extract = true,
+                                       .as_user = query_flag(request.query, "copyUIDGID")};
+      if (auto done = run_archive(request, task, options, response_sink(request)); !done)
         return done.error();
       return empty_reply(200);
     }
     auto head = stat_archive_path(request, task);
     if (!head || method == "HEAD") return head;
     request.exchange.begin_stream(*head);
-    if (!run_archive(request, task, {},
-                     [&](std::string_view part) { request.exchange.write(part); }))
-      request.exchange.abort();
+    if (!run_archive(request, task, {}, response_sink(request))) request.exchange.abort();
     return streamed_reply();
+  });
+}
+
+Result<Reply> export_container(Request& request, const Container& container) {
+  if (auto allowed = request.exchange.require(Right::exec); !allowed) return allowed.error();
+  return with_container_files(request, container, [&](const std::string& task) -> Result<Reply> {
+    request.exchange.begin_stream({.content_type = "application/x-tar"});
+    if (!export_task(request, task, response_sink(request))) request.exchange.abort();
+    return streamed_reply();
+  });
+}
+
+Result<Reply> get_container_changes(Request& request, const Container& container) {
+  return read_container_files(request, container, [&](const std::string& task) -> Result<Reply> {
+    const auto changes = request.client.file_changes(task).get();
+    if (!changes) return changes.error();
+    Json rows = Json::array();
+    for (const FileChange& one : *changes)
+      rows.push_back({{"Path", std::string(one.path.view())},
+                      {"Kind", one.kind == "changed" ? 0
+                               : one.kind == "added" ? 1
+                                                     : 2}});
+    return json_reply(rows);
   });
 }
 
 }  // namespace
 
+ArchiveSink response_sink(Request& request) {
+  return [&request](std::string_view part) -> Result<void> {
+    if (request.exchange.write(part)) return {};
+    return Error{Errc::cancelled, "the client has left"};
+  };
+}
+
+Result<void> export_task(Request& request, const std::string& task, const ArchiveSink& sink) {
+  return run_archive(request, task, {.skip_mounts = true}, sink);
+}
+
+Result<Reply> read_container_files(Request& request, const Container& container,
+                                   const std::function<Result<Reply>(const std::string&)>& use) {
+  constexpr std::chrono::seconds end_report_time{3};
+  if (auto allowed = request.exchange.require(Right::exec); !allowed) return allowed.error();
+  auto reply = with_container_files(request, container, use);
+  if (reply || !container.is_running() ||
+      !request.client.with({.timeout = end_report_time}).wait(JobHandle{container.job()}).get())
+    return reply;
+  const auto ended = find_container(request, container.id);
+  return ended ? with_container_files(request, *ended, use) : reply;
+}
+
 Routes archive_routes() {
   return {{"HEAD", "/containers/*/archive", on_container<serve_archive>},
           {"GET", "/containers/*/archive", on_container<serve_archive>},
+          {"GET", "/containers/*/export", on_container<export_container>},
+          {"GET", "/containers/*/changes", on_container<get_container_changes>},
           {"PUT", "/containers/*/archive", on_container<serve_archive>}};
 }
 

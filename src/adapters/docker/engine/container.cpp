@@ -53,6 +53,25 @@ Result<Container> decode_container(std::string_view json, std::uint64_t revision
   return container;
 }
 
+Json endpoint_of(const Container& container, const std::string& network_id) {
+  const auto found = container.endpoints.find(network_id);
+  const auto json = marathon::parse_json(found == container.endpoints.end() ? "{}" : found->second);
+  return json ? *json : Json::object();
+}
+
+Json health_of(const Container& container) {
+  Json health = {{"Status", container.health}, {"FailingStreak", 0}, {"Log", Json::array()}};
+  const std::string& report = container.check_failure;
+  if (report.empty()) return health;
+  const std::string time = time_text(time_of(container.checked));
+  health["FailingStreak"] = std::max(number_in_message(report, "check failed "), 1U);
+  health["Log"].push_back({{"Start", time},
+                           {"End", time},
+                           {"ExitCode", std::max(number_in_message(report, "code "), 1U)},
+                           {"Output", report}});
+  return health;
+}
+
 std::uint32_t exit_code_of(const TaskExit& exit) {
   return static_cast<std::uint32_t>(exit.signal != 0 ? 128 + exit.signal : exit.code);
 }
@@ -95,6 +114,7 @@ std::vector<std::string> follow_task(Container& container, const TaskInfo& task)
     actions.emplace_back("start");
   }
   container.restarts = std::max(container.restarts, number_in_message(task.message, " restart "));
+  if (has_ended || is_between_runs || is_new) container.is_paused = false;
   if (has_ended) {
     const bool was_running = container.is_running();
     record_exit(container, task);
@@ -113,6 +133,9 @@ std::vector<std::string> follow_task(Container& container, const TaskInfo& task)
     const std::string health = task.ready == true ? "healthy"
                                : has_failed       ? "unhealthy"
                                                   : "starting";
+    const std::string report = health == "unhealthy" ? task.message : "";
+    if (std::exchange(container.check_failure, report) != report)
+      container.checked = stamp_of(task.updated_at);
     if (task.ready && std::exchange(container.health, health) != health && health != "starting")
       actions.push_back("health_status: " + health);
   }

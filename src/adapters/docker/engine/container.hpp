@@ -58,6 +58,11 @@ struct Container {
   bool is_out_of_memory = false;
   std::string health{};  // Empty: it has no check.
   std::uint32_t restarts = 0;
+  bool is_paused = false;
+  std::string check_failure{};  // The agent's latest report while it is unhealthy.
+  std::uint64_t checked = 0;
+  std::string mac_address{};
+  Labels endpoints{};  // The Links and DriverOpts of its networks as JSON, by their ids.
 
   std::map<std::string, std::string> newer{};  // Fields that only newer versions know.
   std::uint64_t revision = 0;                  // That of the record.
@@ -65,7 +70,7 @@ struct Container {
   CLUSTER_FIELDS(id, name, image, image_id, command, labels, created, mounts, networks, exposed,
                  has_terminal, auto_remove, has_layer, copy_job, run, phase, kept_until, tasks,
                  agent, host, address, ports, started, finished, exit_code, error, is_out_of_memory,
-                 health, restarts)
+                 health, restarts, is_paused, check_failure, checked, mac_address, endpoints)
   friend bool operator==(const Container&, const Container&) = default;
 
   bool is_running() const {
@@ -88,6 +93,9 @@ inline WallTime time_of(std::uint64_t stamp) { return WallTime(std::chrono::mill
 
 std::string encode_container(const Container&);
 Result<Container> decode_container(std::string_view json, std::uint64_t revision);
+
+Json endpoint_of(const Container&, const std::string& network_id);
+Json health_of(const Container&);
 
 std::uint32_t exit_code_of(const TaskExit&);
 // Returns the message in the words by which Docker's CLI chooses the exit codes 126 and 127.

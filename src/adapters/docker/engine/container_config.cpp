@@ -5,8 +5,11 @@
 #include <cmath>
 #include <utility>
 
+#include "adapters/container/option_syntax.hpp"
+#include "adapters/docker/common/body_schema.hpp"
 #include "adapters/docker/common/fields.hpp"
 #include "adapters/docker/resources/attachments.hpp"
+#include "adapters/marathon/option_findings.hpp"
 #include "cluster/rules.hpp"
 #include "model/service_volumes.hpp"
 
@@ -26,21 +29,14 @@ void read_container_program(ObjectReader& in, StageSpec& stage) {
   stage.command.environment = read_environment(in);
   settings.user = in.text("User");
   settings.directory = in.text("WorkingDir");
-  settings.hostname = in.text("Hostname");
   settings.stop_signal = in.text("StopSignal");
   const double timeout = in.number("StopTimeout", 10);
   stage.kill_grace = timeout < 0 ? rules::kill_grace_max
                                  : std::min(in.seconds("StopTimeout", 10), rules::kill_grace_max);
-  if (in.truth("OpenStdin", false)) settings.standard_input = StandardInput::open;
-  if (in.truth("Tty", false)) {
-    settings.standard_input = StandardInput::open_terminal;
-    stage.command.environment.emplace("TERM", "xterm");
-  }
-  read_health_check(in, CheckPurpose::readiness, settings);  // Docker lets an unhealthy one run.
+  settings.await_reader = in.truth("AttachStdout", false) || in.truth("AttachStderr", false);
   in.map("Labels");
   in.skip({"AttachStdin", "AttachStdout", "AttachStderr", "StdinOnce", "ArgsEscaped", "OnBuild",
            "Shell"});
-  warn_if_set(in, {"Domainname", "MacAddress"});
 }
 
 void read_container_resources(ObjectReader& host, StageSpec& stage) {
@@ -57,12 +53,6 @@ void read_container_resources(ObjectReader& host, StageSpec& stage) {
   stage.settings.cpuset = host.text("CpusetCpus");
   if (host.number("PidsLimit", 0) > 0)
     stage.settings.processes_max = host.whole("PidsLimit", 0, 1'000'000'000);
-  read_ulimits(host, stage.settings);
-  if (const double size = host.number("ShmSize", 0); size > 0 && size != default_shm_size)
-    stage.settings.volumes.push_back(
-        {.kind = VolumeKind::tmpfs,
-         .target = "/dev/shm",
-         .size_max = static_cast<std::uint64_t>(std::min(size, 1e15))});
   host.each("DeviceRequests", [&](const Json& item, const std::string& place) {
     ObjectReader in(item, place, host.findings());
     const double count = in.number("Count", 0);
@@ -73,41 +63,71 @@ void read_container_resources(ObjectReader& host, StageSpec& stage) {
   });
   warn_if_set(host, {"CpuShares", "CpusetMems", "MemoryReservation", "MemorySwap",
                      "MemorySwappiness", "KernelMemory", "KernelMemoryTCP", "OomKillDisable",
-                     "OomScoreAdj", "BlkioWeight", "CgroupParent", "Annotations", "DnsOptions"});
+                     "OomScoreAdj", "BlkioWeight", "CgroupParent", "Annotations"});
 }
 
-void read_container_security(ObjectReader& host, TaskSettings& settings) {
-  settings.add_capabilities = read_capabilities(host, "CapAdd");
-  settings.drop_capabilities = read_capabilities(host, "CapDrop");
-  settings.read_only = host.truth("ReadonlyRootfs", false);
-  if (host.truth("Privileged", false)) {
-    settings.add_capabilities = {"ALL"};
-    settings.seccomp = "none";
-    host.note("Privileged", "gives all capabilities within a user namespace, and no devices");
-  }
-  for (const std::string& option : host.texts("SecurityOpt")) {
-    if (option == "seccomp=unconfined" || option == "seccomp:unconfined") {
-      settings.seccomp = "none";
-    } else if (option.starts_with("no-new-privileges")) {
-      settings.new_privileges = option.ends_with("false");
-    } else if (!option.ends_with("unconfined") && !option.ends_with("disable")) {
-      host.refuse("SecurityOpt", "has a custom security profile, which is not supported");
-    }
-  }
+container::ContainerOptions read_container_options(ObjectReader& in, ObjectReader& host) {
+  container::ContainerOptions options{.init = host.truth("Init", false),
+                                      .tty = in.truth("Tty", false),
+                                      .stdin_open = in.truth("OpenStdin", false),
+                                      .privileged = host.truth("Privileged", false),
+                                      .read_only = host.truth("ReadonlyRootfs", false),
+                                      .cap_add = host.texts("CapAdd"),
+                                      .cap_drop = host.texts("CapDrop"),
+                                      .security_options = host.texts("SecurityOpt"),
+                                      .groups = host.texts("GroupAdd"),
+                                      .ulimits = read_ulimit_options(host),
+                                      .shm_size = host.number("ShmSize", 0),
+                                      .sysctls = host.map("Sysctls"),
+                                      .hostname = in.text("Hostname"),
+                                      .domainname = in.text("Domainname"),
+                                      .dns = host.texts("Dns"),
+                                      .dns_search = host.texts("DnsSearch"),
+                                      .dns_options = host.texts("DnsOptions"),
+                                      .pid_mode = host.text("PidMode"),
+                                      .ipc_mode = host.text("IpcMode"),
+                                      .uts_mode = host.text("UTSMode"),
+                                      .userns_mode = host.text("UsernsMode"),
+                                      .cgroup_mode = host.text("CgroupnsMode"),
+                                      .runtime = host.text("Runtime"),
+                                      .log_driver = ObjectReader(host, "LogConfig").text("Type")};
+  // The body has the image's check already.
+  if (auto health = read_health_options(in, CheckPurpose::readiness); !health.test.empty())
+    options.health = std::move(health);
+  if (options.shm_size == default_shm_size) options.shm_size = 0;
+  for (const std::string& entry : host.texts("ExtraHosts"))
+    options.extra_hosts.push_back(container::parse_host_entry(entry));
   host.each("Devices", [&](const Json& item, const std::string& place) {
-    ObjectReader in(item, place, host.findings());
-    const std::string path = in.text("PathOnHost");
-    const std::string inside = in.text("PathInContainer");
-    if (!inside.empty() && inside != path) in.refuse("PathInContainer", "must equal PathOnHost");
-    settings.devices.push_back(in.text("CgroupPermissions") == "r" ? path + ":r" : path);
+    ObjectReader device(item, place, host.findings());
+    options.devices.push_back({device.text("PathOnHost"), device.text("PathInContainer"),
+                               device.text("CgroupPermissions")});
   });
-  for (const char* name : {"IpcMode", "PidMode", "UTSMode", "UsernsMode", "Isolation", "Runtime"}) {
-    const std::string mode = host.text(name);
-    if (!mode.empty() && mode != "private" && mode != "shareable" && mode != "default" &&
-        mode != "runc")
-      host.refuse(name, "is " + mode + ", which is not supported");
-  }
-  if (host.text("CgroupnsMode") == "private") settings.isolate.push_back(LinuxNamespace::cgroup);
+  if (const std::string mode = host.text("Isolation"); !mode.empty() && mode != "default")
+    host.refuse("Isolation", "is " + mode + ", which is not supported");
+  return options;
+}
+
+void apply_container_options(ObjectReader& in, ObjectReader& host, StageSpec& stage) {
+  using container::Option;
+  marathon::report_losses(container::apply_options(read_container_options(in, host), stage.settings,
+                                                   stage.command.environment),
+                          marathon::LossAudience::api, in,
+                          {{Option::health, "Healthcheck/Test"},
+                           {Option::privileged, "HostConfig/Privileged"},
+                           {Option::cap_add, "HostConfig/CapAdd"},
+                           {Option::cap_drop, "HostConfig/CapDrop"},
+                           {Option::security_options, "HostConfig/SecurityOpt"},
+                           {Option::ulimits, "HostConfig/Ulimits"},
+                           {Option::devices, "HostConfig/Devices"},
+                           {Option::sysctls, "HostConfig/Sysctls"},
+                           {Option::extra_hosts, "HostConfig/ExtraHosts"},
+                           {Option::pid_mode, "HostConfig/PidMode"},
+                           {Option::ipc_mode, "HostConfig/IpcMode"},
+                           {Option::uts_mode, "HostConfig/UTSMode"},
+                           {Option::userns_mode, "HostConfig/UsernsMode"},
+                           {Option::cgroup_mode, "HostConfig/CgroupnsMode"},
+                           {Option::runtime, "HostConfig/Runtime"},
+                           {Option::log_driver, "HostConfig/LogConfig/Type"}});
 }
 
 void read_container_restarts(ObjectReader& host, ContainerConfig& config) {
@@ -125,30 +145,30 @@ void read_container_restarts(ObjectReader& host, ContainerConfig& config) {
   if (config.auto_remove) host.fatal("AutoRemove", "cannot be combined with a restart policy");
   settings.restart = {.restarts_max = count == 0 ? INT32_MAX : count,
                       .on_success = name != "on-failure"};
+  // An agent that stops with its tasks is like a restart of Docker's daemon.
+  config.job.stages.front().attempts_max = rules::attempts_limit;
+  settings.retry_on = {"killed_on_agent"};
 }
 
 void read_container_networks(ObjectReader& in, ObjectReader& host, ContainerConfig& config) {
   NetworkSettings& network = config.job.stages.front().settings.network;
   read_port_bindings(in, host, network);
-  network.dns = host.texts("Dns");
-  network.search = host.texts("DnsSearch");
-  for (const std::string& entry : host.texts("ExtraHosts")) {
-    const std::size_t mark = entry.find_first_of(":=");
-    network.hosts[entry.substr(0, mark)] = entry.substr(mark + 1);
-  }
+  network.mac_address = in.text("MacAddress");
+  host.texts("Links");  // Each start resolves them.
   std::string mode = host.text("NetworkMode");
   if (in.truth("NetworkDisabled", false)) mode = "none";
   if (mode.starts_with("container:"))
     host.refuse("NetworkMode", "cannot name another container; connect both to one network");
-  if (!mode.empty() && mode != "default") config.networks.push_back({.name = mode});
-  // docker-py's `run` puts the networks directly into NetworkingConfig, where Docker ignores them.
+  if (!mode.empty() && mode != "default") config.networks.push_back({.network = mode});
   ObjectReader networking(in, "NetworkingConfig");
   ObjectReader endpoints(networking, "EndpointsConfig");
   if (const Json* all = networking.take("EndpointsConfig"); all != nullptr && all->is_object()) {
     for (const auto& [name, unused] : all->items())
       config.networks.push_back(read_endpoint(endpoints, name));
   }
-  if (config.networks.empty()) config.networks.push_back({.name = "bridge"});
+  if (config.networks.empty()) config.networks.push_back({.network = "bridge"});
+  network.mode =
+      config.networks.front().network == "host" ? NetworkMode::host : NetworkMode::cluster;
 }
 
 // Classic Swarm took constraints from the environment: "constraint:node==agent-2".
@@ -188,7 +208,17 @@ Json with_image_defaults(Json body, const Json& image, const std::string& id) {
   for (const char* name : {"User", "WorkingDir", "StopSignal"}) {
     if (!is_really_set(body[name])) body[name] = text_at(image, name);
   }
-  if (!is_really_set(body["Hostname"])) body["Hostname"] = id.substr(0, 12);
+  const Json& host = json_at(body, "HostConfig");
+  const bool has_machine_name =
+      text_at(host, "NetworkMode") == "host" || text_at(host, "UTSMode") == "host";
+  if (!is_really_set(body["Hostname"])) body["Hostname"] = has_machine_name ? "" : id.substr(0, 12);
+  for (const std::string name : {"Labels", "Healthcheck"}) {
+    for (const auto& item : json_at(image, name).items()) {
+      if (!body[name].is_null() && !body[name].is_object()) break;
+      Json& own = body[name][item.key()];
+      if (name == "Labels" ? own.is_null() : !is_really_set(own)) own = item.value();
+    }
+  }
   for (const char* name : {"ExposedPorts", "Volumes"}) {
     if (json_at(image, name).is_object() && (body[name].is_null() || body[name].is_object()))
       body[name].update(json_at(image, name));
@@ -205,16 +235,22 @@ Json with_image_defaults(Json body, const Json& image, const std::string& id) {
   return body;
 }
 
-ContainerNetwork read_endpoint(ObjectReader& parent, const std::string& field) {
+EndpointConfig read_endpoint(ObjectReader& parent, const std::string& field) {
   ObjectReader in(parent, field);
-  ContainerNetwork network{.name = field, .aliases = in.texts("Aliases")};
-  in.skip({"NetworkID", "EndpointID", "DNSNames", "Gateway", "IPAddress", "IPPrefixLen"});
-  warn_if_set(in, {"MacAddress", "Links", "DriverOpts", "GwPriority"});
-  in.finish();
-  return network;
+  EndpointConfig endpoint{field, in.texts("Aliases"), in.text("MacAddress")};
+  if (const auto links = in.texts("Links"); !links.empty()) endpoint.options["Links"] = links;
+  if (const auto options = in.map("DriverOpts"); !options.empty())
+    endpoint.options["DriverOpts"] = options;
+  if (const Json* addresses = in.take("IPAMConfig");
+      addresses != nullptr && is_really_set(*addresses))
+    in.refuse("IPAMConfig",
+              "is not supported: each agent assigns the addresses of its containers; use an alias");
+  return endpoint;
 }
 
-Result<ContainerConfig> convert_container(const Json& body, const std::string& id) {
+Result<ContainerConfig> convert_container(const Json& given, const std::string& id) {
+  const Json body =
+      canonical_body("/containers/create", given);  // Older records are as clients sent them.
   ContainerConfig config;
   StageSpec& stage = config.job.stages.emplace_back(StageSpec{.name = "main"});
   Findings findings;
@@ -223,18 +259,12 @@ Result<ContainerConfig> convert_container(const Json& body, const std::string& i
   read_container_program(in, stage);
   take_container_constraints(stage);
   read_container_resources(host, stage);
-  read_container_security(host, stage.settings);
   read_container_restarts(host, config);
   read_container_networks(in, host, config);
   config.volumes = read_mounts(host, id, stage.settings);
   read_anonymous_volumes(in, id, stage.settings);
-  ObjectReader log(host, "LogConfig");
-  const std::string driver = log.text("Type");
-  if (!driver.empty() && driver != "json-file" && driver != "local") warn_if_set(log, {"Type"});
-  warn_if_set(log, {"Config"});
-  // Every container has an init process. Some clients repeat their query in the body.
-  host.skip({"Init", "ConsoleSize", "ContainerIDFile"});
-  in.skip({"name", "Name", "platform", "authConfig"});
+  apply_container_options(in, host, stage);
+  host.skip({"ConsoleSize", "ContainerIDFile"});
   host.finish();
   in.finish();
   auto warnings = warnings_of(body, findings);

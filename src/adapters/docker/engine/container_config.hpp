@@ -10,9 +10,16 @@
 
 namespace cluster::docker {
 
+struct EndpointConfig {
+  std::string network{};
+  std::vector<std::string> aliases{};
+  std::string mac_address{};
+  Json options = Json::object();  // Links and DriverOpts.
+};
+
 struct ContainerConfig {
-  JobSpec job{};                             // It lacks its names, its networks and its layer.
-  std::vector<ContainerNetwork> networks{};  // They have no ids yet.
+  JobSpec job{};  // It lacks its names, its networks and its layer.
+  std::vector<EndpointConfig> networks{};
   VolumeDefinitions volumes{};
   bool auto_remove = false;
   std::vector<std::string> warnings{};
@@ -25,6 +32,6 @@ Json with_image_defaults(Json body, const Json& image, const std::string& id);
 Result<ContainerConfig> convert_container(const Json& body, const std::string& id);
 
 // Reads an entry of EndpointsConfig.
-ContainerNetwork read_endpoint(marathon::ObjectReader& parent, const std::string& field);
+EndpointConfig read_endpoint(marathon::ObjectReader& parent, const std::string& field);
 
 }  // namespace cluster::docker

@@ -17,6 +17,7 @@ namespace cluster::docker {
 namespace {
 
 std::string_view container_state(const Container& container) {
+  if (container.is_paused) return "paused";
   return container.phase == ContainerPhase::starting ? "created" : word_of(container.phase);
 }
 
@@ -39,6 +40,7 @@ std::string container_status(const Container& container, WallTime now) {
            std::to_string(container.exit_code) + ") " + elapsed_words(container.finished, now) +
            " ago";
   }
+  if (container.is_paused) return "Up " + elapsed_words(container.started, now) + " (Paused)";
   const std::string& health = container.health;
   return "Up " + elapsed_words(container.started, now) +
          (health.empty()         ? ""
@@ -80,7 +82,7 @@ void write_container_networks(JsonWriter& out, const Container& container) {
   out.key("Networks");
   out.open_object();
   for (const ContainerNetwork& network : container.networks) {
-    out.key(is_object_name(network.name) ? network.name : network.id);
+    out.key(is_network_name(network.name) ? network.name : network.id);
     out.open_object();
     out.field("NetworkID", network.id);
     out.field("IPAddress", address);
@@ -133,12 +135,16 @@ Json container_network_details(const Container& container) {
   Json settings = json_from<Json>(text);
   for (const ContainerNetwork& network : container.networks) {
     Json& endpoint = settings["Networks"][network.name];
-    endpoint["Aliases"] = network.aliases;
+    endpoint["Aliases"] = network.aliases.empty() ? Json() : Json(network.aliases);
+    const Json options = endpoint_of(container, network.id);
+    for (const char* name : {"Links", "DriverOpts", "IPAMConfig"})
+      endpoint[name] = json_at(options, name);
     endpoint["EndpointID"] = container.is_running() ? container.id : "";
     endpoint["IPPrefixLen"] = container.address.empty() ? 0 : 24;
-    endpoint["MacAddress"] = endpoint["GlobalIPv6Address"] = "";
+    endpoint["MacAddress"] = container.mac_address;
+    endpoint["GlobalIPv6Address"] = "";
   }
-  for (const char* name : {"IPAddress", "Gateway"})
+  for (const char* name : {"IPAddress", "Gateway", "MacAddress"})
     settings[name] = text_at(json_at(settings["Networks"], "bridge"), name);
   Json& ports = settings["Ports"] = Json::object();
   if (!container.is_running()) return settings;
@@ -152,7 +158,7 @@ Json container_network_details(const Container& container) {
 Json container_state_details(const Container& container) {
   Json state = {{"Status", container_state(container)},
                 {"Running", container.is_running()},
-                {"Paused", false},
+                {"Paused", container.is_paused},
                 {"Restarting", container.phase == ContainerPhase::restarting},
                 {"OOMKilled", container.is_out_of_memory},
                 {"Dead", false},
@@ -161,8 +167,7 @@ Json container_state_details(const Container& container) {
                 {"Error", container.error},
                 {"StartedAt", time_text(time_of(container.started))},
                 {"FinishedAt", time_text(time_of(container.finished))}};
-  if (!container.health.empty())
-    state["Health"] = {{"Status", container.health}, {"FailingStreak", 0}, {"Log", Json::array()}};
+  if (!container.health.empty()) state["Health"] = health_of(container);
   return state;
 }
 
@@ -279,9 +284,12 @@ Json container_details(const Container& container, Json body) {
   body["Labels"] = container.labels;
   for (const char* name : {"OpenStdin", "StdinOnce", "AttachStdin", "AttachStdout", "AttachStderr"})
     body[name] = body[name] == true;
-  // docker-py returns the output of `run` only with this driver.
-  host["LogConfig"] = {{"Type", "json-file"}, {"Config", Json::object()}};
-  host["NetworkMode"] = network_mode_of(container);
+  const std::string driver = text_at(host["LogConfig"], "Type");
+  host["LogConfig"] = {{"Type", driver.empty() ? "json-file" : driver},
+                       {"Config", labels_at(host["LogConfig"], "Config")}};
+  if (text_at(host, "Runtime").empty()) host["Runtime"] = "runc";
+  if (const std::string mode = text_at(host, "NetworkMode"); mode.empty() || mode == "default")
+    host["NetworkMode"] = network_mode_of(container);
   host["AutoRemove"] = container.auto_remove;
   if (host["RestartPolicy"].is_null())
     host["RestartPolicy"] = {{"Name", "no"}, {"MaximumRetryCount", 0}};

@@ -5,13 +5,16 @@
 #include <utility>
 
 #include "adapters/docker/common/fields.hpp"
+#include "adapters/docker/engine/connections.hpp"
 #include "adapters/docker/engine/container_config.hpp"
 #include "adapters/docker/engine/container_json.hpp"
 #include "adapters/docker/engine/container_runs.hpp"
 #include "adapters/docker/engine/container_volumes.hpp"
+#include "adapters/docker/engine/engine_resources.hpp"
 #include "adapters/docker/engine/images.hpp"
 #include "adapters/docker/engine/routes.hpp"
 #include "adapters/docker/resources/resources.hpp"
+#include "base/task/permitted_host_users.hpp"
 #include "base/text/signal_name.hpp"
 #include "cluster/text.hpp"
 
@@ -40,14 +43,31 @@ Error explain_name_conflict(const Scope& scope, const std::string& name, const E
               "\". You have to remove (or rename) that container to be able to reuse that name."};
 }
 
-Result<void> join_network(const Scope& scope, Container& container,
-                          const ContainerNetwork& wanted) {
-  const auto found = find_network(scope, wanted.name);
-  if (!found) return found.error();
-  auto known = std::ranges::find(container.networks, found->id, &ContainerNetwork::id);
-  if (known == container.networks.end())
-    known = container.networks.insert(known, {.id = found->id, .name = found->name});
-  known->aliases = wanted.aliases;
+Result<void> check_host_config(Request& request, const Json& host) {
+  const std::string driver = text_at(json_at(host, "LogConfig"), "Type");
+  if (!driver.empty() &&
+      !marathon::has_word(
+          "none local json-file syslog journald gelf fluentd awslogs splunk gcplogs", driver))
+    return Error{Errc::invalid_argument,
+                 "logger: no log driver named '" + driver + "' is registered"};
+  // A link shows the variables of another container.
+  return is_really_set(json_at(host, "Links")) ? request.exchange.require(Right::exec)
+                                               : Result<void>();
+}
+
+Result<void> join_first_networks(const Scope& scope, Container& container,
+                                 ContainerConfig& config) {
+  container.mac_address = config.job.stages.front().settings.network.mac_address;
+  bool has_subnets = false;
+  for (const EndpointConfig& network : config.networks) {
+    const auto joined = join_network(scope, container, network);
+    if (!joined) return joined.error();
+    has_subnets = has_subnets || joined->has_subnets;
+  }
+  // Clients print the warnings of containers, but not those of networks.
+  if (has_subnets)
+    config.warnings.emplace_back(
+        "its address is from the subnet of its agent, not that of its network");
   return {};
 }
 
@@ -60,8 +80,7 @@ Result<Reply> post_container(Request& request) {
   const Json body = with_image_defaults(request.body, json_at(*image, "config"), container.id);
   auto config = convert_container(body, container.id);
   if (!config) return config.error();
-  if (!query_text(request.query, "platform").empty())
-    config->warnings.emplace_back("platform has no effect: each agent pulls the image for its own");
+  if (auto fits = check_platform(request.query, *image); !fits) return fits.error();
   StageSpec& stage = config->job.stages.front();
   if (auto added =
           inherit_volumes(request, json_at(body, "HostConfig"), container.id, stage.settings);
@@ -75,22 +94,29 @@ Result<Reply> post_container(Request& request) {
   container.mounts = stage.settings.volumes;
   container.has_terminal = stage.settings.standard_input == StandardInput::open_terminal;
   container.auto_remove = config->auto_remove;
-  container.has_layer = !config->auto_remove;
+  container.has_layer = true;
   for (const auto& [port, unused] : json_at(body, "ExposedPorts").items())
     container.exposed.push_back(port.find('/') == port.npos ? port + "/tcp" : port);
-  for (const ContainerNetwork& network : config->networks) {
-    if (auto joined = join_network(request, container, network); !joined) return joined.error();
-  }
+  if (auto valid = check_host_config(request, json_at(body, "HostConfig")); !valid)
+    return valid.error();
+  if (auto joined = join_first_networks(request, container, *config); !joined)
+    return joined.error();
+  warn_about_limits(request, stage, config->warnings);
   JobSpec trial = config->job;
   auto done = complete_job(request, container, trial);
   if (done) done = trial.check();
   if (done) done = create_mounted_volumes(request, stage.settings, config->volumes);
   if (!done) return done.error();
+  const auto dropped = drop_forbidden_host_users(request.client, trial);
+  if (!dropped) return dropped.error();
+  if (!dropped->empty()) config->warnings.push_back("the container " + *dropped);
   const auto written = request.records.write(
       {container_name_claim(container),
        {container_key(container.id), encode_container(container)},
        {container_config_key(container.id),
-        marathon::printed({{"body", body}, {"image", text_at(*image, "source")}})},
+        marathon::printed({{"body", body},
+                           {"image", text_at(*image, "source")},
+                           {"image_user", text_at(json_at(*image, "config"), "User")}})},
        container_event(container, "create")});
   if (!written) return explain_name_conflict(request, container.name, written.error());
   return json_reply({{"Id", container.id}, {"Warnings", config->warnings}}, 201);
@@ -193,12 +219,10 @@ Result<Reply> post_container_rename(Request& request, const Container& container
         return {};
       });
   if (!renamed) return explain_name_conflict(request, *name, renamed.error());
-  return empty_reply();
+  return no_content_after(apply_container_networks(request, *renamed));
 }
 
 Result<Reply> delete_container(Request& request, const Container& found) {
-  if (query_flag(request.query, "link"))
-    return Error{Errc::invalid_argument, "links are not supported"};
   for (Result<Container> container = found;; container = find_container(request, found.id)) {
     if (!container)
       return container.error().code == Errc::not_found ? empty_reply()
@@ -228,42 +252,44 @@ Result<Reply> prune_containers(Request& request) {
   const auto all = list_containers(request);
   if (!all) return all.error();
   Json deleted = Json::array();
+  auto sizes = volume_sizes(request);
+  std::uint64_t reclaimed = 0;
   for (const Container& one : *all) {
     if (one.is_active() || time_of(one.created) > *until || !filters->match_labels(one.labels))
       continue;
     const auto erased = erase_container(request, one, false);
     if (!erased && erased.error().code != Errc::conflict) return erased.error();
-    if (erased) deleted.push_back(one.id);
+    if (!erased) continue;
+    deleted.push_back(one.id);
+    reclaimed += sizes[one.layer()];
   }
-  return json_reply({{"ContainersDeleted", deleted}, {"SpaceReclaimed", 0}});
+  return json_reply({{"ContainersDeleted", deleted}, {"SpaceReclaimed", reclaimed}});
 }
 
-Result<Reply> change_connection(Request& request, bool connects) {
-  Findings findings;
-  ObjectReader in(request.body, "", findings);
-  ContainerNetwork wanted = read_endpoint(in, "EndpointConfig");
-  if (const auto valid = warnings_of(request.body, findings); !valid) return valid.error();
-  const auto network = find_network(request, request.name);
-  if (!network) return network.error();
-  wanted.name = network->id;
-  const auto container = find_container(request, in.text("Container"));
-  if (!container) return container.error();
-  const auto changed =
-      change_container(request, *container, [&](Container& now, Writes& writes) -> Result<void> {
-        if (now.is_active())
-          return Error{Errc::unsupported,
-                       "the networks of a running container cannot change; stop it first, or name "
-                       "all networks when you create it"};
-        writes.push_back(event_record("network", connects ? "connect" : "disconnect", network->id,
-                                      {{"container", now.id}, {"name", network->name}}));
-        if (connects) return join_network(request, now, wanted);
-        if (std::erase_if(now.networks, [&](const auto& one) { return one.id == network->id; }) > 0)
-          return {};
-        return Error{Errc::invalid_argument,
-                     "container " + now.id + " is not connected to the network " + network->name};
-      });
-  if (!changed) return changed.error();
-  return empty_reply(200);
+Result<Reply> update_container(Request& request, const Container& container) {
+  std::vector<std::string> warnings;
+  const auto update = [&](const Container& now, Json& body) -> Result<void> {
+    const auto before = convert_container(body, now.id);
+    for (const auto& item : request.body.items()) {
+      if (is_really_set(item.value())) body["HostConfig"][item.key()] = item.value();
+    }
+    const auto after = convert_container(body, now.id);
+    if (!after) return after.error();
+    if (now.is_active() && (!before || before->job != after->job))
+      return Error{Errc::conflict,
+                   "the limits and the restart policy of a running container cannot change; stop "
+                   "it, update it and start it, which keeps its files"};
+    warnings = after->warnings;
+    warn_about_limits(request, after->job.stages.front(), warnings);
+    return {};
+  };
+  if (auto done = change_container_body(request, container, update); !done) return done.error();
+  return json_reply({{"Warnings", warnings}});
+}
+
+Result<Reply> delete_container_or_link(Request& request) {
+  return query_flag(request.query, "link") ? remove_link(request)
+                                           : on_container<delete_container>(request);
 }
 
 }  // namespace
@@ -278,11 +304,8 @@ Routes container_routes() {
           {"POST", "/containers/*/restart", on_container<post_container_restart>},
           {"POST", "/containers/*/kill", on_container<post_container_kill>},
           {"POST", "/containers/*/rename", on_container<post_container_rename>},
-          {"DELETE", "/containers/*", on_container<delete_container>},
-          {"POST", "/networks/*/connect",
-           [](Request& request) { return change_connection(request, true); }},
-          {"POST", "/networks/*/disconnect",
-           [](Request& request) { return change_connection(request, false); }}};
+          {"POST", "/containers/*/update", on_container<update_container>},
+          {"DELETE", "/containers/*", delete_container_or_link}};
 }
 
 }  // namespace cluster::docker

@@ -5,10 +5,13 @@
 #include <csignal>
 #include <utility>
 
+#include "adapters/docker/engine/connections.hpp"
 #include "adapters/docker/engine/container_config.hpp"
 #include "adapters/docker/engine/container_volumes.hpp"
+#include "adapters/docker/engine/images.hpp"
 #include "adapters/docker/resources/resources.hpp"
 #include "base/random.hpp"
+#include "base/task/permitted_host_users.hpp"
 #include "base/text/signal_name.hpp"
 #include "model/colocation.hpp"
 
@@ -19,22 +22,14 @@ constexpr std::chrono::seconds placement_time_max{45};  // docker-py gives up af
 constexpr std::chrono::seconds job_end_time_max{30};
 constexpr int port_choices_max = 5;
 
-Result<JobSpec> stored_job_of(const Scope& scope, const Container& container) {
-  const auto stored = read_record(scope, container_config_key(container.id));
-  if (!stored) return stored.error();
-  if (stored->is_null()) return Error{Errc::not_found, "No such container: " + container.id};
-  auto config = convert_container(json_at(*stored, "body"), container.id);
-  if (!config) return config.error();
-  config->job.stages.front().settings.image = text_at(*stored, "image");
-  return std::move(config->job);
-}
-
 Result<JobSpec> runnable_job_of(const Scope& scope, const Container& container) {
   auto job = stored_job_of(scope, container);
   if (!job) return job;
   auto done = mount_container_volumes(scope, container, job->stages.front().settings);
   if (done) done = complete_job(scope, container, *job);
-  return done ? job : done.error();
+  if (!done) return done.error();
+  const auto dropped = drop_forbidden_host_users(scope.client, *job);  // Its creation has warned.
+  return dropped ? job : dropped.error();
 }
 
 Result<void> await_job_end(const Scope& scope, const std::string& job, Duration timeout) {
@@ -48,8 +43,8 @@ Result<void> end_copy_job(const Scope& scope, const Container& container) {
   if (container.copy_job.empty() || await_job_end(scope, container.copy_job, job_end_time_max))
     return {};
   return Error{Errc::conflict,
-               "the container's files are being copied; wait, or run `cluster stop " +
-                   container.copy_job + "`"};
+               "the container's files are being copied; wait, or run `cluster kill " +
+                   qualified_name(scope.project, container.copy_job) + "`"};
 }
 
 std::vector<PublishedPort> with_chosen_ports(std::vector<PublishedPort> ports) {
@@ -78,7 +73,7 @@ Result<void> submit_run(const Scope& scope, Container& container, JobSpec job) {
       now.health = settings.checks.empty() ? "" : "starting";
       now.kept_until = now.exit_code = now.restarts = 0;
       now.is_out_of_memory = false;
-      now.error = now.copy_job = "";
+      now.error = now.copy_job = now.check_failure = "";
       return {};
     });
     if (!begun) return begun.error();
@@ -137,6 +132,17 @@ void mount_layer(const Container& container, TaskSettings& settings) {
   }
 }
 
+// Only a new agent could help such a task, and only a node pool adds one by itself.
+bool fits_no_agent(const TaskInfo& task) {
+  return task.why.starts_with("waits for an agent with ") ||
+         task.why.find("; the largest agent has ") != task.why.npos;
+}
+
+bool may_add_agents(const Scope& scope) {
+  const auto pools = scope.client.pools().get();
+  return !pools || !pools->empty();
+}
+
 }  // namespace
 
 Result<TaskInfo> await_launch(const Scope& scope, const std::string& job,
@@ -149,7 +155,8 @@ Result<TaskInfo> await_launch(const Scope& scope, const std::string& job,
     const TaskInfo& task = **found;
     if (task.state == TaskState::running || is_terminal(task.state)) return task;
     const auto waited = std::chrono::ceil<Duration>(std::chrono::steady_clock::now() - began);
-    if (task.agent.empty() && !task.why.empty() && waited > placement_time_max)
+    if (task.agent.empty() && !task.why.empty() &&
+        (waited > placement_time_max || (fits_no_agent(task) && !may_add_agents(scope))))
       return Error{Errc::insufficient, "no agent can run it: " + task.why};
     const std::string& why = task.why.empty() ? task.message : task.why;
     if (on_progress && !why.empty() && std::exchange(told, why) != why) on_progress(why);
@@ -164,30 +171,39 @@ void abandon_job(const Scope& scope, const std::string& job) {
   static_cast<void>(lasting_client(scope).stop_job(job).get());
 }
 
+Result<JobSpec> stored_job_of(const Scope& scope, const Container& container) {
+  auto stored = read_record(scope, container_config_key(container.id));
+  if (!stored) return stored.error();
+  if (stored->is_null()) return Error{Errc::not_found, "No such container: " + container.id};
+  auto config = convert_container(json_at(*stored, "body"), container.id);
+  if (!config) return config.error();
+  TaskSettings& settings = config->job.stages.front().settings;
+  settings.image = text_at(*stored, "image");
+  if (!settings.user.empty() && !stored->contains("image_user")) {  // An earlier version stored it.
+    if (const auto image = find_image(scope, container.image_id))
+      (*stored)["image_user"] = text_at(json_at(*image, "config"), "User");
+  }
+  // Earlier versions accepted search domains on the host network.
+  if (settings.network.mode == NetworkMode::host) settings.network.search.clear();
+  // Only another user than the image's needs the right `run-as`.
+  if (settings.user == text_at(*stored, "image_user")) settings.user.clear();
+  return std::move(config->job);
+}
+
 Result<void> complete_job(const Scope& scope, const Container& container, JobSpec& job) {
-  job.name = container.job_name();
   TaskSettings& settings = job.stages.front().settings;
   if (container.has_layer) mount_layer(container, settings);
-  std::vector<NetworkAttachment> attachments;
-  for (const ContainerNetwork& network : container.networks) {
-    auto found = find_network(scope, network.id);
-    if (!found) return found.error();
-    found->aliases = network.aliases;
-    // As in Docker, only networks that a user has created resolve names.
-    for (const std::string& name : {container.name, container.short_id(), settings.hostname}) {
-      if (found->name != "bridge" && name.size() <= 63) found->aliases.push_back(name);
-    }
-    attachments.push_back(*std::move(found));
-  }
-  auto attached = attach_networks(attachments, job);
-  // Docker routes to a container regardless of its health.
-  settings.network.route_unready = settings.network.mode == NetworkMode::cluster;
-  return attached;
+  return add_container_networks(scope, container, job);
 }
 
 Result<void> start_container(const Scope& scope, Container container) {
   auto job = runnable_job_of(scope, container);
   if (!job) return job.error();
+  const auto stored = read_record(scope, container_config_key(container.id));
+  if (!stored) return stored.error();
+  const auto links = texts_at(json_at(json_at(*stored, "body"), "HostConfig"), "Links");
+  if (auto linked = add_container_links(scope, container, links, job->stages.front()); !linked)
+    return linked;
   if (auto ended = end_copy_job(scope, container); !ended) return ended;
   const auto submitted = submit_run(scope, container, *std::move(job));
   auto task = submitted ? await_launch(scope, container.job()) : submitted.error();
@@ -226,6 +242,7 @@ Result<void> stop_container(const Scope& request, const Container& container,
   const auto noted = scope.records.write(
       {container_event(container, "kill", {{"signal", std::to_string(first)}})});
   if (!noted) return noted.error();
+  if (container.is_paused) static_cast<void>(scope.client.resume_task(container.task()).get());
   // Stopping the job sends its own signal, and waits no longer than its own grace period.
   bool has_waited = false;
   if (container.is_running() && (first != own_signal || grace > stage.kill_grace)) {
@@ -274,6 +291,7 @@ Result<Reply> with_container_files(const Scope& scope, Container container,
   settings.standard_input = StandardInput::none;
   settings.checks.clear();
   settings.restart = {};
+  settings.await_reader = false;
   settings.time_max = std::chrono::hours(1);
   const auto submitted = lasting_client(scope).submit(*std::move(job)).get();
   auto task = submitted ? await_launch(scope, id) : submitted.error();

@@ -15,6 +15,7 @@ Result<TaskInfo> await_launch(const Scope&, const std::string& job,
                               const std::function<void(const std::string&)>& on_progress = {});
 void abandon_job(const Scope&, const std::string& job);  // It works after the client has left.
 
+Result<JobSpec> stored_job_of(const Scope&, const Container&);  // Converts its stored request.
 // Adds the container's names, networks and layer to its converted job.
 Result<void> complete_job(const Scope&, const Container&, JobSpec&);
 

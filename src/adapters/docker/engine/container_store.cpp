@@ -203,6 +203,21 @@ Result<Container> change_container(const Scope& scope, Container container,
   }
 }
 
+Result<Container> change_container_body(
+    const Scope& scope, Container container,
+    const std::function<Result<void>(const Container&, Json&)>& change) {
+  return change_container(scope, std::move(container),
+                          [&](Container& now, Writes& writes) -> Result<void> {
+                            auto stored = read_record(scope, container_config_key(now.id));
+                            if (!stored) return stored.error();
+                            if (auto changed = change(now, (*stored)["body"]); !changed)
+                              return changed;
+                            writes = {{container_config_key(now.id), marathon::printed(*stored)},
+                                      container_event(now, "update")};
+                            return {};
+                          });
+}
+
 Result<void> erase_container(const Scope& scope, const Container& container, bool with_volumes) {
   Writes writes{{.key = container_key(container.id), .expected = container.revision},
                 {.key = container_config_key(container.id)},

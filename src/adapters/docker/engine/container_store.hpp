@@ -49,6 +49,9 @@ hosting::RecordWrite container_event(const Container&, const std::string& action
 // `change` again with the new record.
 Result<Container> change_container(const Scope&, Container,
                                    const std::function<Result<void>(Container&, Writes&)>& change);
+// Does the same for the request that has created it.
+Result<Container> change_container_body(
+    const Scope&, Container, const std::function<Result<void>(const Container&, Json&)>& change);
 // Fails with `conflict` if the record has changed.
 Result<void> erase_container(const Scope&, const Container&, bool with_volumes);
 

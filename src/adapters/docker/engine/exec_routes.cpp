@@ -87,6 +87,8 @@ Result<Reply> post_exec(Request& request) {
   if (auto allowed = request.exchange.require(Right::exec); !allowed) return allowed.error();
   const auto container = find_running_container(request, request.name);
   if (!container) return container.error();
+  if (container->is_paused)
+    return Error{Errc::conflict, "container " + container->id + " is paused; unpause it first"};
   if (const auto valid = exec_options_of(request.body); !valid) return valid.error();
   const std::string id = random_id();
   const auto written = request.records.write(

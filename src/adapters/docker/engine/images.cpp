@@ -5,14 +5,14 @@
 #include <map>
 #include <utility>
 
+#include "adapters/container/option_syntax.hpp"
 #include "adapters/docker/engine/container_runs.hpp"
 #include "adapters/docker/engine/routes.hpp"
 #include "base/text/line_pattern.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::docker {
 namespace {
-
-constexpr const char* image_records = "images/";
 
 // No client can pull these names, which need no registry.
 bool is_native_image(std::string_view name) {
@@ -26,34 +26,10 @@ std::string repository_of(std::string name) {
   return mark != name.npos && name[mark] == ':' ? name.substr(0, mark) : name;
 }
 
-std::string image_name_in(const Query& query, const std::string& parameter) {
-  const std::string name = query_text(query, parameter);
-  const std::string tag = query_text(query, "tag");
-  return familiar_image_name(
-      tag.empty() ? name : repository_of(name) + (tag.find(':') == tag.npos ? ":" : "@") + tag);
-}
-
-Result<Json> store_image(const Scope& scope, Json image, const std::string& name,
-                         const char* action) {
-  image["name"] = name;
-  const auto written = scope.records.write({{image_records + name, marathon::printed(image)},
-                                            event_record("image", action, name, {{"name", name}})});
-  if (!written) return written.error();
-  return image;
-}
-
 // A job pulls it, so credentials, permissions and quotas apply as for any task.
 Result<Json> describe_image(const Scope& scope, const std::string& name,
                             const std::function<void(const std::string&)>& on_progress) {
-  JobSpec job{.name = "docker-pull"};
-  StageSpec& stage = job.stages.emplace_back();
-  stage.resources.set("cpus", Scalar::thousandths(1));
-  stage.settings.image = name;
-  stage.settings.network.mode = NetworkMode::none;
-  stage.settings.cpu_burst = true;
-  stage.settings.builtin = BuiltinCommand::describe_image;
-  job.settings.job_time_max = std::chrono::hours(1);
-  const auto handle = scope.client.submit(std::move(job)).get();
+  const auto handle = scope.client.submit(image_job(name, BuiltinCommand::describe_image)).get();
   if (!handle) return handle.error();
   const auto task = await_launch(scope, handle->id, on_progress);
   if (!task) {
@@ -80,47 +56,35 @@ Result<Json> describe_image(const Scope& scope, const std::string& name,
   return image;
 }
 
-Result<Json> pull_image(const Scope& scope, const std::string& name,
+Result<Json> pull_image(const Scope& scope, const std::string& name, const Query& query,
                         const std::function<void(const std::string&)>& on_progress) {
-  const auto image = describe_image(scope, name, on_progress);
-  return image ? store_image(scope, *image, name, "pull") : image;
+  auto image = describe_image(scope, name, on_progress);
+  if (!image) return image;
+  if (auto fits = check_platform(query, *image); !fits) return fits.error();
+  Json record = *image;
+  if (const auto known = find_image(scope, text_at(*image, "digest"))) {
+    record = *known;
+    image->erase("pulled");
+    record.update(*image);
+  }
+  return store_image(scope, record, name, "pull");
+}
+
+// An image that does not say when it was built has the time of its first pull.
+WallTime creation_of(const Json& image) {
+  const auto time = parse_utc_time(text_at(image, "created"));
+  return time && *time >= WallTime()
+             ? *time
+             : WallTime(std::chrono::milliseconds(number_at(image, "pulled")));
 }
 
 Result<Reply> get_distribution(Request& request) {
   const auto image = describe_image(request, familiar_image_name(request.name), {});
   if (!image) return image.error();
+  const Json platforms =
+      Json::array({{{"os", "linux"}, {"architecture", architecture_of(*image)}}});
   return json_reply(
-      {{"Descriptor", {{"digest", text_at(*image, "digest")}}}, {"Platforms", Json::array()}});
-}
-
-using ImagesByDigest = std::map<std::string, std::vector<Json>>;
-
-Result<ImagesByDigest> stored_images(const Scope& scope) {
-  const auto all = scope.records.list(image_records);
-  if (!all) return all.error();
-  ImagesByDigest images;
-  for (const hosting::Record& record : all->records) {
-    if (const auto image = marathon::parse_json(record.value))
-      images[text_at(*image, "digest")].push_back(*image);
-  }
-  return images;
-}
-
-Json image_summary(const Json& image, const std::vector<Json>& names) {
-  const std::string digest = text_at(image, "digest");
-  Json tags = Json::array();
-  for (const Json& one : names) {
-    if (text_at(one, "name").find('@') == std::string::npos) tags.push_back(text_at(one, "name"));
-  }
-  return {{"Id", digest},
-          {"ParentId", ""},
-          {"RepoTags", tags},
-          {"RepoDigests", Json::array({repository_of(text_at(image, "source")) + "@" + digest})},
-          {"Created", number_at(image, "pulled") / 1000},
-          {"Size", 0},
-          {"SharedSize", -1},
-          {"Containers", -1},
-          {"Labels", Json::object()}};
+      {{"Descriptor", {{"digest", text_at(*image, "digest")}}}, {"Platforms", platforms}});
 }
 
 bool matches_reference(const std::string& wanted, const std::string& name) {
@@ -138,14 +102,17 @@ Result<Reply> get_images(Request& request) {
   auto images = stored_images(request);
   if (!images) return images.error();
   Json rows = Json::array();
-  if (!filters->equals("dangling", "false") || !filters->match_labels({})) return json_reply(rows);
   for (auto& [digest, names] : *images) {
     std::erase_if(names, [&](const Json& one) {
       return !filters->any("reference", [&](const std::string& wanted) {
         return matches_reference(wanted, text_at(one, "name"));
       });
     });
-    if (!names.empty()) rows.push_back(image_summary(names.front(), names));
+    if (names.empty()) continue;
+    const Json row = image_summary(names);
+    if (filters->equals("dangling", row["RepoTags"].empty() ? "true" : "false") &&
+        filters->match_labels(labels_at(row, "Labels")))
+      rows.push_back(row);
   }
   return json_reply(rows);
 }
@@ -155,18 +122,24 @@ Result<Reply> get_image(Request& request) {
   if (!image) return image.error();
   auto images = stored_images(request);
   if (!images) return images.error();
-  Json details = image_summary(*image, (*images)[text_at(*image, "digest")]);
-  details["Created"] = time_text(WallTime(std::chrono::milliseconds(number_at(*image, "pulled"))));
+  Json details =
+      image_summary(images->try_emplace(text_at(*image, "digest"), 1, *image).first->second);
+  details["Created"] = time_text(creation_of(*image));
+  details["Author"] = text_at(*image, "author");
   details["Config"] = json_at(*image, "config");
+  if (const Json& origin = json_at(*image, "origin"); origin.is_object()) {
+    details.update(origin);
+    // It has the variables of a container.
+    if (!request.exchange.require(Right::exec)) details["Config"]["Env"] = Json::array();
+  }
   details["Os"] = "linux";
-  details["Architecture"] = engine_architecture;
+  details["Architecture"] = architecture_of(*image);
   details["RootFS"] = {{"Type", "layers"}};
   return json_reply(details);
 }
 
 Result<Reply> post_image(Request& request) {
-  if (query_text(request.query, "fromImage").empty())
-    return Error{Errc::unsupported, "images cannot be imported; push the image to a registry"};
+  if (query_text(request.query, "fromImage").empty()) return import_image(request);
   const std::string name = image_name_in(request.query, "fromImage");
   bool is_streaming = false;
   const auto send = [&](const Json& line) {
@@ -176,13 +149,17 @@ Result<Reply> post_image(Request& request) {
   };
   // Some clients notice only the errors that have an HTTP status, so the head waits a little.
   const WallTime quiet_until = wall_now() + std::chrono::seconds(3);
-  const auto image = pull_image(request, name, [&](const std::string& text) {
+  const auto before = read_record(request, image_records + name);
+  const auto image = pull_image(request, name, request.query, [&](const std::string& text) {
     if (wall_now() > quiet_until) send({{"status", text}});
   });
   if (!image && !is_streaming) return image.error();
   if (image) {
     send({{"status", "Digest: " + text_at(*image, "digest")}});
-    send({{"status", "Status: Downloaded newer image for " + name}});
+    const bool is_same = before && text_at(*before, "digest") == text_at(*image, "digest");
+    send({{"status",
+           (is_same ? "Status: Image is up to date for " : "Status: Downloaded newer image for ") +
+               name}});
   } else {
     send({{"error", image.error().context}, {"errorDetail", {{"message", image.error().context}}}});
   }
@@ -198,27 +175,83 @@ Result<Reply> tag_image(Request& request) {
   return empty_reply(201);
 }
 
-// Containers keep their digest, and agents delete unused layers by themselves.
-Result<Reply> delete_image(Request& request) {
-  const auto image = find_image(request, request.name);
-  if (!image) return image.error();
-  auto images = stored_images(request);
-  if (!images) return images.error();
-  const std::string digest = text_at(*image, "digest");
-  const bool is_by_name = text_at(*image, "name") == familiar_image_name(request.name);
-  Json removed = Json::array();
-  for (const Json& one : (*images)[digest]) {
-    const std::string name = text_at(one, "name");
-    if (is_by_name && name != text_at(*image, "name")) continue;
-    const auto written = request.records.write(
-        {{.key = image_records + name}, event_record("image", "untag", digest, {{"name", name}})});
-    if (!written) return written.error();
-    removed.push_back({{"Untagged", name}});
-  }
-  return json_reply(removed);
+}  // namespace
+
+std::string image_name_in(const Query& query, const std::string& parameter) {
+  const std::string name = query_text(query, parameter);
+  const std::string tag = query_text(query, "tag");
+  return familiar_image_name(
+      tag.empty() ? name : repository_of(name) + (tag.find(':') == tag.npos ? ":" : "@") + tag);
 }
 
-}  // namespace
+Result<Json> store_image(const Scope& scope, Json image, const std::string& name,
+                         const char* action) {
+  image["name"] = name;
+  const auto written = scope.records.write({{image_records + name, marathon::printed(image)},
+                                            event_record("image", action, name, {{"name", name}})});
+  if (!written) return written.error();
+  return image;
+}
+
+JobSpec image_job(const std::string& image, BuiltinCommand command) {
+  JobSpec job{.name = "docker-pull"};
+  StageSpec& stage = job.stages.emplace_back();
+  stage.resources.set("cpus", Scalar::thousandths(1));
+  stage.settings.image = image;
+  stage.settings.network.mode = NetworkMode::none;
+  stage.settings.cpu_burst = true;
+  stage.settings.builtin = command;
+  job.settings.job_time_max = std::chrono::hours(1);
+  return job;
+}
+
+Result<ImagesByDigest> stored_images(const Scope& scope) {
+  const auto all = scope.records.list(image_records);
+  if (!all) return all.error();
+  ImagesByDigest images;
+  for (const hosting::Record& record : all->records) {
+    if (const auto image = marathon::parse_json(record.value))
+      images[text_at(*image, "digest")].push_back(*image);
+  }
+  return images;
+}
+
+Json image_summary(const std::vector<Json>& names) {
+  const Json& image = names.back();
+  const std::string digest = text_at(image, "digest");
+  Json tags = Json::array();
+  for (const Json& one : names) {
+    if (text_at(one, "name").find('@') == std::string::npos) tags.push_back(text_at(one, "name"));
+  }
+  return {
+      {"Id", digest},
+      {"ParentId", text_at(json_at(image, "origin"), "Parent")},
+      {"RepoTags", tags},
+      {"RepoDigests", is_native_image(text_at(image, "source"))
+                          ? Json::array()
+                          : Json::array({repository_of(text_at(image, "source")) + "@" + digest})},
+      {"Created", stamp_of(creation_of(image)) / 1000},
+      {"Size", number_at(image, "size")},
+      {"SharedSize", -1},
+      {"Containers", -1},
+      {"Labels", labels_at(json_at(image, "config"), "Labels")}};
+}
+
+std::string architecture_of(const Json& image) {
+  const std::string name = text_at(image, "architecture");
+  return name.empty() ? engine_architecture : name;
+}
+
+Result<void> check_platform(const Query& query, const Json& image) {
+  const std::string platform = query_text(query, "platform");
+  const auto parts = container::split_at(platform, '/');
+  std::string wanted = parts[parts.front() == "linux" && parts.size() > 1 ? 1 : 0];
+  if (wanted == "x86_64" || wanted == "aarch64") wanted = wanted == "x86_64" ? "amd64" : "arm64";
+  if (platform.empty() || platform == "linux" || wanted == architecture_of(image)) return {};
+  return Error{Errc::invalid_argument, "invalid platform " + platform +
+                                           ": the agents pull this image for linux/" +
+                                           architecture_of(image)};
+}
 
 std::string familiar_image_name(std::string name) {
   if (is_native_image(name)) return name;
@@ -235,7 +268,7 @@ Result<Json> find_image(const Scope& scope, const std::string& name) {
     return Error{Errc::invalid_argument, "the name of an image has 1 to 500 characters"};
   auto image = read_record(scope, image_records + familiar_image_name(name));
   if (!image || !image->is_null()) return image;
-  if (is_native_image(name)) return pull_image(scope, name, {});
+  if (is_native_image(name)) return pull_image(scope, name, {}, {});
   const auto images = stored_images(scope);
   if (!images) return images.error();
   std::string id = name.substr(name.find('@') + 1);
@@ -252,6 +285,7 @@ Routes image_routes() {
           {"GET", "/images/*/json", get_image},
           {"GET", "/distribution/*/json", get_distribution},
           {"POST", "/images/create", post_image},
+          {"POST", "/images/prune", prune_images},
           {"POST", "/images/*/tag", tag_image},
           {"DELETE", "/images/*", delete_image}};
 }

@@ -14,11 +14,17 @@ inline constexpr const char* engine_architecture = "amd64";
 #endif
 
 Routes container_routes();
+Routes connection_routes();
+Routes process_routes();
+Routes image_archive_routes();
 Routes stream_routes();
 Routes exec_routes();  // They share the sessions that this master relays.
 Routes archive_routes();
 Routes image_routes();
 Routes system_routes();
+
+Result<Reply> import_image(Request&);
+Result<Reply> remove_link(Request&);
 
 Reply version_reply();
 void clean_up_execs(const Scope&);

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "adapters/docker/engine/container_store.hpp"
+#include "adapters/docker/engine/engine_resources.hpp"
+#include "adapters/docker/engine/images.hpp"
 #include "adapters/docker/engine/routes.hpp"
 #include "adapters/docker/swarm/routes.hpp"
 
@@ -20,18 +22,21 @@ Result<Reply> get_engine_info(Request& request) {
   if (!containers) return containers.error();
   const auto swarm = swarm_info(request);
   if (!swarm) return swarm.error();
-  const auto images = request.records.list("images/");
+  const auto images = stored_images(request);
   if (!images) return images.error();
   Scalar cpus;
   Scalar memory;
+  bool has_limits = true;
   if (const auto agents = request.client.agents().get()) {
     for (const AgentInfo& agent : *agents) {
       if (agent.state != AgentPresence::registered) continue;
+      has_limits = has_limits && enforces_limits(agent);
       cpus = cpus + agent.total.cpus();
       memory = memory + agent.total.mem();
     }
   }
   const auto running = std::ranges::count_if(*containers, &Container::is_running);
+  const auto paused = std::ranges::count_if(*containers, &Container::is_paused);
   Json info = {
       {"ID", request.project},
       {"Name", "cluster"},
@@ -40,10 +45,10 @@ Result<Reply> get_engine_info(Request& request) {
       {"OSType", "linux"},
       {"Architecture", engine_architecture == std::string_view("arm64") ? "aarch64" : "x86_64"},
       {"Containers", containers->size()},
-      {"ContainersRunning", running},
-      {"ContainersPaused", 0},
+      {"ContainersRunning", running - paused},
+      {"ContainersPaused", paused},
       {"ContainersStopped", std::ssize(*containers) - running},
-      {"Images", images->records.size()},
+      {"Images", images->size()},
       {"NCPU", cpus.in_thousandths() / 1000},
       {"MemTotal", memory.in_thousandths() / 1000 << 20},
       {"Driver", "overlay"},
@@ -52,10 +57,12 @@ Result<Reply> get_engine_info(Request& request) {
       {"SystemTime", time_text(wall_now())},
       {"Labels", Json::array()},
       {"SecurityOptions", Json::array()},
+      {"Debug", false},
+      {"IPv4Forwarding", true},
+      {"DefaultRuntime", "runc"},
       {"Swarm", *swarm}};
-  for (const char* name :
-       {"MemoryLimit", "CpuCfsPeriod", "CpuCfsQuota", "CPUSet", "PidsLimit", "IPv4Forwarding"})
-    info[name] = true;
+  for (const char* name : {"MemoryLimit", "CpuCfsPeriod", "CpuCfsQuota", "CPUSet", "PidsLimit"})
+    info[name] = has_limits;
   return json_reply(info);
 }
 
@@ -135,9 +142,7 @@ Result<Reply> get_engine_events(Request& request) {
 Route rejected_route(std::string_view method, std::string_view path, const char* advice) {
   return {method, path, [advice](Request& request) -> Result<Reply> {
             if (request.exchange.request().has_header("upgrade")) return error_reply(501, advice);
-            // A client that is still sending would see a broken connection instead of the advice.
-            for (auto part = request.exchange.read(); part && !part->empty();)
-              part = request.exchange.read();
+            discard_body(request);
             return error_reply(501, advice);
           }};
 }
@@ -148,6 +153,7 @@ Reply version_reply() {
   Json version = {{"Version", engine_version},
                   {"ApiVersion", api_version},
                   {"MinAPIVersion", "1.24"},
+                  {"GoVersion", ""},  // Clients expect the key.
                   {"Os", "linux"},
                   {"Arch", engine_architecture}};
   const Json engine = {{"Name", "Engine"}, {"Version", engine_version}, {"Details", version}};
@@ -158,37 +164,31 @@ Reply version_reply() {
 
 Routes system_routes() {
   constexpr const char* build =
-      "this cluster does not build or load images through Docker's API; push the image to a "
-      "registry, or use `cluster deploy compose.yaml`, which builds it for all agents";
-  constexpr const char* copy = "this is not supported; use `docker cp` to get a container's files";
-  constexpr const char* pause =
-      "containers cannot be paused; use `docker stop`, or `docker kill` with the signals STOP and "
-      "CONT";
+      "this cluster does not build images through Docker's API; use `cluster deploy compose.yaml` "
+      "or `cluster build`, or build elsewhere and use `docker load` or a registry";
   const auto nothing_to_prune = [](Request&) -> Result<Reply> {
     return json_reply({{"SpaceReclaimed", 0}});
   };
   return {{"GET", "/info", get_engine_info},
           {"GET", "/events", get_engine_events},
-          {"POST", "/images/prune", nothing_to_prune},
+          {"GET", "/system/df", get_disk_usage},
           {"POST", "/build/prune", nothing_to_prune},
           rejected_route("POST", "/build", build),
           rejected_route("POST", "/session", build),
           rejected_route("POST", "/grpc", build),
-          rejected_route("POST", "/commit", build),
-          rejected_route("POST", "/images/load", build),
           rejected_route("POST", "/images/*/push",
                          "this cluster only pulls images; copy them with skopeo"),
           rejected_route("POST", "/auth",
                          "agents log in to registries with the secret cluster/registry-auth; set "
                          "it with `cluster secrets set`"),
-          rejected_route("POST", "/containers/*/pause", pause),
-          rejected_route("POST", "/containers/*/unpause", pause),
-          rejected_route("POST", "/containers/*/update",
-                         "a container's limits cannot change; create it again"),
-          rejected_route("GET", "/containers/*/top",
-                         "this is not supported; use `docker exec CONTAINER ps`"),
-          rejected_route("GET", "/containers/*/changes", copy),
-          rejected_route("GET", "/containers/*/export", copy)};
+          rejected_route("GET", "/images/*/history",
+                         "agents do not keep the history of images; use `skopeo inspect --config`"),
+          rejected_route("GET", "/images/search",
+                         "this cluster does not search registries; use `skopeo list-tags`"),
+          rejected_route("GET", "/containers/*/attach/ws",
+                         "WebSockets are not served; use POST /containers/ID/attach"),
+          rejected_route("GET", "/plugins",
+                         "Docker's plug-ins are not supported; agents use those of CSI and CNI")};
 }
 
 void clean_up_events(const Scope& scope) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/bytes/sha256.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/text.hpp"
 
@@ -18,8 +19,8 @@ constexpr std::size_t exposed_ports_max = 32;  // Each reserves a port of the ag
 // The underscore gives the segment its own names (docs/discovery.md, "Aliases").
 std::string segment_of(const NetworkAttachment& network) {
   const std::string& name = network.name;
-  const bool is_label =
-      name.size() < dns_label_size_max && name.find('.') == name.npos && name == lower_case(name);
+  const bool is_label = name.size() < dns_label_size_max && name.find_first_of(". ") == name.npos &&
+                        name == lower_case(name);
   return "_" + (is_label ? name : network.id.substr(0, 12));
 }
 
@@ -65,12 +66,22 @@ void read_port_binding(ObjectReader& in, const PortMapping& target, NetworkSetti
     return in.note("HostIp", "is not published, because it is an IPv6 address");
   if (text.find('-') != text.npos)
     in.note("HostPort", "is a range, of which the first port is used");
-  if (address == "0.0.0.0") address.clear();
   const PublishedPort published{.address = address,
                                 .port = static_cast<std::uint16_t>(*port),
                                 .target = target.port,
                                 .protocol = target.protocol};
   if (std::ranges::count(network.publish, published) == 0) network.publish.push_back(published);
+}
+
+void bind_published_ports(const std::vector<NetworkAttachment>& attachments,
+                          NetworkSettings& network) {
+  for (PublishedPort& port : std::exchange(network.publish, {})) {
+    for (const NetworkAttachment& one : attachments) {
+      if (port.address.empty()) port.address = one.binding;
+    }
+    if (port.address == "0.0.0.0") port.address.clear();
+    if (std::ranges::count(network.publish, port) == 0) network.publish.push_back(port);
+  }
 }
 
 }  // namespace
@@ -86,6 +97,11 @@ Result<void> attach_networks(const std::vector<NetworkAttachment>& attachments, 
     NetworkSettings plain{.mode = one.name == "host" ? NetworkMode::host : NetworkMode::none,
                           .dns = network.dns,
                           .hosts = network.hosts};
+    plain.dns_options = network.dns_options;
+    if (one.name == "host" && (!network.search.empty() || !network.mac_address.empty()))
+      return Error{Errc::invalid_argument,
+                   "the network host has the DNS search domains and the MAC address of its "
+                   "machine; remove these options"};
     for (auto& [name, address] : plain.hosts) {
       if (address == "host-gateway") address = "127.0.0.1";
     }
@@ -95,7 +111,11 @@ Result<void> attach_networks(const std::vector<NetworkAttachment>& attachments, 
   }
   if (attachments.empty()) return attach_networks({{.name = "none"}}, job);
   network.mode = NetworkMode::cluster;
-  for (const NetworkAttachment& one : attachments) join_segment(one, network);
+  for (const NetworkAttachment& one : attachments) {
+    if (!one.is_isolated) join_segment(one, network);
+  }
+  if (network.segments.empty()) network.segments = {"alone-" + sha256_hex(job.name).substr(0, 24)};
+  bind_published_ports(attachments, network);
   network.internal = std::ranges::all_of(attachments, &NetworkAttachment::is_internal);
   if (network.internal) network.publish.clear();  // Docker does not publish these either.
   return {};

@@ -19,6 +19,10 @@ struct NetworkAttachment {
   bool is_internal = false;
   std::vector<std::string> aliases{};           // They resolve only within this network.
   std::vector<std::string> headless_aliases{};  // They resolve to the addresses of all tasks.
+  bool is_isolated = false;                     // Its members cannot connect to each other.
+  std::string binding{};                        // The default address of published ports.
+  bool has_subnets =
+      false;  // Its creator has asked for addresses, which the agents choose instead.
 };
 
 // Sets the network mode, the segments and the aliases of the job's stage. Call it after the ports

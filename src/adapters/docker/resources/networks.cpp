@@ -1,14 +1,55 @@
 // The routes below /networks.
+#include <arpa/inet.h>
 #include <algorithm>
 #include <utility>
 
 #include "adapters/docker/engine/container_store.hpp"
 #include "adapters/docker/resources/resources.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/text/lower_case.hpp"
 #include "base/text/text_pattern.hpp"
 
 namespace cluster::docker {
 namespace {
+
+constexpr const char* binding_option = "com.docker.network.bridge.host_binding_ipv4";
+constexpr const char* icc_option = "com.docker.network.bridge.enable_icc";
+
+bool is_true_option(const std::string& value) {
+  return marathon::has_word("1 t true", lower_case(value));
+}
+
+// Docker ignores options that it does not know, and the remaining ones only name or tune devices.
+void check_network_options(ObjectReader& in) {
+  for (const auto& [name, value] : in.map("Options")) {
+    if (name == "encrypted")
+      in.fatal("Options", "has encrypted; remove it, and start the agents with --wireguard-port");
+    if (in_addr address{};
+        name == binding_option && ::inet_pton(AF_INET, value.c_str(), &address) != 1)
+      in.fatal("Options", "has " + name + "=" + value + "; write an IPv4 address");
+    if (!name.starts_with("com.docker.network.")) continue;
+    if ((name.ends_with(".enable_ip_masquerade") && !is_true_option(value)) ||
+        (name.ends_with(".inhibit_ipv4") && is_true_option(value)) ||
+        (name.ends_with(".gateway_mode_ipv4") && value != "nat") ||
+        (name.ends_with(".container_iface_prefix") && value != "eth") ||
+        name.ends_with(".host_ipv4"))
+      in.fatal("Options", "has " + name + "=" + value +
+                              ", which is not supported; an internal network has no way out");
+  }
+}
+
+Result<void> check_isolation(const Scope& scope, const std::string& network) {
+  const auto agents = scope.client.agents().get();
+  if (!agents) return agents.error();
+  for (const AgentInfo& agent : *agents) {
+    if (agent.state == AgentPresence::gone || !agent.subnet.empty()) continue;
+    return Error{Errc::unsupported, "the network " + network + " has enable_icc=false, but " +
+                                        agent.hostname +
+                                        " cannot isolate containers; `cluster agents --features` "
+                                        "says why it lacks network.address"};
+  }
+  return {};
+}
 
 StoredObject new_network(const std::string& id, const std::string& name, const std::string& driver,
                          WallTime at) {
@@ -74,6 +115,9 @@ Result<Reply> get_networks(Request& request) {
 Result<Reply> inspect_network(Request& request) {
   auto network = select_network(request, request.name);
   if (!network) return network.error();
+  if (const std::string scope = query_text(request.query, "scope");
+      !scope.empty() && scope != text_at(network->json, "Scope"))
+    return Error{Errc::not_found, "network " + request.name + " not found"};
   const auto containers = list_containers(request);
   if (!containers) return containers.error();
   for (const Container& one : *containers) {
@@ -83,7 +127,7 @@ Result<Reply> inspect_network(Request& request) {
     network->json["Containers"][one.id] = {
         {"Name", one.name},
         {"EndpointID", one.id},
-        {"MacAddress", ""},
+        {"MacAddress", one.mac_address},
         {"IPv4Address", one.address.empty() ? "" : one.address + "/32"},
         {"IPv6Address", ""}};
   }
@@ -104,14 +148,21 @@ Result<Reply> create_network(Request& request) {
   for (const char* flag : {"Internal", "Attachable"}) network.json[flag] = in.truth(flag, false);
   for (const char* map : {"Labels", "Options"}) network.json[map] = in.map(map);
   if (in.text("Scope") == "swarm") network.json["Scope"] = "swarm";
-  if (network.json["Options"].contains("encrypted"))
-    in.fatal("Options", "has encrypted; remove it, and start the agents with --wireguard-port");
+  check_network_options(in);
+  if (in.truth("EnableIPv6", false))
+    in.fatal("EnableIPv6", "must be false: containers have only IPv4 addresses");
   if (!in.truth("EnableIPv4", true)) in.fatal("EnableIPv4", "must be true");
   ObjectReader addresses(in, "IPAM");
-  if (addresses.text("Driver") != "default") warn_if_set(addresses, {"Driver"});
+  if (const std::string ipam = addresses.text("Driver"); !ipam.empty() && ipam != "default")
+    addresses.fatal("Driver", "is " + ipam + "; write default");
+  if (addresses.has("Options")) network.json["IPAM"]["Options"] = addresses.map("Options");
+  addresses.each("Config", [&](const Json& pool, const std::string&) {
+    Json& shown = network.json["IPAM"]["Config"].emplace_back(Json::object());
+    for (const auto& item : pool.items()) {
+      if (is_really_set(item.value())) shown[item.key()] = item.value();
+    }
+  });
   warn_if_set(addresses, {"Config", "Options"});
-  warn_if_set(in, {"EnableIPv6", "Options"});
-  in.skip({"CheckDuplicate"});
   in.finish();
   const auto warnings = warnings_of(request.body, findings);
   if (!warnings) return warnings.error();
@@ -171,7 +222,19 @@ Result<std::vector<StoredObject>> list_networks(const Scope& scope) {
 Result<NetworkAttachment> find_network(const Scope& scope, const std::string& name) {
   const auto network = select_network(scope, name);
   if (!network) return network.error();
-  return NetworkAttachment{network->id, network->name, json_at(network->json, "Internal") == true};
+  Labels options = labels_at(network->json, "Options");
+  const bool is_isolated = text_at(network->json, "Driver") == "bridge" &&
+                           options.contains(icc_option) && !is_true_option(options[icc_option]);
+  if (auto possible = is_isolated ? check_isolation(scope, network->name) : Result<void>();
+      !possible)
+    return possible.error();
+  return NetworkAttachment{
+      .id = network->id,
+      .name = network->name,
+      .is_internal = json_at(network->json, "Internal") == true,
+      .is_isolated = is_isolated,
+      .binding = options[binding_option],
+      .has_subnets = is_really_set(json_at(json_at(network->json, "IPAM"), "Config"))};
 }
 
 Routes network_routes() {

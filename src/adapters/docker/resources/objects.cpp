@@ -42,7 +42,7 @@ Result<StoredObject> object_named(const Scope& scope, const std::string& kind,
 }
 
 Result<void> store_object(const Scope& scope, const StoredObject& object) {
-  if (!is_object_name(object.name))
+  if (!(object.kind == "network" ? is_network_name(object.name) : is_object_name(object.name)))
     return Error{Errc::invalid_argument, "'" + object.name + "' is no name for a " + object.kind +
                                              "; use [a-zA-Z0-9][a-zA-Z0-9_.-]*"};
   const bool is_new = object.revision == 0;

@@ -1,0 +1,66 @@
+#include "adapters/docker/engine/engine_resources.hpp"
+
+#include <algorithm>
+
+#include "adapters/docker/engine/container_json.hpp"
+#include "adapters/docker/engine/container_store.hpp"
+#include "adapters/docker/engine/images.hpp"
+#include "adapters/docker/resources/resources.hpp"
+
+namespace cluster::docker {
+
+bool enforces_limits(const AgentInfo& agent) { return !agent.isolation.starts_with("none"); }
+
+void warn_about_limits(const Scope& scope, const StageSpec& stage,
+                       std::vector<std::string>& warnings) {
+  if (stage.settings.cpu_burst && stage.resources.mem() == Scalar()) return;
+  const auto agents = scope.client.agents().get();
+  if (!agents) return;
+  for (const AgentInfo& agent : *agents) {
+    if (agent.state != AgentPresence::registered || enforces_limits(agent)) continue;
+    return warnings.push_back("memory and CPU limits are not enforced on " + agent.hostname +
+                              ", whose isolation is " + agent.isolation);
+  }
+}
+
+std::map<std::string, std::uint64_t> volume_sizes(const Scope& scope) {
+  std::map<std::string, std::uint64_t> sizes;
+  if (const auto list = scope.client.volumes().get()) {
+    for (const VolumeInfo& volume : list->volumes)
+      sizes[std::string(unqualified_name(volume.name))] += volume.bytes;
+  }
+  return sizes;
+}
+
+Result<Reply> get_disk_usage(Request& request) {
+  const auto containers = list_containers(request);
+  if (!containers) return containers.error();
+  const auto images = stored_images(request);
+  if (!images) return images.error();
+  const auto volumes = list_objects(request, "volume");
+  if (!volumes) return volumes.error();
+  auto sizes = volume_sizes(request);
+  std::map<std::string, int> users;
+  Json usage = {{"LayersSize", 0}};
+  for (const char* list : {"Images", "Containers", "Volumes", "BuildCache"})
+    usage[list] = Json::array();
+  for (const Container& one : *containers) {
+    const auto row = marathon::parse_json(container_list_json({&one}, wall_now()));
+    if (row) usage["Containers"].emplace_back(row->front())["SizeRw"] = sizes[one.layer()];
+    ++users[one.image_id];
+    for (const VolumeMount& mount : one.mounts) ++users[mount.source];
+  }
+  for (const auto& [digest, names] : *images) {
+    Json& row = usage["Images"].emplace_back(image_summary(names));
+    row.update({{"Containers", users[digest]}, {"SharedSize", 0}});
+    usage["LayersSize"] = number_at(usage, "LayersSize") + number_at(row, "Size");
+  }
+  for (const StoredObject& one : *volumes) {
+    usage["Volumes"].emplace_back(one.json)["UsageData"] = {
+        {"Size", sizes.contains(one.name) ? Json(sizes[one.name]) : Json(-1)},
+        {"RefCount", users[one.name]}};
+  }
+  return json_reply(usage);
+}
+
+}  // namespace cluster::docker

@@ -1,0 +1,65 @@
+// The routes that pause a container and list its processes.
+#include <fmt/format.h>
+
+#include <chrono>
+
+#include "adapters/docker/engine/container_store.hpp"
+#include "adapters/docker/engine/routes.hpp"
+
+namespace cluster::docker {
+namespace {
+
+template <bool pauses>
+Result<Reply> set_container_paused(Request& request, const Container& container) {
+  if (auto allowed = request.exchange.require(Right::run); !allowed) return allowed.error();
+  const Client client = lasting_client(request);
+  const auto done =
+      change_container(request, container, [&](Container& now, Writes& writes) -> Result<void> {
+        if (now.phase != ContainerPhase::running)
+          return Error{Errc::conflict, "container " + now.id + " is not running"};
+        // This comes first, because an interrupted request may have left the record behind.
+        if (auto set =
+                (pauses ? client.pause_task(now.task()) : client.resume_task(now.task())).get();
+            !set)
+          return set;
+        if (now.is_paused == pauses)
+          return Error{Errc::conflict,
+                       "container " + now.id + (pauses ? " is already paused" : " is not paused")};
+        now.is_paused = pauses;
+        writes.push_back(container_event(now, pauses ? "pause" : "unpause"));
+        return {};
+      });
+  if (!done) return done.error();
+  return empty_reply();
+}
+
+Result<Reply> get_container_processes(Request& request) {
+  const std::string options = query_text(request.query, "ps_args");
+  if (options.find_first_not_of("-aefuwxA ") != options.npos)
+    return Error{Errc::invalid_argument,
+                 "top always lists all processes with the same columns; for " + options +
+                     ", use `docker exec CONTAINER ps`"};
+  const auto container = find_running_container(request, request.name);
+  if (!container) return container.error();
+  const auto processes = request.client.processes(container->task()).get();
+  if (!processes) return processes.error();
+  Json rows = Json::array();
+  for (const ProcessInfo& one : *processes) {
+    const auto seconds = one.cpu_time / std::chrono::seconds(1);
+    rows.push_back(
+        {std::to_string(one.user), std::to_string(one.pid), std::to_string(one.parent),
+         fmt::format("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60),
+         std::string(one.command.view())});
+  }
+  return json_reply({{"Titles", {"UID", "PID", "PPID", "TIME", "CMD"}}, {"Processes", rows}});
+}
+
+}  // namespace
+
+Routes process_routes() {
+  return {{"POST", "/containers/*/pause", on_container<set_container_paused<true>>},
+          {"POST", "/containers/*/unpause", on_container<set_container_paused<false>>},
+          {"GET", "/containers/*/top", get_container_processes}};
+}
+
+}  // namespace cluster::docker
