@@ -39,7 +39,10 @@ def busybox_layer(version: str) -> bytes:
         for name in sorted(set(subprocess.check_output(["busybox", "--list"], text=True).split()) - {"busybox"}):
             add(f"bin/{name}", tarfile.SYMTYPE, 0o777, link="busybox")
         add("tmp", tarfile.DIRTYPE, 0o1777)
-        add("etc/passwd", tarfile.REGTYPE, 0o644, "root:x:0:0::/root:/bin/sh\nweb:x:33:33::/tmp:/bin/sh\n")
+        add("etc/passwd", tarfile.REGTYPE, 0o644,
+            "root:x:0:0::/root:/bin/sh\nweb:x:33:33::/tmp:/bin/sh\npostgres:x:70:70::/tmp:/bin/sh\n")
+        add("etc/group", tarfile.REGTYPE, 0o644, "root:x:0:\n")
+        add("var/opt", tarfile.DIRTYPE, 0o755)
         add("www/index.html", tarfile.REGTYPE, 0o644, version + "\n")
     return data.getvalue()
 
@@ -52,7 +55,8 @@ class RegistryHandler(http.server.BaseHTTPRequestHandler):
             super().handle()
 
     def do_GET(self) -> None:
-        found = self.server.contents.get(self.path.rpartition("/")[2])
+        repository, _, name = ("//" + self.path).split("/")[-3:]
+        found = self.server.contents.get(f"{repository}:{name}") or self.server.contents.get(name)
         kind, body = found or ("application/json", b'{"errors":[{"code":"MANIFEST_UNKNOWN"}]}')
         self.send_response(200 if found else 404)
         self.send_header("Content-Type", kind)
@@ -84,7 +88,7 @@ class Registry(http.server.ThreadingHTTPServer):
         return {"mediaType": OCI + kind, "digest": digest, "size": len(body)}
 
     def push(self, tag: str, version: str, **settings: object) -> str:
-        """Returns the name of a new image."""
+        """Returns the name of a new image. Every repository has it, unless `tag` is REPOSITORY:TAG."""
         layer = self.put("layer.v1.tar", busybox_layer(version))
         config = self.put("config.v1+json", {
             "os": "linux", "architecture": "arm64" if platform.machine() == "aarch64" else "amd64",
@@ -92,7 +96,7 @@ class Registry(http.server.ThreadingHTTPServer):
             "rootfs": {"type": "layers", "diff_ids": [layer["digest"]]}})
         manifest = self.put("manifest.v1+json", {"schemaVersion": 2, "config": config, "layers": [layer]})
         self.contents[tag] = self.contents[str(manifest["digest"])]
-        return f"127.0.0.1:{self.server_port}/busybox:{tag}"
+        return f"127.0.0.1:{self.server_port}/" + (tag if ":" in tag else f"busybox:{tag}")
 
 
 class Docker:

@@ -69,6 +69,16 @@ class Cache:
         done.touch()
         return environment
 
+    def python_source(self, environment: pathlib.Path, package: str, version: str) -> pathlib.Path:
+        """Returns the unpacked source distribution of a package of PyPI."""
+        path = environment / f"{package}-{version}"
+        if not (path / "complete").exists():
+            self._run(str(environment / "bin/pip"), "download", "-q", "--no-deps", "--no-binary", package,
+                      f"{package}=={version}", cwd=environment)
+            self._run("tar", "xf", f"{path}.tar.gz", "--no-same-owner", cwd=environment)
+            (path / "complete").touch()
+        return path
+
     def conda(self, name: str, *packages: str) -> pathlib.Path:
         """Returns an environment with packages of conda-forge."""
         environment = self.path / name
