@@ -78,7 +78,11 @@ Result<void> remember_kept_volumes(const Call& call) {
     if (known == nullptr || known->submitted_at < job.submitted_at) known = &job;
   }
   wire::ChangeProjectRequest request{.name = call.project(), .action = wire::ProjectAction::change};
-  for (const auto& [name, job] : latest) note_kept_volumes(job->spec, request.change.notes);
+  for (const auto& [name, job] : latest) {
+    const auto whole = call.ask<wire::JobAnswer>(wire::GetJob{.job = job->spec.id}).get();
+    if (!whole && whole.error().code != Errc::not_found) return whole.error();
+    if (whole) note_kept_volumes(whole->job.spec, request.change.notes);
+  }
   std::erase_if(request.change.notes, [](const auto& note) { return note.second.empty(); });
   return request.change.notes.empty() ? Result<void>() : send_removals(call, {request});
 }

@@ -90,6 +90,9 @@ wire::JobRows job_rows(const View& view, const CallerRights& rights) {
                                  .attempts_max = stage.attempts_max,
                                  .kill_grace = stage.kill_grace,
                                  .settings = only_standing(stage.settings)});
+      // They tell completed instances from waiting ones.
+      row.spec.stages.back().settings.restart_when = stage.settings.restart_when;
+      row.spec.stages.back().settings.restart_limit = stage.settings.restart_limit;
     }
     for (const auto& tasks : record.tasks) {
       auto& its = row.tasks.emplace_back();
