@@ -12,9 +12,11 @@
 
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/tar_reader.hpp"
+#include "agentlib/health/image_check.hpp"
 #include "agentlib/image/image_codec.hpp"
 #include "agentlib/image/image_name.hpp"
 #include "base/check.hpp"
+#include "model/image_volumes.hpp"
 
 namespace {
 
@@ -41,6 +43,16 @@ void read_manifest(std::string_view text) {
   for (const LayerBlob& layer : *layers) {
     CLUSTER_CHECK(is_digest(layer.digest), "a layer's digest can be part of a path");
   }
+}
+
+void read_image_config(std::string_view text) {
+  static_cast<void>(with_descriptor(text, "sha256:0", 1));
+  const auto config = decode_image_config(text);
+  if (!config) return;
+  static_cast<void>(check_of_image(*config, {.enabled = true}));
+  const auto paths = unmounted_volumes(config->volumes, {});
+  const auto sent = parse_image_volumes(image_volumes_text(paths));
+  CLUSTER_CHECK(sent && unmounted_volumes(*sent, {}) == paths, "masters and agents agree on paths");
 }
 
 void read_tar(std::string_view text) {
@@ -75,7 +87,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   switch (data[0] % 7) {
     case 0: read_name(text); break;
     case 1: read_manifest(text); break;
-    case 2: static_cast<void>(decode_image_config(text)); break;
+    case 2: read_image_config(text); break;
     case 3: static_cast<void>(decode_skopeo_reply(text)); break;
     case 4: read_tar(text); break;
     case 5: static_cast<void>(decode_challenge(text)); break;
@@ -98,6 +110,7 @@ std::vector<std::string> fuzz_corpus() {
   add(1, "{\"layers\":[{\"digest\":\"" + digest + "\",\"size\":12}]}");
   add(2,
       R"({"config":{"Entrypoint":["/a"],"Cmd":["b"],"Env":["A=b"],"User":"c","Volumes":{"/d":{}}}})");
+  add(2, R"({"config":{"Healthcheck":{"Test":["CMD","a"],"Interval":9},"Labels":{"a":"b"}}})");
   add(3, R"({"success":true,"value":"x","pipeid":7,"error":""})");
   // An extended header, and a file to which it belongs.
   auto block = [](const std::string& name, const std::string& size, char type) {
