@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`cluster deploy` of whole applications, on a plain `cluster up`."""
+"""`cluster deploy` of whole applications, on a local cluster."""
 import http.client
 import json
 import os
@@ -59,7 +59,7 @@ class ApplicationTest(ClusterTest):
     @classmethod
     def setUpClass(cls):
         command("ip", "link", "set", "lo", "up")
-        cls.cluster = Cluster()
+        cls.cluster = Cluster("--agents", "3")
         base = cls.cluster.base
         os.chmod(base, 0o755)
         os.makedirs(f"{base}/files/bin")
