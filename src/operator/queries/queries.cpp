@@ -101,6 +101,7 @@ wire::JobRows job_rows(const View& view, const CallerRights& rights) {
                            .attempt = task.attempt,
                            .failures = task.failures,
                            .losses = task.losses,
+                           .exit = record.spec.kind == JobKind::service ? task.exit : std::nullopt,
                            .ended_at = task.ended_at,
                            .lost_runs = task.lost_runs,
                            .retired_at = task.retired_at});
