@@ -219,6 +219,8 @@ Result<Reply> post_container_rename(Request& request, const Container& container
         return {};
       });
   if (!renamed) return explain_name_conflict(request, *name, renamed.error());
+  const auto has_names = [](const ContainerNetwork& one) { return one.name != "bridge"; };
+  if (std::ranges::none_of(renamed->networks, has_names)) return empty_reply();
   return no_content_after(apply_container_networks(request, *renamed));
 }
 
