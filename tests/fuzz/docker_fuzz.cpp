@@ -9,10 +9,14 @@
 #include <cstdint>
 #include <string>
 
+#include "adapters/docker/common/body_schema.hpp"
 #include "adapters/docker/engine/container_config.hpp"
 #include "adapters/docker/engine/container_json.hpp"
 #include "adapters/docker/engine/detach_keys.hpp"
+#include "adapters/docker/engine/image_changes.hpp"
+#include "adapters/docker/engine/image_spool.hpp"
 #include "adapters/docker/engine/images.hpp"
+#include "agentlib/files/tar_writer.hpp"
 
 using namespace cluster;
 using namespace cluster::docker;
@@ -21,11 +25,23 @@ namespace {
 
 void convert(const Json& body) {
   const std::string id(64, 'a');
-  const Json complete = with_image_defaults(body, {{"Cmd", {"sh"}}}, id);
+  const Json complete =
+      with_image_defaults(canonical_body("/containers/create", body), {{"Cmd", {"sh"}}}, id);
   const auto config = convert_container(complete, id);
   if (!config) return;
   static_cast<void>(config->job.normalized());
   container_details({.mounts = config->job.stages.front().settings.volumes}, complete);
+}
+
+void load_manifest(const std::string& text) {
+  std::string bytes = agentlib::tar_header('0', {.path = "manifest.json", .size = text.size()}) +
+                      text + agentlib::tar_padding(text.size()) + agentlib::tar_end();
+  agentlib::TarReader archive([&](char* to, std::size_t size) -> Result<std::size_t> {
+    const std::size_t count = bytes.copy(to, size);
+    bytes.erase(0, count);
+    return count;
+  });
+  static_cast<void>(ImageSpool().read_archive(archive));
 }
 
 }  // namespace
@@ -51,6 +67,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static_cast<void>(decode_container(text, 1));
   match_path("/images/*/json", without_version(text));
   if (auto keys = DetachKeys::parse(text)) keys->filter(text);
+  if (marathon::parse_json(text)) load_manifest(text);
+  for (const char* verb : {"", "ENV ", "VOLUME ", "CMD "})
+    static_cast<void>(with_image_changes(body, {verb + text}));
   familiar_image_name(text);
   return 0;
 }

@@ -1,5 +1,6 @@
 """A base class for tests that run containers through Docker's API."""
 import contextlib
+import http.client
 import json
 import pathlib
 import shutil
@@ -75,3 +76,23 @@ class DockerApiTest(ClusterTest):
             streams = read_streams(file)
         self.wait(path)
         return b"".join(streams[number] for number in sorted(streams)).decode()
+
+    def execute(self, path, script):
+        """Runs a script in a running container, and returns its standard output."""
+        run = self.call("POST", path + "/exec", {"Cmd": ["sh", "-c", script], "AttachStdout": True}, 201)["Id"]
+        with self.connect(f"/exec/{run}/start") as (_, file):
+            return read_streams(file).get(1, b"").decode().strip()
+
+    def transfer(self, method, path, data=None, status=200):
+        """Sends and returns bytes."""
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.api.port, 30 * SLOWNESS)) as link:
+            link.request(method, path, data)
+            response = link.getresponse()
+            body = response.read()
+        self.assertEqual(response.status, status, body[:500])
+        return body
+
+    def pull(self, tag, **settings):
+        image = self.registry.push(tag, tag, **settings)
+        self.transfer("POST", "/images/create?fromImage=" + image)
+        return image

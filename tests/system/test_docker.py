@@ -18,7 +18,7 @@ from namespaces import command, run_in_namespaces
 from optional_apis import enable_api
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools/acceptance.d"))
-from docker_setup import Registry  # noqa: E402
+from docker_setup import Registry, busybox_layer  # noqa: E402
 
 
 def streams_of(data):
@@ -121,7 +121,7 @@ class DockerTest(ClusterTest):
         self.assertEqual(output.read(), b"a\r\n31 91\r\n")
 
     def test_detaching_releases_the_client_and_keeps_the_command(self):
-        path = self.start(self.create("exec cat", Tty=True, OpenStdin=True))
+        path = self.start(self.create("exec cat", StopTimeout=0, Tty=True, OpenStdin=True))
         link, output = self.upgrade(path + "/attach?stream=1&stdin=1&stdout=1", "Docker-Client/29")
         link.shutdown(socket.SHUT_WR)
         self.assertRaises(ConnectionResetError, output.read)
@@ -142,7 +142,7 @@ class DockerTest(ClusterTest):
         self.addCleanup(master.wait)
         self.addCleanup(master.kill)
         until(lambda: any(len(one["urls"]) == 2 for one in self.cluster.json("apis")), 20, "two masters serve it")
-        path = self.start(self.create("exec sleep 600"))
+        path = self.start(self.create("exec sleep 600", StopTimeout=0))
         body = {"Cmd": ["sh", "-c", "until stty size | grep '31 91'; do sleep 0.1; done; exit 5"], "Tty": True}
         resized, lost = ("/exec/" + json.load(self.send("POST", path + "/exec", body, 201))["Id"] for _ in range(2))
         for run in resized, lost:
@@ -225,7 +225,7 @@ class DockerTest(ClusterTest):
         failing = self.start(self.create("exit 3", HostConfig={
             "RestartPolicy": {"Name": "on-failure", "MaximumRetryCount": 1}}))
         always = self.start(self.create("test -f /once && exec sleep 600; touch /once",
-                                        HostConfig={"RestartPolicy": {"Name": "always"}}))
+                                        HostConfig={"RestartPolicy": {"Name": "always"}, "Init": True}))
         until(lambda: (one := self.get(always + "/json"))["RestartCount"] == 1 and one["State"]["Status"] == "running",
               20, "it runs again")
         self.send("POST", always + "/stop?t=60", status=204)
@@ -243,11 +243,19 @@ class DockerTest(ClusterTest):
             self.send("POST", "/images/create?fromImage=" + self.registry.image, token=tokens[user]).read()
             path = self.create("exec sleep 600", "web", tokens[user], Env=["KEY=secret"],
                                HostConfig={"Binds": ["data:/data"]})
+        image = self.registry.push("user", "one", User="web")
+        self.send("POST", "/images/create?fromImage=" + image, token=tokens["bob"]).read()
+        own = self.start(self.create("exit $(id -u)", token=tokens["bob"], Image=image), tokens["bob"])
+        self.assertEqual(json.load(self.send("POST", own + "/wait", token=tokens["bob"]))["StatusCode"], 33)
+        other = self.create("true", token=tokens["bob"], Image=image, User="root")
+        self.assertIn(b"run-as --project b", self.send("POST", other + "/start", None, 403, tokens["bob"]).read())
+        self.send("POST", "/images/create?fromSrc=-&repo=mine", busybox_layer("a"), token=tokens["bob"])
+        self.send("POST", "/images/create?fromSrc=-&repo=mine", busybox_layer("a"), 403, tokens["eve"])
         self.start(path, tokens["ann"])
         self.get(path + "/json", status=404, token=tokens["bob"])
         self.assertEqual(self.get(path + "/json", token=tokens["eve"])["Config"]["Env"], [])
         for method, rest in (("POST", "/kill"), ("POST", "/exec"), ("GET", "/logs?stdout=1"), ("DELETE", "?force=1"),
-                             ("GET", "/archive?path=/")):
+                             ("GET", "/archive?path=/"), ("GET", "/export"), ("GET", "/top"), ("POST", "/pause")):
             self.send(method, path + rest, status=403, token=tokens["eve"])
         self.assertIn("a~layer-", self.cluster("volumes", "--json").stdout)
         self.send("DELETE", path + "?force=1", status=204, token=tokens["ann"])

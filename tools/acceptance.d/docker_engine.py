@@ -131,10 +131,25 @@ def copy_files(docker: Docker, image: str) -> None:
     docker.run("volume", "rm", "kept")
 
 
+def keep_an_image(docker: Docker, image: str) -> None:
+    docker.run("run", "-d", "--name", "draft", image, "sleep", "600")
+    docker.run("exec", "draft", "touch", "/new")
+    expect_in("sleep 600", docker.run("top", "draft"))
+    expect(docker.run("diff", "draft"), "A /new")
+    docker.run("commit", "-c", "CMD ls /new", "draft", "kept")
+    docker.run("pause", "draft")
+    docker.run("rm", "-f", "draft")
+    docker.run("save", "-o", "kept.tar", "kept")
+    docker.run("rmi", "kept")
+    expect(docker.run("load", "-i", "kept.tar"), "Loaded image: kept:latest")
+    expect(docker.run("run", "--rm", "kept"), "/new")
+    expect_in("Images", docker.run("system", "df"))
+
+
 def start_servers(docker: Docker, image: str) -> None:
     docker.run("network", "create", "front")
     for number in 1, 2:
-        docker.run("run", "-d", "--name", f"web{number}", "--network", "front", "-p", f"808{number}:80",
+        docker.run("run", "-d", "--init", "--name", f"web{number}", "--network", "front", "-p", f"808{number}:80",
                    "-e", f"constraint:node==agent-{number}", image, "httpd", "-f", "-h", "/www")
         expect(page_at(docker.run("port", f"web{number}", "80")), "one")
     expect(docker.run("inspect", "-f", "{{.Node.Name}}", "web1", "web2").split(), ["agent-1", "agent-2"])
@@ -202,8 +217,8 @@ def use(cluster: local_mesos.Cluster, docker: Docker, python: str) -> None:
 
     image = docker_setup.Registry().image
     story: list[Callable[[Docker, str], None]] = [
-        run_commands, use_terminals, copy_files, start_servers, compose_up, kill_leader, remove_servers,
-        compose_down, use_python, enter_a_service]
+        run_commands, use_terminals, copy_files, keep_an_image, start_servers, compose_up, kill_leader,
+        remove_servers, compose_down, use_python, enter_a_service]
     for step in story:
         print(step.__name__.replace("_", " "), flush=True)
         step(docker, image)

@@ -16,7 +16,7 @@ def use_docker_py(image: str) -> None:
     events = client.events(decode=True, filters={"event": "die", "label": "team=a"})
     network = client.networks.create("py")
     container = client.containers.run(image, ["sh", "-c", "echo a; echo b; exec sleep 600"], detach=True,
-                                      labels={"team": "a"}, network="py", volumes=["py:/data"])
+                                      labels={"team": "a"}, network="py", volumes=["py:/data"], init=True)
     expect(next(container.logs(stream=True)), b"a\n")
     expect(client.containers.list(filters={"label": "team"}), [container])
     for _ in range(10):

@@ -1,8 +1,10 @@
 #include <string>
 #include <vector>
 
+#include "adapters/docker/common/body_schema.hpp"
 #include "adapters/docker/engine/container_config.hpp"
 #include "adapters/docker/engine/container_json.hpp"
+#include "adapters/docker/engine/image_changes.hpp"
 #include "adapters/docker/engine/images.hpp"
 #include "tests/catch.hpp"
 
@@ -43,8 +45,8 @@ TEST_CASE("only fields that are really set cause an error or a warning", "[engin
             .value()
             .warnings.empty());
   CHECK(engine_config(R"({"HostConfig": {"CpuShares": 2}})").value().warnings.size() == 1);
-  CHECK(engine_config(R"({"HostConfig": {"Sysctls": {"a": "1"}}})").error().context ==
-        "HostConfig.Sysctls is not supported");
+  CHECK(engine_config(R"({"HostConfig": {"StorageOpt": {"a": "1"}}})").error().context ==
+        "HostConfig.StorageOpt is not supported");
   CHECK_FALSE(engine_config(R"({"HostConfig": 5})"));
 }
 
@@ -111,4 +113,21 @@ TEST_CASE("paths may have any version and images any spelling", "[engine]") {
   CHECK(familiar_image_name("docker.io/library/alpine") == "alpine:latest");
   CHECK(familiar_image_name("host:5000/a") == "host:5000/a:latest");
   CHECK(familiar_image_name("a:1@sha256:00") == "a@sha256:00");
+}
+
+TEST_CASE("Docker's keys match in any case, and those of users keep theirs", "[engine]") {
+  const auto given = marathon::parse_json(R"({"version": 3, "labels": {"name": "a"},
+      "RollbackConfig": {"order": "stop-first"}, "networks": [{"TARGET": "b", "Image": "c"}]})");
+  CHECK(marathon::printed(canonical_body("/services/*/update", given.value())) ==
+        R"({"Labels":{"name":"a"},"Networks":[{"Target":"b"}],)"
+        R"("RollbackConfig":{"Order":"stop-first"}})");
+  CHECK_FALSE(engine_config(R"({"hostconfig": {"maskedpaths": ["/a"]}})"));
+}
+
+TEST_CASE("changes of an image are read as in a Dockerfile", "[engine]") {
+  const auto config = with_image_changes({}, {"ENV A one two\nenv B=\"${A}!\" C='$A'", "CMD a b"});
+  CHECK(texts_at(config.value(), "Env") == EngineWords{"A=one two", "B=one two!", "C=$A"});
+  CHECK(texts_at(config.value(), "Cmd") == EngineWords{"/bin/sh", "-c", "a b"});
+  for (const char* bad : {"RUN x", "ENV A", "ENV A=\"", "ENV A=${B:-c}", "EXPOSE x", "USER"})
+    CHECK_FALSE(with_image_changes({}, {bad}));
 }

@@ -1,0 +1,110 @@
+"""What the containers of Docker's API inherit, keep and show."""
+import io
+import subprocess
+import tarfile
+import time
+
+from docker_api import DockerApiTest
+from harness import PROGRAM, until
+from namespaces import run_in_namespaces
+
+
+class ContainerTest(DockerApiTest):
+    up = ("--masters", "1", "--agents", "1", "--agent-cpus", "2")
+
+    def inspect(self, path):
+        return self.call("GET", path + "/json")
+
+    def test_the_check_and_the_labels_of_the_image_apply(self):
+        image = self.pull("sick", Labels={"a": "image", "b": "image"},
+                          Healthcheck={"Test": ["CMD-SHELL", "echo unwell; exit 3"], "Interval": 3600 * 10**9})
+        path = self.start(self.create("exec sleep 600", Image=image, Labels={"b": "own"},
+                                      Healthcheck={"Interval": 10**8, "Retries": 2}))
+        until(lambda: self.inspect(path)["State"]["Health"]["Status"] == "unhealthy", 20, "it is unhealthy")
+        found = self.inspect(path)
+        self.assertEqual(found["Config"]["Labels"], {"a": "image", "b": "own"})
+        health = found["State"]["Health"]
+        self.assertGreaterEqual(health["FailingStreak"], 2)
+        self.assertIn("unwell", health["Log"][0]["Output"])
+        self.assertEqual(health["Log"][0]["ExitCode"], 3)
+        unchecked = self.start(self.create("exec sleep 600", Image=image, Healthcheck={"Test": ["NONE"]}))
+        self.assertNotIn("Health", self.inspect(unchecked)["State"])
+
+    def test_restart_policies_outlast_the_cluster(self):
+        def sleeper(policy):
+            return self.start(self.create("echo run >>/runs; exec sleep 600",
+                                          {"RestartPolicy": {"Name": policy}, "Init": True}))
+        always, unless, stopped, once = map(sleeper, ["always", "unless-stopped", "unless-stopped", "no"])
+        self.call("POST", stopped + "/stop", status=204)
+        self.cluster("down", "--keep", check=True)
+        self.cluster("up", check=True)
+        self.cluster("apis", "enable", "docker", check=True)
+        for path in always, unless:
+            until(lambda one=path: self.inspect(one)["State"]["Status"] == "running", 30, "it runs")
+            until(lambda one=path: self.execute(one, "cat /runs") == "run\nrun", 20, "it has run twice")
+        self.assertEqual([self.inspect(one)["State"]["Status"] for one in (stopped, once)], ["exited"] * 2)
+
+    def test_a_restart_keeps_the_files_of_a_temporary_container(self):
+        path = self.start(self.create("exec sleep 600", {"AutoRemove": True}))
+        self.execute(path, "echo kept >/file")
+        self.call("POST", path + "/restart?t=0", status=204)
+        self.assertEqual(self.execute(path, "cat /file"), "kept")
+
+    def test_the_process_model_and_keys_in_any_case(self):
+        log = {"Type": "local", "Config": {"max-size": "1m"}}
+        path = self.create("echo $$ $A $(id -G) $(grep -c two /etc/hosts) >/proc/1/fd/1; echo >>/etc/hosts",
+                           {"groupadd": ["77"], "ExtraHosts": ["two:192.0.2.1", "two:192.0.2.2"], "logconfig": log},
+                           env=["A=b"], Unknown=1)
+        self.assertEqual(self.output_of(path), "1 b 0 77 2\n")
+        self.assertEqual(self.inspect(path)["HostConfig"]["LogConfig"], log)
+        secret = "/secrets/" + self.call("POST", "/secrets/create", {"name": "s", "data": "eA=="}, 201)["ID"]
+        version = self.call("GET", secret)["Version"]["Index"]
+        self.call("POST", f"{secret}/update?version={version}", {"Name": "s", "version": version, "labels": {"a": ""}})
+        self.assertEqual(self.call("GET", secret)["Spec"]["Labels"], {"a": ""})
+
+    def test_pause_stops_all_processes_even_through_a_snapshot(self):
+        path = self.start(self.create("sleep 600 & exec sleep 601", {"Binds": ["paused:/data"]}))
+        until(lambda: [row[-1] for row in self.call("GET", path + "/top")["Processes"]] == ["sleep 601", "sleep 600"],
+              20, "top lists both")
+        task = self.cluster.tasks(f"docker-{self.inspect(path)['Id'][:12]}-1")[0]["id"]
+
+        def stopped():
+            return self.cluster("exec", task, "--", "ps", "-o", "stat", check=True).stdout.count("\nT")
+        self.call("POST", path + "/pause", status=204)
+        self.cluster("volumes", "snapshot", "paused", "now", check=True)
+        self.assertEqual((stopped(), self.inspect(path)["State"]["Status"]), (2, "paused"))
+        self.call("POST", path + "/unpause", status=204)
+        self.assertEqual(stopped(), 0)
+
+    def test_an_impossible_start_fails_at_once_and_an_update_repairs_it(self):
+        path = self.create("exec sleep 600", {"NanoCpus": 64 * 10**9})
+        began = time.monotonic()
+        self.assertIn("the largest agent has", self.call("POST", path + "/start", status=500)["message"])
+        self.assertLess(time.monotonic() - began, 30)
+        self.call("POST", path + "/update", {"NanoCpus": 10**9, "Memory": 0})
+        self.start(path)
+        self.call("POST", path + "/update", {"NanoCpus": 10**8}, 409)
+        self.assertEqual(self.inspect(path)["HostConfig"]["NanoCpus"], 10**9)
+
+    def test_a_copy_can_belong_to_the_user(self):
+        path = self.start(self.create("exec sleep 600", User="web"))
+        data = io.BytesIO()
+        with tarfile.open(fileobj=data, mode="w") as archive:
+            archive.addfile(tarfile.TarInfo("file"))
+        for flag, owner in ("0", "0"), ("1", "33"):
+            self.transfer("PUT", f"{path}/archive?path=/www&copyUIDGID={flag}", data.getvalue())
+            self.assertEqual(self.execute(path, "stat -c %u /www/file"), owner)
+
+    def test_without_cgroups_limits_cause_a_warning(self):
+        self.cluster.kill("agent-1")
+        agent = subprocess.Popen([PROGRAM, *self.cluster.daemons()["agent-1"]["arguments"], "--no-cgroups"],
+                                 stderr=subprocess.DEVNULL)
+        self.addCleanup(agent.wait)
+        self.addCleanup(agent.terminate)
+        until(lambda: not self.call("GET", "/info")["MemoryLimit"], 20, "info says so")
+        body = {"Image": self.registry.image, "HostConfig": {"Memory": 16 << 20}}
+        self.assertIn("not enforced on agent-1", self.call("POST", "/containers/create", body, 201)["Warnings"][0])
+
+
+if __name__ == "__main__":
+    run_in_namespaces("--net")

@@ -1,0 +1,65 @@
+"""Images that are committed, imported, saved, loaded and removed through Docker's API."""
+import gzip
+import subprocess
+import tempfile
+import urllib.parse
+
+from docker_api import DockerApiTest
+from namespaces import run_in_namespaces
+
+
+class ImageTest(DockerApiTest):
+    up = ("--masters", "1", "--agents", "1")
+
+    def test_a_commit_has_the_changes_but_not_the_volumes_and_survives_save_and_load(self):
+        path = self.create("echo new >/tmp/a; ln /tmp/a /tmp/b; chown 33 /tmp/a; rm /bin/vi; echo no >/www/index.html",
+                           {"Tmpfs": {"/www": ""}}, Env=["A=a"])
+        self.assertEqual(self.output_of(path), "")
+        self.assertEqual({one["Path"]: one["Kind"] for one in self.call("GET", path + "/changes")},
+                         {"/bin": 0, "/bin/vi": 2, "/tmp": 0, "/tmp/a": 1, "/tmp/b": 1})
+        query = urllib.parse.urlencode({"container": path.split("/")[2], "repo": "mine",
+                                        "changes": ['ENV B="$A b"', "WORKDIR /tmp"]}, doseq=True)
+        image = self.call("POST", "/commit?" + query, status=201)["Id"]
+        saved = self.transfer("GET", "/images/get?names=mine")
+        self.assertEqual(self.call("DELETE", "/images/mine"), [{"Untagged": "mine:latest"}, {"Deleted": image}])
+        self.assertIn(b"damaged layer", self.transfer("POST", "/images/load", saved.replace(b"new\n", b"old\n")))
+        self.assertIn(b"Loaded image: mine:latest", self.transfer("POST", "/images/load", saved))
+        again = self.create("echo $B $(cat b /www/index.html) $(stat -c %u,%h b) /bin/v[i]", Image="mine")
+        self.assertEqual(self.output_of(again), "a b new one 33,2 /bin/v[i]\n")
+
+    def test_an_export_can_be_imported(self):
+        files = self.transfer("GET", self.create("true") + "/export")
+        self.transfer("POST", "/images/create?fromSrc=-&repo=flat", gzip.compress(files, 1))
+        self.assertEqual(self.output_of(self.create("cat /www/index.html", Image="flat")), "one\n")
+        self.transfer("POST", "/images/create?fromSrc=-&repo=cut", files[:100_000], 500)
+        self.call("GET", "/images/cut/json", status=404)
+
+    def test_skopeo_reads_and_writes_the_same_archives(self):
+        with tempfile.TemporaryDirectory() as folder:
+            with open(folder + "/ours", "wb") as file:
+                file.write(self.transfer("GET", f"/images/{self.pull('copied')}/get"))
+            subprocess.run(["skopeo", "--insecure-policy", "copy", "-q", f"docker-archive:{folder}/ours",
+                            f"docker-archive:{folder}/theirs:theirs:1"], check=True)
+            self.call("DELETE", "/images/" + self.pull("copied"))
+            with open(folder + "/theirs", "rb") as file:
+                self.transfer("POST", "/images/load", file.read())
+        self.assertEqual(self.output_of(self.create("cat /www/index.html", Image="theirs:1")), "copied\n")
+
+    def test_images_are_stable_and_stay_while_containers_use_them(self):
+        used, unused = (self.pull(tag, Labels={"old": ""}) for tag in ("used", "unused"))
+        before = self.call("GET", f"/images/{used}/json")
+        self.pull("used", Labels={"old": ""})
+        self.assertEqual(self.call("GET", f"/images/{used}/json"), before)
+        self.start(self.create("exec sleep 600", Image=used))
+        self.call("DELETE", "/images/" + used, status=409)
+        self.call("DELETE", f"/images/{before['Id']}?force=1", status=409)
+        self.assertEqual(self.call("POST", "/images/prune")["ImagesDeleted"], [])
+        filters = urllib.parse.quote('{"dangling":["false"],"label":["old"]}')
+        report = self.call("POST", "/images/prune?filters=" + filters)["ImagesDeleted"]
+        self.assertEqual([one.get("Untagged") for one in report], [unused, None])
+        row, = (one for one in self.call("GET", "/system/df")["Images"] if one["Id"] == before["Id"])
+        self.assertEqual((row["Containers"], row["Size"] > 500_000), (1, True))
+
+
+if __name__ == "__main__":
+    run_in_namespaces("--net")
