@@ -145,7 +145,8 @@ void apply_namespace_modes(const ContainerOptions& options, TaskSettings& settin
 void check_runtime_and_logs(const ContainerOptions& options, Losses& losses) {
   constexpr auto plain_runtimes =
       std::to_array<std::string_view>({"", "default", "runc", "crun", "io.containerd.runc.v2"});
-  if (std::ranges::count(plain_runtimes, options.runtime) == 0) {
+  const bool is_for_gpus = options.runtime == "nvidia" && options.has_gpus;
+  if (!is_for_gpus && std::ranges::count(plain_runtimes, options.runtime) == 0) {
     losses.push_back(
         {Option::runtime, Severity::refusal, "is " + options.runtime + ", which is not supported"});
   }

@@ -90,6 +90,7 @@ struct ContainerOptions {
   std::string cgroup_mode{};
   std::string runtime{};
   std::string log_driver{};
+  bool has_gpus = false;  // The task reserves some, so it needs no special runtime for them.
 };
 
 // Names the members of `ContainerOptions` that can cause a loss.

@@ -23,7 +23,7 @@ inline constexpr FieldTable service_fields{
        "stop_grace_period stop_signal network_mode networks links container_name pids_limit "
        "cpuset mem_limit mem_reservation cpus scale profiles extends secrets configs init shm_size "
        "tty stdin_open cpu_period cpu_quota domainname ipc uts pid cgroup userns_mode runtime "
-       "sysctls dns_opt group_add logging"},
+       "sysctls dns_opt group_add logging mac_address"},
       {without_effect, "pull_policy", "each deployment looks up the tag"},
       {without_effect, "platform", "images are for the agent's platform"},
       {without_effect, "labels annotations label_file develop isolation"},
@@ -33,7 +33,7 @@ inline constexpr FieldTable service_fields{
        "cpu_rt_period memswap_limit mem_swappiness",
        own_limits},
       {unsupported,
-       "cgroup_parent mac_address blkio_config pre_stop "
+       "cgroup_parent blkio_config pre_stop "
        "oom_kill_disable oom_score_adj storage_opt"},
       {unsupported,
        "post_start external_links credential_spec device_cgroup_rules gpus "
@@ -60,8 +60,8 @@ inline constexpr FieldTable network_fields{
       {unsupported, "ipam enable_ipv6", "tasks get IPv4 addresses of the cluster's range"}}}};
 inline constexpr FieldTable network_use_fields{
     "networks of a service",
-    {{{converted, "aliases"},
-      {without_effect, "priority gw_priority interface_name driver_opts mac_address",
+    {{{converted, "aliases mac_address"},
+      {without_effect, "priority gw_priority interface_name driver_opts",
        "a task has one interface"},
       {unsupported, "ipv4_address ipv6_address link_local_ips",
        "use the service's name instead of a fixed address", true}}}};

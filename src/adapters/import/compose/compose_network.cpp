@@ -91,6 +91,7 @@ class ComposeNetworkReader {
   void join_project_network(ServiceFields& in) {
     network_.mode = NetworkMode::cluster;
     network_.route_unready = true;  // Docker resolves names regardless of health checks.
+    network_.mac_address = in.text("mac_address");
     for (const std::uint16_t port : references_.ports) declare({.port = port});
     std::set<std::string> aliases = references_.aliases;
     aliases.insert(in.text("container_name"));
@@ -105,6 +106,7 @@ class ComposeNetworkReader {
       const std::string at = pointer(in.place_of("networks"), name);
       FieldReader<network_use_fields> use(value, at, project_.findings);
       for (const std::string& alias : use.texts("aliases")) aliases.insert(alias);
+      network_.mac_address = use.text("mac_address", network_.mac_address);
       network_.segments.push_back(job_name(name));
       if (!is_internal(name, at)) network_.internal = false;
     }

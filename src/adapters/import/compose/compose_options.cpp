@@ -78,6 +78,7 @@ void read_options(ServiceFields& in, std::vector<container::Tmpfs> tmpfs, StageS
                                       .cgroup_mode = in.text("cgroup"),
                                       .runtime = in.text("runtime")};
   options.log_driver = FieldReader<logging_fields>(in, "logging").text("driver");
+  options.has_gpus = stage.resources.scalar("gpus") > Scalar();
   read_ulimits(in, options);
   read_devices(in, options);
   for (const std::string& one : in.texts("extra_hosts"))

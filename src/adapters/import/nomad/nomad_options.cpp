@@ -56,7 +56,8 @@ void apply_task_options(Group& group) {
   using container::Option;
   TaskSettings& settings = group.stage.settings;
   std::ranges::stable_sort(group.options, {}, &TaskOptions::container_index);
-  for (const auto& [options, place, index] : group.options) {
+  for (auto& [options, place, index] : group.options) {
+    options.has_gpus = group.stage.resources.scalar("gpus") > Scalar();
     marathon::report_losses(index
                                 ? apply_options(options, settings, settings.containers[*index])
                                 : apply_options(options, settings, group.stage.command.environment),
