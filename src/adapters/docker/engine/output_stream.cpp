@@ -31,7 +31,7 @@ bool OutputStream::write(bool is_error, std::string_view data) {
 // Stream 3 carries the daemon's errors, which not all clients show.
 void OutputStream::fail(const std::string& why) {
   write(true, "Error grabbing logs: " + why + "\n");
-  if (has_terminal_) return request_.exchange.abort();
+  if (has_terminal_) return abort();
   request_.exchange.write("\3" + stream_frame(true, why).substr(1));
 }
 

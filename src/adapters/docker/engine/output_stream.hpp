@@ -16,6 +16,7 @@ class OutputStream {
   OutputStream(Request&, bool has_terminal, bool upgrades);
   bool write(bool is_error, std::string_view data);  // Returns false if the client has left.
   void fail(const std::string& why);  // Tells the client that the output is incomplete.
+  void abort() { request_.exchange.abort(); }
 
  private:
   Request& request_;

@@ -24,14 +24,19 @@ Result<void> copy_task_log(const Client& client, const std::string& task, LogCop
   copy.options.timestamps = shows_times || copy.until != WallTime();
   std::array<bool, 2> is_within_line{};
   auto logs = client.logs(task, copy.options);
-  for (;;) {
+  for (bool has_begun = false;;) {
     const auto next = logs.next().get();
     if (!next) return next.error();
     if (!*next) return {};
     const LogEvent& event = **next;
     if (event.is_gap && copy.options.lossless) return Error{Errc::truncated, event.message};
-    if (event.is_gap && copy.options.standard_error)
+    if (event.is_gap && copy.options.standard_error) {
       out.write(true, "Warning: " + event.message + "\n");
+    } else if (event.is_gap && has_begun) {
+      out.abort();  // This client has no stream for a warning.
+      return {};
+    }
+    has_begun = has_begun || !event.data.empty();
     if (copy.until != WallTime() && event.at > copy.until) {
       if (copy.options.follow) return {};
       continue;
