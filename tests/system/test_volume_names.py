@@ -1,4 +1,5 @@
 """One volume name means one set of data, with an owner and an agent, whichever API asks."""
+import json
 import os
 import pathlib
 
@@ -82,6 +83,18 @@ class VolumeNamesTest(DockerApiTest):
         self.call("DELETE", "/volumes/served?force=1", status=204)
         self.call("GET", "/volumes/served", status=404)
         self.assertEqual([len(self.holders(name)) for name in ("served", "computed", "own")], [1, 1, 0])
+
+    def test_volumes_of_earlier_versions_have_an_owner_although_they_name_no_creator(self):
+        self.native("touch d/file", "earlier-native")
+        self.output_of(self.container("true", "earlier-native:/a", "earlier-docker:/b"))
+        self.doCleanups()
+        for name, status, copies in ("earlier-native", 403, 1), ("earlier-docker", 204, 0):
+            [path] = pathlib.Path(self.cluster.directory).rglob(name + ",identity")
+            identity = json.loads(path.read_bytes())
+            del identity["creator"]
+            path.write_text(json.dumps(identity), encoding="utf-8")
+            self.call("DELETE", "/volumes/" + name, status=status)
+            self.assertEqual(len(self.holders(name)), copies)
 
     def test_a_container_finds_the_volume_of_a_swarm_service(self):
         for node in "agent-1", "agent-2":

@@ -1,5 +1,6 @@
 // Tests the output files of real tasks.
 #include "agentlib/process/log_reader.hpp"
+#include "agentlib/process/output_holds.hpp"
 #include "agentlib/process/output_parts.hpp"
 #include "tests/unit/agentlib/launcher_world.hpp"
 
@@ -33,6 +34,24 @@ TEST_CASE("output keeps its offsets when a task truncates or extends its output 
   REQUIRE(rest);
   CHECK(rest->offset >= before);
   CHECK(rest->data == Bytes("four\n"));
+}
+
+TEST_CASE("a task waits for its reader until the reader's hold expires", "[agentlib][process]") {
+  LauncherWorld world;
+  world.output_bytes_max = 1 << 20;
+  world.open();
+  world.launch(shell_task("t", "until [ -e go ]; do sleep 0.01; done; head -c 20000000 /dev/zero"));
+  const std::string sandbox = sandbox_directory(world.path(), key_of("t"));
+  REQUIRE(eventually([&] { return std::filesystem::exists(sandbox + "/stdout"); }));
+
+  hold_output(sandbox, "stdout", {.reader = 1}, HoldTime::clock::now());
+  std::filesystem::create_directory(sandbox + "/go");
+  REQUIRE(eventually([&] { return list_output_parts(sandbox, "stdout").size() >= 4; }));
+  CHECK(read_log(sandbox, "stdout", 0, 1).value().offset == 0);
+
+  hold_output(sandbox, "stdout", {.reader = 1}, HoldTime::clock::now() - output_hold_time);
+  CHECK(world.await_end("t") == TaskEnd{.exit = TaskExit{}});
+  CHECK(list_output_parts(sandbox, "stdout").size() == 3);
 }
 
 TEST_CASE("the last output of a task is there when its end is told", "[agentlib][process]") {
