@@ -33,6 +33,7 @@ inline void fill_at_random(Random& random, const Shape& shape, void* value) {
     case Kind::boolean: shapes::as<bool>(value) = random.chance(1, 2); break;
     case Kind::choice: store_number(value, shape.size, random.below(shape.last + 1)); break;
     case Kind::number: store_number(value, shape.size, random.next()); break;
+    case Kind::real: shapes::as<double>(value) = static_cast<double>(random.below(999)) / 8; break;
     case Kind::map:
       for (auto n = random.below(4); n > 0; --n) {
         bool is_new = false;
