@@ -76,6 +76,22 @@ class EcsTest(ClusterTest):
         missing = self.call("DescribeTasks", tasks=["x", "x.1.main.0.1"])["failures"]
         self.assertEqual([one["reason"] for one in missing], ["MISSING"] * 2)
 
+    def test_a_missing_service_volume_or_architecture_is_an_error(self):
+        self.call("ListTasks", fails="ServiceNotFound", serviceName="none")
+        storage = {"scope": "shared", "autoprovision": False}
+        self.register("d", volumes=[{"name": "v", "dockerVolumeConfiguration": storage}])
+        self.assertIn("volume v", self.call("RunTask", fails="InvalidParameter", taskDefinition="d")["message"])
+        other = "X86_64" if os.uname().machine == "aarch64" else "ARM64"
+        self.register("d", runtimePlatform={"cpuArchitecture": other})
+        self.assertEqual(self.call("RunTask", taskDefinition="d")["failures"][0]["reason"], "ATTRIBUTE")
+
+    def test_a_service_that_fits_nowhere_has_an_event(self):
+        self.register("e", memory="9999 GB")
+        self.call("CreateService", serviceName="e", taskDefinition="e", desiredCount=1)
+        self.addCleanup(self.call, "DeleteService", service="e", force=True)
+        until(lambda: "unable to place a task" in str(self.call("DescribeServices", services=["e"])), 10,
+              "the service reports it")
+
     @unittest.skipUnless(os.getuid() == 0 and shutil.which("skopeo"), "needs root and skopeo")
     def test_client_tokens_survive_the_leader(self):
         self.register("c")

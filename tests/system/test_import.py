@@ -18,7 +18,7 @@ spec:
       containers:
       - name: web
         image: nginx:1.25
-        stdin: true
+        stdinOnce: true
         volumeMounts: [{name: pages, mountPath: /pages}]
       volumes: [{name: pages, configMap: {name: pages}}]
 """,
@@ -88,7 +88,7 @@ class ImportTest(unittest.TestCase):
             self.assertEqual(file.read(), "Hello")
         self.assertIn("cluster secrets set pages/index.html --file jobs/values/pages_index.html",
                       done.stderr)
-        self.assertIn("k8s/web.yaml:11: spec.template.spec.containers[0].stdin", done.stderr)
+        self.assertIn("k8s/web.yaml:11: spec.template.spec.containers[0].stdinOnce", done.stderr)
         self.assertIn("k8s/chart.yaml:1: is of no format", done.stderr)
         self.assertNotIn("hidden", done.stderr)
 

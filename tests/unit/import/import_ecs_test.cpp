@@ -30,8 +30,27 @@ TEST_CASE("the containers of a task definition start in the order of their depen
   CHECK(settings.network.hosts.at("sql") == "127.0.0.1");
   CHECK(settings.secrets.at(0).name == "shop/key");
   CHECK(settings.volumes.size() == 2);
-  CHECK(result.losses() ==
-        Lines{"10: taskDefinition.containerDefinitions[2].logConfiguration.logDriver"});
+  CHECK(settings.volumes.at(0).containers == Lines{"db", "db-healthy"});
+  CHECK(result.losses().empty());
+  CHECK(result.says("logDriver is awslogs, which has no effect"));
+}
+
+TEST_CASE("containers of ECS share the mounts that they ask for, and no port", "[import][ecs]") {
+  const auto pair = [](const std::string& first, const std::string& second) {
+    return convert(R"({"family": "f", "memory": "64", "volumes": [{"name": "v"}],
+      "containerDefinitions": [{"name": "a", "image": "i", )" +
+                   first + R"(}, {"name": "b", "image": "i", )" + second + "}]}");
+  };
+  const std::string from = R"("volumesFrom": [{"sourceContainer": "a", "readOnly": true}])";
+  const std::string port = R"("portMappings": [{"containerPort": 80}])";
+
+  const Converted shared =
+      pair(R"("mountPoints": [{"sourceVolume": "v", "containerPath": "/v"}])", from);
+  CHECK_FALSE(shared.only().settings.volumes.at(0).read_only);
+  CHECK(shared.only().settings.volumes.at(1).read_only);
+  CHECK(shared.only().settings.volumes.at(1).containers == Lines{"b"});
+  CHECK(pair(port, from).says("the VOLUMEs of an image cannot be shared"));
+  CHECK(pair(port, port).says("containerPort is also that of another container"));
 }
 
 TEST_CASE("a task definition without ports is a batch, and its mistakes are named",

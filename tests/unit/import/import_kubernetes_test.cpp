@@ -124,7 +124,7 @@ TEST_CASE("references to variables are replaced as in Kubernetes", "[import]") {
                "        command: [/bin/sh, -c]\n"
                "        args: [\"echo $(date) on $(PORT) with $(PW) in $(POD) $$ $(\"]"));
   CHECK(web.only().command.argv ==
-        Lines{"/bin/sh", "-c", "echo $(date) on 8080 with ${PW} in $(CLUSTER_TASK) $ $("});
+        Lines{"/bin/sh", "-c", "echo $(date) on 8080 with ${PW} in $(CLUSTER_HOSTNAME) $ $("});
   const auto& environment = web.only().command.environment;
   CHECK(environment.at("ESCAPED") == "$(PORT)");
   CHECK(environment.at("URL") == "http://x:8080/$(LATER)");
@@ -430,6 +430,56 @@ TEST_CASE("the pods of a StatefulSet have names of their own", "[import]") {
   CHECK(web.only().settings.ordered);
   CHECK(web.only().command.environment.at("POD") == "web-$(CLUSTER_INDEX)");
   CHECK(web.losses().empty());
+}
+
+TEST_CASE("a NetworkPolicy is accepted only if it keeps nobody out", "[import]") {
+  const auto accepts = [](const Lines& policies) {
+    std::string text = workload("Deployment", "replicas: 1", "volumes: []",
+                                "ports: [{name: http, containerPort: 80}]");
+    for (const std::string& spec : policies)
+      text += "---\nkind: NetworkPolicy\nmetadata: {name: p}\nspec: {" + spec + "}\n";
+    return std::ranges::none_of(convert(text).imported.remarks, &Remark::is_fatal);
+  };
+  CHECK(
+      accepts({"policyTypes: [Ingress, Egress], egress: [{}], ingress: [{ports: [{port: 80}]}]"}));
+  CHECK(accepts({"ingress: [{ports: [{port: 70, endPort: 90}]}]"}));
+  CHECK(accepts({"podSelector: {}", "ingress: [{ports: [{port: http}]}]"}));
+  CHECK(accepts({"podSelector: {matchLabels: {app: other}}"}));
+  CHECK_FALSE(accepts({"podSelector: {}"}));
+  CHECK_FALSE(accepts({"ingress: [{ports: [{port: 81}, {port: 80, protocol: UDP}]}]"}));
+  CHECK_FALSE(accepts({"ingress: [{from: [{podSelector: {matchLabels: {app: a}}}]}]"}));
+  CHECK_FALSE(accepts({"ingress: [{}], egress: [{ports: [{port: 53}]}]"}));
+}
+
+TEST_CASE("only the hooks of installations and upgrades become jobs", "[import]") {
+  std::string text = workload("Deployment", "replicas: 1", "volumes: []", "ports: []");
+  for (const std::string event :
+       {"post-install", "pre-delete", "post-rollback", "test", "test-success"}) {
+    text += "---\nkind: Pod\nmetadata: {name: " + event + ", annotations: {helm.sh/hook: " + event +
+            "}}\nspec: {restartPolicy: Never, containers: [{name: a, image: b}]}\n";
+  }
+  const Converted chart = convert(text);
+  REQUIRE(chart.imported.jobs.size() == 2);
+  CHECK(chart.imported.jobs[1].conditions ==
+        std::vector<ApplicationDependency>{
+            {.name = "web", .condition = DependencyCondition::started}});
+  CHECK(chart.says("a pre-delete hook, which was left out"));
+}
+
+TEST_CASE("a pod may use processors up to its limit", "[import]") {
+  const std::string text = workload("Deployment", "replicas: 1", "volumes: []",
+                                    "resources: {requests: {cpu: 100m}, limits: {cpu: 750m}}");
+  const Converted web = convert(text);
+  CHECK(web.only().resources.to_string() == "cpus:0.1");
+  CHECK(web.only().settings.cpus_max == 0.75);
+  CHECK(convert(text + "      - {name: b, image: b}\n").says("CPU limit, which is not enforced"));
+}
+
+TEST_CASE("a volume that nothing mounts needs no Secret", "[import]") {
+  const std::string volumes = "volumes: [{name: s, secret: {secretName: missing}}]";
+  CHECK(convert(workload("Job", "", volumes, "ports: []")).losses().empty());
+  CHECK(convert(workload("Job", "", volumes, "volumeMounts: [{name: s, mountPath: /s}]"))
+            .says("names missing, which is in none"));
 }
 
 }  // namespace cluster::importing

@@ -1,0 +1,155 @@
+#!/usr/bin/env python3
+"""Pods of Kubernetes, charts of Helm and tasks of ECS in real containers."""
+import hashlib
+import json
+import os
+import shutil
+import unittest
+
+import test_ecs
+from harness import Cluster, ClusterTest, until
+from namespaces import command, run_in_namespaces
+from optional_apis import enable_api
+from probe_image import write_probe_image
+
+CLAIM = {"name": "claim", "persistentVolumeClaim": {"claimName": "data"}}
+
+
+def mount(name, path, **fields):
+    return {"name": name, "mountPath": path} | fields
+
+
+def workload(kind, name, main, spec=None, annotations=None, **pod):
+    pod |= {"containers": [main], "terminationGracePeriodSeconds": 0}
+    return {"kind": kind, "metadata": {"name": name, "annotations": annotations},
+            "spec": {"template": {"spec": pod}} | (spec or {})}
+
+
+def job(name, main, **pod):
+    return workload("Job", name, main, {"backoffLimit": 0}, restartPolicy="Never", **pod)
+
+
+@unittest.skipUnless(all(map(shutil.which, ("skopeo", "busybox", "nft"))), "needs skopeo, busybox and nftables")
+class PodTest(ClusterTest):
+    call = test_ecs.EcsTest.call
+
+    @classmethod
+    def setUpClass(cls):
+        command("ip", "link", "set", "lo", "up")
+        cls.cluster = Cluster("--masters", "1", "--agents", "1")
+        os.chmod(cls.cluster.base, 0o755)
+        cls.image = write_probe_image(cls.cluster.base + "/image")
+        cls.api = enable_api(cls.cluster, "ecs")
+
+    def script(self, name, line, *mounts, **fields):
+        return {"name": name, "image": self.image, "command": ["sh", "-ec", line], "volumeMounts": mounts} | fields
+
+    def deploy(self, project, *objects, check=True):
+        text = "".join(f"---\n# Source: chart/a.yaml\n{json.dumps(one)}\n" for one in objects)
+        return self.cluster("deploy", "--project", project, "-", input=text, check=check)
+
+    def output(self, name):
+        return self.cluster("logs", name, check=True).stdout.split()
+
+    def inside(self, name, line):
+        return self.cluster("exec", name, "--", "sh", "-c", line, check=True).stdout.split()
+
+    def test_each_container_has_its_own_mounts_user_privileges_and_variables(self):
+        first = self.script("first", "chown 5 /owned; cp -r /setuid /new/copy; echo $(id -u) ${A-no} ${B-no} >/m/seen",
+                            mount("disk", "/new"), mount("memory", "/m"))
+        main = self.script(
+            "main", "cat /memory/seen; echo ${$} $(id -u) $A $B; ls /setuid; ls /capable; grep CapBnd /proc/1/status; "
+            "for d in /capable /memory /tmp /new; do touch $d/x && echo $d; done; ls /sandbox/volumes/disk",
+            mount("disk", "/setuid", subPath="copy"), mount("memory", "/memory", readOnly=True),
+            mount("files", "/capable"), env=[{"name": "A", "value": "a"}], envFrom=[{"secretRef": {"name": "s"}}],
+            securityContext={"runAsUser": 999, "capabilities": {"drop": ["ALL"]}, "readOnlyRootFilesystem": True})
+        volumes = [{"name": "disk", "emptyDir": {}}, {"name": "memory", "emptyDir": {"medium": "Memory"}},
+                   {"name": "files", "secret": {"secretName": "s"}}]
+        self.deploy("own", {"kind": "Secret", "metadata": {"name": "s"}, "stringData": {"B": "b", "tls.crt": "c"}},
+                    job("pod", main, initContainers=[first], volumes=volumes))
+        self.assertEqual(f"0 no no 1 999 a b cat B tls.crt CapBnd: {0:016}".split(), self.output("own~pod"))
+
+    def test_the_users_of_a_pod_share_volumes_through_their_group(self):
+        first = self.script("first", "mkdir /all/a; echo row >/all/a/f; chmod 640 /all/a/f; touch /e/f",
+                            mount("claim", "/all"), mount("e", "/e"), securityContext={"runAsUser": 7})
+        main = self.script("main", "cat /a/f; touch /b/f; stat -c %u:%g:%a /a/f /b/f; stat -c %g:%a /e",
+                           mount("claim", "/a", subPath="a"), mount("claim", "/b", subPath="new/b"), mount("e", "/e"))
+        self.deploy("group", job("pod", main, initContainers=[first], volumes=[CLAIM, {"name": "e", "emptyDir": {}}],
+                                 securityContext={"runAsUser": 8, "fsGroup": 2000}))
+        self.assertEqual(["row", "7:2000:640", "8:2000:644", "2000:2777"], self.output("group~pod"))
+
+    def test_one_container_mounts_two_parts_of_a_volume_in_memory(self):
+        main = self.script("main", "echo shared >/part/f; cat /all/a/f", mount("m", "/all"),
+                           mount("m", "/part", subPath="a"))
+        self.deploy("memory", job("pod", main, volumes=[{"name": "m", "emptyDir": {"medium": "Memory"}}]))
+        self.assertEqual(["shared"], self.output("memory~pod"))
+
+    def test_a_sub_path_does_not_follow_a_link_out_of_its_volume(self):
+        for name, target in (("absolute", self.cluster.base), ("relative", "..")):
+            first = self.script("first", f"ln -s {target} /all/{name}", mount("claim", "/all"))
+            main = self.script("main", "true", mount("claim", "/part", subPath=f"{name}/made"))
+            failed = self.deploy(name, job("pod", main, initContainers=[first], volumes=[CLAIM]), check=False)
+            self.assertIn("leads out of its volume", failed.stderr)
+        self.assertFalse(os.path.exists(self.cluster.base + "/made"))
+
+    def test_the_output_of_a_failed_init_container_is_shown(self):
+        pod = job("pod", self.script("main", "true"), initContainers=[self.script("first", "echo sorry; false")])
+        self.assertIn("| sorry", self.deploy("failure", pod, check=False).stderr)
+
+    def test_a_stateful_pod_has_its_name_and_keeps_the_separate_volume_of_a_sub_path(self):
+        def deploy(claim, **fields):
+            main = self.script("main", "exec sleep 999", mount(claim, "/rows", **fields))
+            spec = {"serviceName": "peers", "volumeClaimTemplates": [{"metadata": {"name": claim}}]}
+            self.deploy("old", workload("StatefulSet", "db", main, spec))
+
+        deploy("data-db-" + hashlib.sha256(b"data/db").hexdigest()[:6])  # Earlier versions chose this name.
+        self.assertEqual(["db-0", "db-0.peers.default.svc.cluster.local"],
+                         self.inside("old~db.0", "echo kept >/rows/f; hostname; hostname -f"))
+        deploy("data", subPath="db")
+        self.cluster("projects", "remove", "old", check=True)
+        deploy("data", subPath="db")
+        self.assertEqual(["kept"], self.inside("old~db.0", "cat /rows/f"))
+
+    def test_hooks_run_at_their_events_in_the_order_of_their_weights(self):
+        hooks = (("a", "pre-install", 10), ("b", "pre-install,pre-upgrade", 9), ("c", "pre-upgrade", -1),
+                 ("d", "post-delete", 0), ("main", "", 0))
+        for version in (1, 2):
+            self.deploy("chart", *(
+                job(name, self.script(name, f"echo {name}{version} >>/d/log; cat /d/log", mount("claim", "/d")),
+                    volumes=[CLAIM], annotations={"helm.sh/hook": events, "helm.sh/hook-weight": str(weight)})
+                for name, events, weight in hooks))
+        self.assertEqual("b1 a1 main1 c2 b2 main2".split(), self.output("chart~main"))
+
+    def run_ecs_task(self, *containers, **fields):
+        """Returns a function that describes the task."""
+        common = {"image": self.image, "entryPoint": ["sh", "-ec"], "memoryReservation": 6, "stopTimeout": 1}
+        self.call("RegisterTaskDefinition", family="a", networkMode="awsvpc",
+                  containerDefinitions=[common | one for one in containers], **fields)
+        arn = self.call("RunTask", taskDefinition="a")["tasks"][0]["taskArn"]
+        self.addCleanup(self.call, "StopTask", task=arn)
+        return lambda: self.call("DescribeTasks", tasks=[arn])["tasks"][0]
+
+    def test_an_ecs_container_only_reads_its_read_only_mount_and_may_exceed_its_reservation(self):
+        point = {"sourceVolume": "v", "containerPath": "/v"}
+        task = self.run_ecs_task(
+            {"name": "writer", "command": ["echo 7 >/v/f"], "essential": False, "mountPoints": [point]},
+            {"name": "reader", "mountPoints": [point | {"readOnly": True}],
+             "command": ["dd if=/dev/zero of=/dev/null bs=40M count=1; "
+                         "echo 8 | tee /v/f /sandbox/volumes/v/f || exit $(cat /v/f)"],
+             "dependsOn": [{"containerName": "writer", "condition": "SUCCESS"}]}, volumes=[{"name": "v"}])
+        until(lambda: task()["lastStatus"] == "STOPPED", 20, "the task has ended")
+        self.assertEqual(7, task()["containers"][1].get("exitCode"), task())
+
+    def test_an_ecs_task_has_an_interface_and_no_health_within_its_start_period(self):
+        starting, failing = (self.run_ecs_task({"name": "a", "command": ["exec sleep 999"], "healthCheck": {
+            "command": ["CMD", "false"], "interval": 1, "retries": 1, "startPeriod": period}}) for period in (300, 0))
+        until(lambda: failing()["healthStatus"] == "UNHEALTHY" and starting()["lastStatus"] == "RUNNING", 20,
+              "both tasks run, and one is unhealthy")
+        task = starting()
+        self.assertEqual("UNKNOWN", task["healthStatus"])
+        address = task["containers"][0]["networkInterfaces"][0]["privateIpv4Address"]
+        self.assertIn({"name": "privateIPv4Address", "value": address}, task["attachments"][0]["details"])
+
+
+if __name__ == "__main__":
+    run_in_namespaces("--net")
