@@ -47,7 +47,7 @@ SERVICES = {
     "shop~db": (2, 'segments = ["back"], internal = true'),
     "shop~cache": (1, 'ports = ["tcp=7000"], aliases = [{ name = "members", headless = true }]'),
     "shop~bridged": (2, 'mode = "bridge", ports = ["tcp=7000"]'),
-    "blog~web": (2, 'hosts = { machine = "host-gateway" }'),
+    "blog~web": (2, 'mode = "cluster", hosts = { machine = "host-gateway" }'),
 }
 
 

@@ -64,7 +64,7 @@ std::string client_name_of(const TaskKey& key, const TaskSpec& spec) {
 void expect_guard_news(const std::string& agent_directory, bool is_expected) {
   const std::string directory = guard_directory(agent_directory);
   std::error_code ignored;
-  if (is_expected && ::geteuid() == 0) {
+  if (is_expected) {
     std::filesystem::create_directories(directory, ignored);
     write_file(directory, news_mark, "", {});
   } else {
