@@ -465,3 +465,20 @@ TEST_CASE("skopeo finds the digest that a registry publishes", "[images][cache]"
                        {})
             .value() == source.digest);
 }
+
+TEST_CASE("a layer may end without padding if its digest matches and its files are whole",
+          "[images][cache]") {
+  if (!has_skopeo()) return;
+  TestDirectory directory;
+  ImageCache cache(cache_options(directory), {});
+  const std::string whole = tar_of({{.path = "etc/text", .contents = "hello"}});
+  const auto get = [&](const TestImage& image, const char* name) {
+    return cache.get(write_layout(image, directory.path() + name), {});
+  };
+  TestImage truncated = make_image({whole}, "");
+  truncated.blobs[digest_of(whole)].resize(517);
+
+  CHECK(text_of(get(make_image({gzip(whole.substr(0, 517))}, ""), "/unpadded")) == "hello");
+  CHECK_FALSE(get(make_image({gzip(whole.substr(0, 516))}, ""), "/incomplete"));
+  CHECK_FALSE(get(truncated, "/truncated"));
+}
