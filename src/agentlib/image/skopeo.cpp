@@ -184,6 +184,12 @@ Result<std::string> SkopeoImage::read_text(const char* method, std::string* valu
 Result<ByteSource> SkopeoImage::read_layer(const LayerBlob& layer, const std::stop_token& cancel) {
   auto answer = call("GetBlob", {image_, layer.digest, layer.size}, cancel);
   if (!answer) return std::move(answer).error();
+  // Skopeo leaves the pipe open after a short file, and only registries have a timeout.
+  if (!name_.is_remote() && answer->reply.number < layer.size) {
+    return Error{Errc::corrupt, "its layer " + layer.digest + " has only " +
+                                    std::to_string(answer->reply.number) + " of " +
+                                    std::to_string(layer.size) + " bytes; copy the image again"};
+  }
   auto pipe = std::make_shared<OwnedFile>(std::move(answer->pipe));
   return ByteSource(
       [this, pipe, id = std::uint64_t{answer->reply.pipe}, rest = layer.size](
