@@ -7,14 +7,12 @@ from docker_api import DockerApiTest, read_streams
 from harness import PROGRAM, SLOWNESS, until
 from namespaces import run_in_namespaces
 
-SIZE = 40_000_000  # More than the agent's limit and all buffers.
+SIZE = 110_000_000  # More than the agent's limit and all buffers.
 FLOOD = f"head -c {SIZE} /dev/zero"
 ATTACH = "/attach?stream=1&stdin=1&stdout=1&stderr=1"
 
 
 class AttachedOutputTest(DockerApiTest):
-    up = ("--masters", "1", "--agents", "1", "--output-max", "2MiB")
-
     def await_full_files(self, job):
         """Returns the rotated files once they exceed the limit, which only a reader causes."""
         pattern = f"{self.cluster.directory}/**/tasks/*/{job}*/stdout.[0-9]*"

@@ -17,7 +17,7 @@ class VolumeNamesTest(DockerApiTest):
     def job_file(self, name, script, volume, node="", more=""):
         rule = f'placement = [{{ attribute = "hostname", value = "{node}" }}]' if node else ""
         path = pathlib.Path(self.cluster.base, name + ".toml")
-        path.write_text(f'name = "{name}"\nshell = "{script}"\nresources = {{ cpus = 0.1 }}\n'
+        path.write_text(f'name = "{name}"\nshell = "{script}"\ncpus = 0.1\n'
                         f'volumes = ["{volume}:d"]\n{rule}\n{more}', encoding="utf-8")
         return str(path)
 
