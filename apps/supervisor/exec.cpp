@@ -450,6 +450,10 @@ int run_in_task(int count, char** arguments) {
     fill_in_references(of_check);
     request.arguments = std::move(of_check.arguments);
   }
+  // The task's supervisor is out of reach from inside the user namespace.
+  for (std::string& variable : secret_variables(*order, task->pid)) {
+    order->environment.push_back(std::move(variable));
+  }
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   TaskNamespaces namespaces;
   // Processes of the task must not get at this one while it enters their namespaces.
@@ -462,10 +466,6 @@ int run_in_task(int count, char** arguments) {
   }
   if (request.way == exec_inspect && request.arguments[0] == "changes")
     return report_exit(list_file_changes(*order));
-  // An ordinary user can read the environment of a subordinate id only in its namespace.
-  for (std::string& variable : secret_variables(*order, task->pid)) {
-    order->environment.push_back(std::move(variable));
-  }
   if (is_isolated && !order->container->layers.empty()) namespaces.ignore_chroot();
   // In a pid namespace, background processes end with the task.
   const bool spares_children = is_isolated && (order->container->namespaces & CLONE_NEWPID) != 0 &&
