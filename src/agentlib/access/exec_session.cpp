@@ -19,6 +19,8 @@ constexpr std::size_t input_max = 1 << 20;
 constexpr std::size_t output_max = 1 << 20;
 constexpr std::chrono::seconds exec_wait_max{5};
 constexpr std::chrono::seconds silence_max{60};
+// Background processes may keep the output of an ended command open. Docker waits as long.
+constexpr std::chrono::seconds exec_linger{2};
 constexpr char end_of_input = 4;  // A terminal takes ctrl-D for the end of its input.
 
 void close_file(int& file) {
@@ -196,12 +198,35 @@ void ExecSession::take_file(ExecReport::Kind kind, int file) {
   write_input();
 }
 
+// Closes the file once everything that the command itself wrote has been read. No pipe holds more
+// than `output_max`.
+void ExecSession::drain(int& file, Output& output) {
+  if (output.end() >= output.drain_end) close_file(file);
+  while (file >= 0 && output.data.size() < output_max) {
+    const std::size_t before = output.data.size();
+    read_from(file, output);
+    if (output.data.size() == before || output.end() >= output.drain_end) close_file(file);
+  }
+}
+
 void ExecSession::on_time(Clock::time_point now) {
+  if (end_ && process_.link < 0 && !drain_at_) {
+    drain_at_ = now + exec_linger;
+    for (Output* one : {&output_, &error_}) one->drain_end = one->end() + output_max;
+  }
+  if (drain_at_ && *drain_at_ <= now) {
+    drain_at_ = now + exec_linger;  // A slow reader needs further rounds.
+    drain(process_.output, output_);
+    drain(process_.error, error_);
+    answer_reader(false);
+  }
   if (reader_ && reader_->until <= now) answer_reader(true);
 }
 
 ExecSession::Clock::time_point ExecSession::deadline() const {
-  return std::min(reader_ ? reader_->until : Clock::time_point::max(), heard_at_ + silence_max);
+  constexpr auto never = Clock::time_point::max();
+  return std::min(
+      {reader_ ? reader_->until : never, heard_at_ + silence_max, drain_at_.value_or(never)});
 }
 
 bool ExecSession::is_abandoned(Clock::time_point now) const {

@@ -49,9 +49,11 @@ class ExecSession {
   // Output that the client has not confirmed.
   struct Output {
     std::string data{};
-    std::uint64_t offset = 0;  // The offset of the first byte of `data`.
+    std::uint64_t offset = 0;     // The offset of the first byte of `data`.
+    std::uint64_t drain_end = 0;  // Later bytes can only be from background processes.
 
     bool confirm(std::uint64_t end);
+    std::uint64_t end() const { return offset + data.size(); }
   };
   struct Reader {
     Answer answer;
@@ -60,6 +62,7 @@ class ExecSession {
 
   void read_from(int& file, Output& output);
   void write_input();
+  void drain(int& file, Output& output);
   void take_report();
   void take_file(ExecReport::Kind kind, int file);
   void answer_reader(bool is_late);
@@ -75,6 +78,7 @@ class ExecSession {
   Answer writer_;  // Waits for room in `input_`; may be empty.
   Output output_;
   Output error_;
+  std::optional<Clock::time_point> drain_at_;  // Set once the command has ended.
   std::optional<Reader> reader_;
   std::optional<ExecReport> end_;
 };
