@@ -30,7 +30,10 @@ struct TaskLimits {
   std::vector<std::string> unwritable_devices{};
 
   Scalar cpus() const { return resources.cpus() + resources.scalar(revocable_cpus); }
-  Scalar cpu_quota() const { return cpu_burst ? cpus_max : cpus(); }  // 0: none.
+  // Returns 0 for no quota. `cpus_max` also applies on an agent that lets all tasks burst.
+  Scalar cpu_quota(bool limits_to_cpus) const {
+    return cpu_burst || !limits_to_cpus ? cpus_max : cpus();
+  }
   bool restricts_devices() const {
     return !unreadable_devices.empty() || !unwritable_devices.empty();
   }

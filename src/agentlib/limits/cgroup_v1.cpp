@@ -132,10 +132,11 @@ class CgroupsV1 final : public Cgroups {
       auto set = put(directory, "cpu.shares", std::to_string(cpu_shares(share)));
       if (!set) return set;
     }
-    if (!cpu_quota_ || limits.cpu_quota() <= Scalar()) return {};
+    const Scalar quota = limits.cpu_quota(cpu_quota_);
+    if (quota <= Scalar()) return {};
     auto set = put(directory, "cpu.cfs_period_us", std::to_string(cpu_period_us));
     if (!set) return set;
-    return put(directory, "cpu.cfs_quota_us", std::to_string(cpu_quota_us(limits.cpu_quota())));
+    return put(directory, "cpu.cfs_quota_us", std::to_string(cpu_quota_us(quota)));
   }
 
   static Result<void> limit_memory(const std::string& directory, Scalar mem) {

@@ -124,7 +124,7 @@ class CgroupsV2 final : public Cgroups {
       // A disk's scheduler may not support weights.
       if (has("io")) write_control(directory, "io.weight", weight);
     }
-    if (const Scalar quota = limits.cpu_quota(); cpu_quota_ && quota > Scalar()) {
+    if (const Scalar quota = limits.cpu_quota(cpu_quota_); quota > Scalar()) {
       auto set = put(directory, "cpu.max",
                      std::to_string(cpu_quota_us(quota)) + " " + std::to_string(cpu_period_us));
       if (!set) return set;
