@@ -164,8 +164,9 @@ class ImageServicesTest(ClusterTest):
 
     def test_an_application_that_suits_no_agent_starts_nothing(self):
         image = self.image("plain")
+        large = {"image": image, "deploy": {"resources": {"reservations": {"cpus": 5000}}}}
 
-        done = self.deploy("huge", {"small": {"image": image}, "large": {"image": image, "cpus": 5000}}, check=False)
+        done = self.deploy("huge", {"small": {"image": image}, "large": large}, check=False)
 
         self.assertEqual(1, done.returncode)
         self.assertIn("no agent can run large", done.stderr)
