@@ -3,6 +3,7 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstddef>
@@ -91,6 +92,11 @@ void UdpRelay::from_client(const Port& port) {
     agentlib::OwnedFile socket(
         ::socket(address->storage.ss_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const int file = socket.get();
+    // slirp4netns keeps the source of a datagram, and a task would take 127.0.0.1 for itself.
+    if (target.address.starts_with("127.") && ::geteuid() != 0) {
+      const auto source = net::numeric_address({"127.1.0.1", 0});
+      if (!source || ::bind(file, source->data(), source->size) != 0) return;
+    }
     if (!socket || ::connect(file, address->data(), address->size) != 0) return;
     watch(file);
     by_client_[key] = by_socket_[file] =
