@@ -154,6 +154,7 @@ int list_file_changes(const LaunchOrder& order) {
     return fail_inspection("the task has no image, or its agent cannot use overlayfs");
   const ContainerPlan& plan = *order.container;
   ChangeLister lister;
+  if (plan.has_own_system_files) lister.mount_points = {"/.dockerenv/", "/etc/mtab/"};
   for (const MountPlan& mount : plan.mounts) lister.mount_points.insert(mount.target + "/");
   for (const LinkPlan& link : plan.links) lister.mount_points.insert(link.target + "/");
   LowerDirectories lower;
