@@ -76,6 +76,12 @@ std::vector<std::string> fuzz_corpus() {
       "['b:c']}}\f"
       "services: {b: {build: {args: [A]}, networks: [n], secrets: [s], ports: "
       "['[::1]:1-2:3-4']}}\nnetworks: {n: }\nsecrets: {s: {file: f}}");
+  add(4,
+      "services: {a: {image: b, devices: ['/dev/c:/dev/d:r'], tmpfs: '/e:size=1m,uid=2,mode=70', "
+      "sysctls: [net.f=1], cap_add: [all], cap_drop: [kill], restart: 'on-failure:2', cpus: 1.5}}");
+  add(2, R"(job a { group g { task t { config { command = "/b" }
+template { env = true, data = "A={{range $i, $s := service `c`}}{{if $i}},{{end}}{{$s.Port}}{{end}}" }
+template { data = "{{with service `c`}}{{(index . 0).Address}}{{else}}{{env `D`}}{{end}}" } } } })");
   add(5,
       "A=b\nCRON_TZ=Asia/Tokyo\nSHELL=/bin/bash\n*/5 1-3 * * mon root /a/b.sh \\% c%d\n@daily e\n");
   add(6,

@@ -1,34 +1,21 @@
 #!/usr/bin/env python3
 """`cluster deploy` of whole applications, on a local cluster."""
-import http.client
 import json
-import os
-import shutil
 import socket
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
-from harness import PROGRAM, Cluster, ClusterTest, program, until
-from namespaces import command, run_in_namespaces
-
-
-def get(port, path):
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=5)
-    try:
-        connection.request("GET", path)
-        return connection.getresponse().read().decode()
-    except OSError:
-        return None
-    finally:
-        connection.close()
+from compose_projects import ComposeCase, get
+from harness import PROGRAM, program, until
+from namespaces import run_in_namespaces
 
 
 class CheckTest(unittest.TestCase):
     def test_fatal_losses_come_first_and_stop_the_deployment(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
-        Path(folder, "compose.yaml").write_text("name: shop\nservices:\n  a: {image: x, init: true, tty: true}\n"
+        Path(folder, "compose.yaml").write_text("name: shop\nservices:\n  a: {image: x, labels: [a=b], ipc: host}\n"
                                                 "  b: {image: x, shm_size: 1g, network_mode: 'service:a'}\n")
 
         def deploy(*arguments):
@@ -41,54 +28,9 @@ class CheckTest(unittest.TestCase):
         self.assertIn("compose.yaml:4: services.b.network_mode", refused.stderr)
         self.assertEqual("project shop is valid: a, b\n", deploy("--check", "--accept-losses").stdout)
 
-    def test_a_database_gets_a_volume_unless_its_data_directory_is_mounted(self):
-        folder = self.enterContext(tempfile.TemporaryDirectory())
-        for image, target, more, has_volume in (
-                ("redis", "/data/redis.conf", {}, True), ("redis", "/data/", {}, False),
-                ("postgres", "/var/lib/postgresql/server.key", {}, True),
-                ("postgres", "/var/lib/postgresql/data", {}, False),
-                ("postgres", "/pg", {"environment": {"PGDATA": "/pg/16"}}, False)):
-            service = {"image": image, "volumes": [f"./own:{target}"]} | more
-            Path(folder, "compose.yaml").write_text(json.dumps({"name": "shop", "services": {"db": service}}))
-            job_file = program("import", "--project", "default", folder, check=True).stdout
-            self.assertEqual(has_volume, "db-data-" in job_file or "db-var-lib-" in job_file, job_file)
 
-
-@unittest.skipUnless(all(map(shutil.which, ("buildah", "busybox", "nft"))), "needs buildah, busybox-static, nftables")
-class ApplicationTest(ClusterTest):
-    @classmethod
-    def setUpClass(cls):
-        command("ip", "link", "set", "lo", "up")
-        cls.cluster = Cluster("--agents", "3")
-        base = cls.cluster.base
-        os.chmod(base, 0o755)
-        os.makedirs(f"{base}/files/bin")
-        shutil.copy(shutil.which("busybox"), f"{base}/files/bin")
-        for name in ("sh", "cat", "sleep", "httpd", "wget", "test"):
-            os.symlink("busybox", f"{base}/files/bin/{name}")
-        cls.image = f"oci:{base}/image:1"
-        for step in (("from", "--name", "c", "scratch"), ("copy", "c", f"{base}/files", "/"),
-                     ("config", "--env", "PATH=/bin", "--stop-signal", "SIGKILL", "c"), ("commit", "c", cls.image)):
-            command("buildah", "--root", f"{base}/b", "--runroot", f"{base}/r", "--storage-driver", "vfs", *step)
-        command("chmod", "-R", "a+rX", f"{base}/image")
-
-    def script(self, line, **fields):
-        return {"image": self.image, "command": ["sh", "-c", line]} | fields
-
-    def server(self, line, ready="true", **fields):
-        return self.script(line, restart="always", healthcheck={"test": ready, "start_interval": "200ms"}, **fields)
-
-    def write(self, name, services, **fields):
-        folder = Path(self.cluster.base, name)
-        folder.mkdir(parents=True, exist_ok=True)
-        (folder / "compose.yaml").write_text(json.dumps({"services": services} | fields))
-        return folder
-
-    def deploy(self, folder, *arguments):
-        """Returns the last event of each job, and the URLs as "url"."""
-        output = self.cluster("deploy", "--json", str(folder), *arguments, check=True).stdout
-        events = [event for event in map(json.loads, output.splitlines()) if event["name"]]
-        return dict(("url", one["text"]) if one["kind"] == "url" else (one["name"], one["kind"]) for one in events)
+class ApplicationTest(ComposeCase):
+    up_arguments = ("--agents", "3")
 
     def test_an_application_is_deployed_in_order_updated_and_removed(self):
         services = {
@@ -107,7 +49,7 @@ class ApplicationTest(ClusterTest):
 
         with subprocess.Popen([PROGRAM, "deploy", "--dir", self.cluster.directory, shop], text=True,
                               stderr=subprocess.PIPE) as interrupted:
-            self.assertTrue(any(line.startswith("migrate: started") for line in interrupted.stderr))
+            self.assertTrue(any(line.startswith("migrate: deploying") for line in interrupted.stderr))
             interrupted.kill()
         self.deploy(shop)
         until(lambda: get(8088, "/page") == "db\nmigrate\none", 10, "the migration has run once, after db")
@@ -140,7 +82,8 @@ class ApplicationTest(ClusterTest):
         self.assertEqual(1, done.returncode)
         for text in ("migrate: failed", "| no such table", "web: not deployed", "once: exited with code 0"):
             self.assertIn(text, done.stderr)
-        self.assertEqual([], self.cluster.json("services", "--project", "broken"))
+        self.assertEqual({"broken~migrate": 0, "broken~once": 0},
+                         {one["name"]: one["running"] for one in self.cluster.json("services", "--project", "broken")})
 
     def test_a_new_version_that_exits_does_not_remove_the_service(self):
         check = {"test": "test -e /ready", "start_interval": "200ms"}
@@ -180,6 +123,26 @@ class ApplicationTest(ClusterTest):
 
         self.assertEqual(dict.fromkeys(services, "deployed"), deployed)
         self.assertEqual(1, len({one["agent"] for one in self.cluster.json("instances", "--project", "ten")}))
+
+    def test_templates_of_nomad_find_a_service(self):
+        folder = Path(self.cluster.base, "nomad")
+        folder.mkdir()
+
+        def job(name, kind, line, templates=(), **group):
+            task = {"Name": "t", "Driver": "docker", "Resources": {"MemoryMB": 32}, "Templates": templates,
+                    "Config": {"image": self.image, "command": "sh", "args": ["-c", line]}}
+            (folder / f"{name}.json").write_text(json.dumps(
+                {"Job": {"ID": name, "Type": kind, "TaskGroups": [{"Name": "g", "Tasks": [task]} | group]}}))
+
+        job("store", "service", "echo rows > /page; httpd -f -p 70 -h /", Services=[{"Name": "db", "PortLabel": "p"}],
+            Networks=[{"DynamicPorts": [{"Label": "p", "To": 70}]}])
+        job("load", "batch", "wget -qO- $DB/page; cat /local/list", [
+            {"EmbeddedTmpl": '{{range nomadService "db"}}DB={{.Address}}:{{.Port}}{{end}}', "Envvars": True},
+            {"EmbeddedTmpl": '{{range $i, $s := service "db"}}db{{$i}}\n{{end}}', "DestPath": "local/list"}])
+
+        self.deploy(folder)
+
+        self.assertEqual("rows\ndb0\n", self.cluster("logs", "nomad~load", check=True).stdout)
 
     def test_a_folder_of_job_files_is_an_application(self):
         folder = Path(self.cluster.base, "reports")

@@ -203,6 +203,11 @@ class RoutesTest(ApiTest):
         self.post(f"volumes/{snapshot}/remove")
         self.assertEqual([one["name"] for one in self.get("volumes")["volumes"]], [volume])
 
+    def test_labels_are_set_and_removed_separately(self):
+        path = f"agents/{self.agent}/labels"
+        self.assertEqual(self.post(path, {"labels": {"disk": "ssd"}})["labels"], {"disk": "ssd"})
+        self.assertEqual(self.post(path, {"remove": ["disk"]})["labels"], {})
+
     def test_maintenance_and_reservations(self):
         agent = f"agents/{self.agent}"
         window = {"begins": "2090-01-01T00:00:00Z", "ends": "2090-01-02T00:00:00Z"}

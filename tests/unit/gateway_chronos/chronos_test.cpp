@@ -301,7 +301,7 @@ TEST_CASE("a container of Chronos is converted like one of Marathon", "[gateway]
     "environmentVariables": [{"name": "A", "value": 1}],
     "container": {"type": "docker", "image": "alpine:3", "network": "BRIDGE", "forcePullImage": true,
                   "volumes": [{"hostPath": "/srv", "containerPath": "/data", "mode": "RO"}],
-                  "parameters": [{"key": "tty", "value": "true"}]}})"),
+                  "parameters": [{"key": "gpus", "value": "all"}]}})"),
                                        std::nullopt);
   const StageSpec& stage = job.job.stages.front();
   CHECK(stage.command.argv == Names{"run", "-v"});

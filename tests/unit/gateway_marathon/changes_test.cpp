@@ -508,4 +508,32 @@ TEST_CASE("an app does not become resident and lose its volume by accident",
              Catch::Contains("would begin empty"));
 }
 
+TEST_CASE("an app that was converted differently keeps its tasks until they change",
+          "[gateway][marathon]") {
+  World world;
+  const Json app = Json::parse(R"({"id": "a", "container": {"docker": {"image": "i",
+      "privileged": true, "parameters": [{"key": "cap-add", "value": "KILL"}]}}})");
+  world.run([&](const Reading& reading) {
+    Plan plan = plan_new_app(reading, app, world.options());
+    wire::AdminBody& body = std::get<Changes>(plan).requests.at(0);
+    auto request = body.get<wire::DeployRequest>();
+    request.job.stages[0].settings.add_capabilities = {"ALL", "KILL"};
+    body = std::move(request);
+    return plan;
+  });
+  const auto settled_stage = [&] {
+    world.settle();
+    return world.read(
+        [](const Reading& reading) { return reading.find("/a")->job->spec.stages[0]; });
+  };
+  const StageSpec before = settled_stage();
+
+  CHECK(world.update("/a", R"({"upgradeStrategy": {"maximumOverCapacity": 0.5}})").status == 200);
+  CHECK(settled_stage().settings == before.settings);
+  CHECK(settled_stage().command == before.command);
+
+  world.update("/a", R"({"mem": 64})");
+  CHECK(settled_stage().settings.add_capabilities == Ids{"ALL"});
+}
+
 }  // namespace cluster::marathon

@@ -388,10 +388,22 @@ TEST_CASE("Docker's parameters are applied, noted or refused", "[gateway][marath
   CHECK(refused(json) ==
         Places{"/container/docker/parameters/0", "/container/docker/parameters/1"});
   const Converted web = app(json);
-  CHECK(web.service.findings.size() == 5);
+  CHECK(web.service.findings.size() == 4);
   CHECK(web.settings().cpu_burst);
   CHECK(web.settings().read_only);
   CHECK(web.settings().limits.at("nofile") == ProcessLimit{10, 20});
+}
+
+TEST_CASE("Docker's parameters keep a device read-only, and take any spelling of a capability",
+          "[gateway][marathon]") {
+  const Converted web = app(R"({"id": "a", "container": {"docker": {"image": "i", "parameters": [
+      {"key": "device", "value": "/dev/sdb:/dev/xvdc:r"},
+      {"key": "cap-add", "value": "cap_net_admin"}]}}, "portDefinitions": []})");
+  CHECK(web.service.findings.empty());
+  CHECK(web.settings().devices == std::vector<std::string>{"/dev/sdb:/dev/xvdc:r"});
+  CHECK(web.settings().add_capabilities == std::vector<std::string>{"NET_ADMIN"});
+  CHECK(web.settings().init);
+  CHECK_FALSE(web.settings().host_users);
 }
 
 }  // namespace cluster::marathon

@@ -60,7 +60,7 @@ TEST_CASE("an override file is merged whether it is named or found", "[import][c
     ports: ["80:80/tcp", "81:81"]
     volumes: ["./new:/data"]
     dns: !override [10.0.0.2]
-    tty: true
+    ipc: host
 )";
   ImportRequest request = compose_request(
       "services: {a: {image: x, command: [old], environment: [A=1, B=2, C=4], ports: ['80:80'], "

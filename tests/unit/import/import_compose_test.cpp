@@ -62,7 +62,7 @@ TEST_CASE("services of Docker Compose become job files", "[import]") {
         std::vector<PortMapping>{
             {.port = 80}, {.port = 9000, .protocol = "udp"}, {.port = 9001, .protocol = "udp"}});
   CHECK(stage.instances == 2);
-  CHECK(stage.resources.to_string() == "cpus:0.5;mem:64");
+  CHECK(stage.resources.to_string() == "cpus:0.01;mem:64");
   CHECK(stage.settings.checks.front().interval == 90s);
   CHECK(stage.settings.checks.front().purpose == CheckPurpose::readiness);
   CHECK(stage.settings.volumes ==
@@ -75,7 +75,7 @@ TEST_CASE("services of Docker Compose become job files", "[import]") {
             {.kind = VolumeKind::persistent, .source = "data", .target = "/data"}});
   CHECK_FALSE(stage.settings.colocate.empty());
   CHECK(stage.settings.colocate == shop.stage("db").settings.colocate);
-  CHECK_FALSE(stage.settings.cpu_burst);
+  CHECK(stage.settings.cpus_max == 0.5);
   CHECK(web.service.depends_on == Lines{"db"});
   // Other services reach this port without a word about it.
   CHECK(shop.stage("db").settings.network.ports == std::vector<PortMapping>{{.port = 5432}});
@@ -103,13 +103,13 @@ TEST_CASE("a small file of Docker Compose is a service", "[import]") {
   const Converted web = convert("services:\n  web:\n    image: nginx\n    ports: [\"8080:80\"]\n");
   CHECK(web.file("web").job.kind == JobKind::service);
   CHECK(web.only().settings.network.ports.front().port == 80);
-  CHECK(web.only().resources.to_string() == "cpus:0.05");
+  CHECK(web.only().resources.to_string() == "cpus:0.01");
   CHECK(web.only().settings.cpu_burst);
   CHECK(web.only().settings.unreachable_max == 0s);
   const Converted once = convert(
       "services:\n  a:\n    image: \"b:${X}1\"\n    restart: \"no\"\n    nonsense: "
       "1\n");
-  CHECK(once.file("a").job.kind == JobKind::batch);
+  CHECK(once.file("a").job.kind == JobKind::service);
   CHECK(once.says("uses the variable X, which has no value"));
   CHECK(once.says("nonsense is not known"));
 }
@@ -144,14 +144,50 @@ TEST_CASE("empty entrypoints, unlimited limits and anonymous volumes are convert
   CHECK(shop.stage("b").settings.volumes.at(0).read_only);
 }
 
-TEST_CASE("a program that restarts on failure is a service if it has clients",
-          "[import][compose]") {
-  const Converted shop = convert(R"(services:
-  redis: {image: redis, command: redis-server, restart: on-failure}
-  load: {image: x, command: load, restart: on-failure, depends_on: [redis]}
+TEST_CASE("a service of Docker Compose has the restart policy of its file", "[import][compose]") {
+  const auto policy = [](const std::string& field) {
+    const Converted one = convert("services: {a: {image: x, command: y, " + field + "}}");
+    CHECK(one.file("a").job.kind == JobKind::service);
+    return std::pair(one.only().settings.restart_when, one.only().settings.restart_limit);
+  };
+  using enum RestartCondition;
+  CHECK(policy("user: a") == std::pair(on_failure, 0u));
+  CHECK(policy("restart: no") == std::pair(never, 0u));
+  CHECK(policy("restart: unless-stopped") == std::pair(always, 0u));
+  CHECK(policy("restart: 'on-failure:3'") == std::pair(on_failure, 3u));
+  CHECK(policy("restart: no, deploy: {restart_policy: {condition: any, max_attempts: 2}}") ==
+        std::pair(always, 2u));
+}
+
+TEST_CASE("names that reach less than under Docker get a warning", "[import][compose]") {
+  const Converted shop = convert(R"(name: shop
+services:
+  web: {image: x, scale: 2, volumes: ["a:/a", "b:/b"], command: "join shop-web-2:80"}
+volumes: {a: {name: common}, b: {name: shop_b}}
+networks: {default: {name: common}}
 )");
-  CHECK(shop.file("redis").job.kind == JobKind::service);
-  CHECK(shop.file("load").job.kind == JobKind::batch);
+  CHECK(shop.losses() == Lines{"3: services.web", "4: volumes.a.name", "5: networks.default.name"});
+}
+
+TEST_CASE("options that protect a network are obeyed or refused", "[import][compose]") {
+  const std::string start =
+      "services: {a: {image: x, ports: ['80:80']}}\n"
+      "networks: {default: {driver_opts: {com.docker.network.bridge.";
+  CHECK(convert(start + "host_binding_ipv4: 127.0.0.1}}}")
+            .only()
+            .settings.network.publish.at(0)
+            .address == "127.0.0.1");
+  CHECK(convert(start + "enable_icc: 'false'}}}").imported.remarks.at(0).is_fatal);
+  CHECK(convert(start + "enable_icc: 'true'}}}").losses().empty());
+}
+
+TEST_CASE("NVIDIA's runtime is accepted for a reserved GPU", "[import][compose]") {
+  const std::string start = "services: {a: {image: x, runtime: nvidia";
+  CHECK(convert(start + "}}").imported.remarks.at(0).is_fatal);
+  CHECK(
+      convert(start + ", deploy: {resources: {reservations: {devices: [{capabilities: [gpu]}]}}}}}")
+          .losses()
+          .empty());
 }
 
 TEST_CASE("a config of Docker Compose keeps its mode", "[import][compose]") {
@@ -166,6 +202,7 @@ TEST_CASE("losses that break a service of Docker Compose are fatal", "[import][c
        {"network_mode: 'service:vpn'", "volumes: ['/var/run/docker.sock:/s']",
         "volumes: ['undefined:/v']", "volumes: [':/v']", "env_file: missing", "ports: ['80:x']",
         "ports: ['1-2:3-9']", "secrets: [undefined]", "depends_on: [b]", "enviroment: [A=1]",
+        "restart: alway", "cap_drop: [NET_RAV]", "pid: host",
         "networks: {default: {ipv4_address: 10.0.0.2}}"}) {
     INFO(field);
     const Converted one = convert(std::string("services: {a: {image: x, ") + field + "}}");
