@@ -48,8 +48,8 @@ def write_image(folder):
                      ("etc/passwd", 0, 0o644, b"root:x:0:0::/:/bin/sh\napp:x:999:999::/:/bin/sh\n"),
                      ("etc/group", 0, 0o644, b"root:x:0:\napp:x:999:\nextra:x:50:app\n"),
                      ("setuid", 7, 0o4755, b"x"), ("gone", 0, 0o644, b"x"), ("emptied/old", 0, 0o644, b"x"),
-                     ("home", 999, 0o700, None)),
-              tar_of(("home/note", 999, 0o600, b"private\n"), (".wh.gone", 0, 0o644, b""),
+                     ("app", 999, 0o700, None)),
+              tar_of(("app/note", 999, 0o600, b"private\n"), (".wh.gone", 0, 0o644, b""),
                      ("emptied/.wh..wh..opq", 0, 0o644, b""))]
     (folder / "blobs/sha256").mkdir(parents=True)
 
@@ -102,8 +102,8 @@ class RootlessTest(ClusterTest):
         return cluster("exec", name, "--", "sh", "-ec", script, check=True).stdout.strip()
 
     def check_image_as_app(self, name):
-        self.assertEqual(self.inside(name, "stat -c '%u:%g %a' / /etc/passwd /setuid /home; cat /home/note; "
-                                     "touch /home/new; test ! -e /gone; ls /emptied; id -u").splitlines(),
+        self.assertEqual(self.inside(name, "stat -c '%u:%g %a' / /etc/passwd /setuid /app; cat /app/note; "
+                                     "touch /app/new; test ! -e /gone; ls /emptied; id -u").splitlines(),
                          ["0:0 755", "0:0 644", "7:7 4755", "999:999 700", "private", "999"])
 
 
@@ -113,14 +113,14 @@ class SubordinateIdsTest(RootlessTest):
     def test_a_user_has_its_files_groups_secrets_checks_and_signals(self):
         self.ok("secrets", "set", "word", input="sesame")
         self.deploy("plain", 'user = "app"\ngroups = ["1000650000"]\nsecrets = [{ name = "word", variable = "WORD" }]\n'
-                    'checks = [{ command = ["cat", "/home/note"], interval = "200ms" }]',
+                    'checks = [{ command = ["cat", "/app/note"], interval = "200ms" }]',
                     shell="trap 'echo stopped >/dev/stdout; exit' TERM; sleep 600 & wait")
         self.check_image_as_app("plain")
         self.assertCountEqual(self.inside("plain", "id -G; echo $WORD").split(), ["999", "50", "1000650000", "sesame"])
         task = self.cluster.json("instances", "plain")[0]["task"]
-        self.ok("cp", f"{task}:/home/note", "note")
-        self.ok("cp", "note", f"{task}:/home/copy")
-        self.assertEqual(self.inside("plain", "stat -c %u /home/copy; cat /home/copy"), "999\nprivate")
+        self.ok("cp", f"{task}:/app/note", "note")
+        self.ok("cp", "note", f"{task}:/app/copy")
+        self.assertEqual(self.inside("plain", "stat -c %u /app/copy; cat /app/copy"), "999\nprivate")
         self.ok("kill", "plain")
         until(lambda: self.ok("logs", task) == "stopped", 10, "the stop signal arrives")
 
@@ -152,13 +152,13 @@ class SubordinateIdsTest(RootlessTest):
 
     def test_an_init_container_gives_a_volume_to_the_main_one(self):
         for name, model in (("job", "false"), ("pod", "true")):
-            self.deploy(name, f'''user = "app"\nown_system_files = {model}\nvolumes = ["data:/data", "home:/home"]
+            self.deploy(name, f'''user = "app"\nown_system_files = {model}\nvolumes = ["data:/data", "app:/app"]
                 [[containers]]
                 name = "prepare"
                 kind = "init"
                 user = "0"
                 command = ["sh", "-ec", "mkdir -m 700 /data/a /data/b; chown app /data/a"]''')
-            self.assertEqual(self.inside(name, "touch /data/a/x; stat -c %u /data/* /home/note").split(),
+            self.assertEqual(self.inside(name, "touch /data/a/x; stat -c %u /data/* /app/note").split(),
                              ["999", "0", "999"])
 
     def test_a_task_without_an_image_has_a_container_with_users(self):
@@ -167,7 +167,7 @@ class SubordinateIdsTest(RootlessTest):
             name = "first"
             kind = "init"
             image = "{self.image}"
-            command = ["su", "app", "-c", "cat /home/note"]''')
+            command = ["su", "app", "-c", "cat /app/note"]''')
 
     def test_owners_survive_every_copy_of_a_volume(self):
         self.deploy("db", 'ordered = true\nvolumes = ["data:/data"]', shell=ENTRYPOINT)
@@ -220,7 +220,7 @@ class SingleIdTest(RootlessTest):
         shutil.rmtree(self.layout)
         self.cluster.up()
 
-        use = "stat -c %u /data /data/rows; cat /data/rows /home/note; touch /data/new"
+        use = "stat -c %u /data /data/rows; cat /data/rows /app/note; touch /data/new"
         self.assertNotRegex(self.ok("agents", "--features"), advice)
         self.assertEqual(self.inside("old", use).split(), ["999", "999", "rows", "private"])
         write_image(self.layout)
