@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 """A plain `cluster up` treats a laptop as one machine, and says what it lacks."""
 import contextlib
+import json
 import os
+import pathlib
 import shutil
 import unittest
 
 from namespaces import command, run_in_namespaces
 from ordinary_user import OrdinaryUser, UserCluster
+from test_task_network import write_image
 
 PACKAGES = {"haproxy": "haproxy", "ip": "iproute2", "nft": "nftables", "skopeo": "skopeo", "slirp4netns": "slirp4netns",
             "newuidmap": "uidmap"}
@@ -40,6 +43,24 @@ class LaptopTest(unittest.TestCase):
         self.assertEqual(cluster("run", "--cpus", "3", "--", "echo", "fits").stdout, "fits\n")
         refused = cluster("run", "--set", 'volumes=["/usr/share:/mnt"]', "--", "true")
         self.assertIn("`cluster up --host-path /usr/share`", refused.stderr)
+
+    @unittest.skipUnless(shutil.which("busybox") and os.environ.get("CLUSTER_HAS_ADAPTERS") != "0",
+                         "needs busybox and the importers")
+    def test_57_idle_services_start_and_reach_each_other(self):
+        user = OrdinaryUser()
+        image, application = pathlib.Path(user.home, "image"), pathlib.Path(user.home, "compose.yaml")
+        write_image(image, {"Cmd": ["/busybox", "nc", "-ll", "-p", "80", "-e", "/busybox", "echo", "hello"],
+                            "StopSignal": "SIGKILL"})
+        services = {f"s{number}": {"image": f"oci:{image}", "restart": "always", "networks": ["back"],
+                                   "volumes": ["shared:/data"]} for number in range(57)}
+        application.write_text(json.dumps({"name": "big", "services": services, "volumes": {"shared": {}},
+                                           "networks": {"back": {"internal": True}}}))
+        cluster = self.start(user, "--host-path", str(image))
+        cluster("deploy", str(application), check=True)
+
+        asked = cluster("exec", "big~s0", "--", "/busybox", "sh", "-c", 'for name; do /busybox nc "$name" 80; done',
+                        "sh", *services, check=True)
+        self.assertEqual(asked.stdout, "hello\n" * 57)
 
     def test_sized_agents_are_three_and_a_kept_cluster_keeps_them(self):
         cluster = self.start(OrdinaryUser(), "--agent-cpus", "2", "--keep")
