@@ -63,8 +63,7 @@ cgroups() (
   cd /sys/fs/cgroup || return
   can memory_limit 'cat memory.max memory/memory.limit_in_bytes | grep -qx 67108864'
   can cpu_limit 'cat cpu.max cpu/cpu.cfs_quota_us | grep -qw 40000'
-  can writable_cgroups ': >>cgroup.procs'
-  can writable_memory_cgroup ': >>memory/cgroup.procs'
+  can writable_cgroup 'cd memory || true; [ -f cgroup.procs ] && : >>cgroup.procs'
 )
 
 case $1 in

@@ -247,9 +247,10 @@ TEST_CASE("cgroup v2 refuses devices with a program in the kernel", "[agentlib][
     const std::string group = place.mount.directory + "/cluster-test-" + std::to_string(::getpid());
     if (!make_group_directory(group)) break;
     const auto refused = refuse_devices_v2(group, {"/dev/full"});
+    if (refused) CHECK(refuse_devices_v2(group, {"/dev/zero"}, DeviceAccess::write));
     const int code = refused ? std::system(("/bin/sh -c 'echo $$ > " + group +
                                             "/cgroup.procs; (: < /dev/zero) && ! (: < /dev/full) "
-                                            "2>/dev/null'")
+                                            "2>/dev/null && ! (: > /dev/zero) 2>/dev/null'")
                                                .c_str())
                              : 0;
     REQUIRE(eventually([&] { return remove_cgroup({.directories = {group}}); }));

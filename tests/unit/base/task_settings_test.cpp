@@ -324,3 +324,19 @@ TEST_CASE("a check without a port connects to the one that it counts", "[setting
   CHECK(port_of({}, network, taken) == 80);
   CHECK(port_of({.port_index = 1}, network, taken) == 101);
 }
+
+TEST_CASE("settings of the process model cannot reach beyond the task", "[base][settings]") {
+  const auto problem = [](const std::string& keys) {
+    return problem_in_settings(R"({"image":"a",)" + keys + "}");
+  };
+  CHECK(problem(R"("sysctls":{"kernel.shmmax":"1"},"devices":["/dev/a:/b:r","/dev/dri"])") == "");
+  CHECK_THAT(problem(R"("sysctls":{"vm.swappiness":"1"})"), Contains("whole machine"));
+  CHECK_THAT(problem(R"("sysctls":{"net.ipv4.ip_forward":"1"})"), Contains("network.mode"));
+  CHECK_THAT(problem(R"("sysctls":{"fs.mqueue./../x":"1"})"), Contains("write a name"));
+  CHECK_THAT(problem(R"("devices":["/dev/a:b"])"), Contains("/dev/xvdc"));
+  CHECK_THAT(problem(R"("network":{"dns_options":["a\nb"]})"), Contains("ndots:2"));
+  CHECK_THAT(problem(R"("network":{"hosts":{"a":"::1,"}})"), Contains("network.hosts"));
+  CHECK_THAT(problem(R"("cpus_max":2)"), Contains("cpu_burst"));
+  CHECK_THAT(problem_in_settings(R"({"domainname":"a"})"), Contains("uts"));
+  CHECK_THAT(problem_in_settings(R"({"host_users":true})"), Contains("without an image"));
+}

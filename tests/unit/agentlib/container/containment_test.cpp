@@ -179,3 +179,11 @@ TEST_CASE("an agent of an ordinary user refuses other users and capabilities", "
   settings.add_capabilities = {"NET_ADMIN"};
   CHECK(run(settings).find("does not run as root") != std::string::npos);
 }
+
+TEST_CASE("a dropped capability is an exception from adding all", "[container]") {
+  if (!has_busybox()) return;
+  TaskSettings settings;
+  settings.add_capabilities = {"ALL"};
+  settings.drop_capabilities = {"CHOWN"};
+  CHECK(for_both("grep CapBnd /proc/self/status", settings) == "CapBnd:\t000001fffffffffe\n");
+}

@@ -1,12 +1,15 @@
 // Tests how the names of services reach the /etc/hosts of tasks that run.
 #include "agentlib/container/service_names.hpp"
 
+#include <fcntl.h>
+#include <signal.h>
 #include <sys/stat.h>
 
 #include <cerrno>
 #include <filesystem>
 
 #include "agentlib/container/hosts_file.hpp"
+#include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "tests/unit/agentlib/support.hpp"
 
@@ -104,4 +107,25 @@ TEST_CASE("an agent says how its machine leads to a service", "[container][names
   REQUIRE(set_name_problems(directory.path(), "") == 0);
   CHECK(names_of_service(directory.path(), "shop.v2") ==
         std::vector<wire::NameRow>{{"shop.v2", "10.9.0.2", ""}});
+}
+
+TEST_CASE("a task may append to its hosts file or lock it", "[container][names]") {
+  const TestDirectory directory;
+  const std::string run = directory.path() + "/tasks/f/t/run";
+  const std::string own = std::string(own_lines_mark) + "192.0.2.1 mine\n";
+  const std::string expected = head + service_names_mark + "10.0.0.1 db\n" + own;
+  std::filesystem::create_directories(run);
+  REQUIRE(write_file(run, "hosts", head + service_names_mark + own, {}) == 0);
+
+  CHECK(set_service_names(directory.path(), "10.0.0.1 db\n") == 0);
+  CHECK(read_file(run + "/hosts") == expected);
+
+  for (const int lease : {F_RDLCK, F_WRLCK}) {
+    OwnedFile held(::open((run + "/hosts").c_str(), O_RDONLY | O_CLOEXEC));
+    REQUIRE(::fcntl(held.get(), F_SETSIG, SIGURG) == 0);  // SIGIO would end this process.
+    REQUIRE(::fcntl(held.get(), F_SETLEASE, lease) == 0);
+    CHECK(set_service_names(directory.path(), "10.0.0.2 db\n") == 0);
+    held.close();
+    CHECK(read_file(run + "/hosts") == expected);
+  }
 }
