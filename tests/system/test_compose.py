@@ -97,7 +97,9 @@ class ComposeTest(ComposeCase):
 
         for port, name in ((18001, "web-0\n"), (18002, "web-1\n")):
             until(lambda port=port, name=name: get(port, "/name") == name, 20, f"{name} responds at {port}")
-        until(lambda: self.inside("names~client", "wget -qO- names-db-1/name") == "db\n", 10, "the name resolves")
+        line = "for n in names-db-1 names-web-1 names-web-2 web-0 web-1; do wget -qO- $n/name; done"
+        until(lambda: self.inside("names~client", line).split() == ["db"] + ["web-0", "web-1"] * 2, 10,
+              "each name leads to its instance")
 
     def test_57_idle_services_with_a_common_volume_start(self):
         services = {f"s{i}": self.server("sleep 999", volumes=["v:/v"], cpus=i % 2) for i in range(57)}

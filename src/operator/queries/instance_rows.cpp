@@ -86,6 +86,22 @@ void add_details(wire::InstanceRow& row, const ClusterState& state, const JobRec
   row.zone = attribute("zone");
 }
 
+// A numbered instance is found by its host name "web-0", and as "shop-web-1", which is its name in
+// Docker Compose. Not so in the default project, where it could take the name of another role's
+// job.
+void add_instance_aliases(wire::InstanceRow& row, const JobSpec& job, std::uint32_t index) {
+  constexpr std::uint32_t named_instances_max = 100;  // Each name takes a virtual IP address.
+  const TaskSettings& settings = job.stages.front().settings;
+  const std::string project(project_of_name(row.service));
+  if (settings.hostname_suffix != HostnameSuffix::index || settings.ordered || project.empty() ||
+      row.service != job.service || index >= named_instances_max)
+    return;
+  row.aliases.push_back(
+      {.name = settings.hostname + "-" + std::to_string(index), .headless = true});
+  row.aliases.push_back(
+      {.name = project + "-" + settings.hostname + "-" + std::to_string(index + 1)});
+}
+
 // For the mode `cluster`. With a cluster-wide address, clients connect directly. Without one, they
 // use the ports that its agent has mapped (base/task/extra_ports.hpp).
 void use_task_network(wire::InstanceRow& row, const TaskRecord& task, const TaskStatus& status,
@@ -350,6 +366,8 @@ class Lister {
       if (has_details_) add_details(list_.rows.rows.back(), state_, job, agent);
       if (settings.network.mode == NetworkMode::cluster) {
         use_task_network(list_.rows.rows.back(), *record, status, settings.network, agent);
+        if (has_details_ && record->job)
+          add_instance_aliases(list_.rows.rows.back(), job.spec, record->job->index);
       }
     }
     if (first == list_.rows.rows.size() && has_wanted_instances(job))
