@@ -37,7 +37,7 @@ void add_health_check(const HealthOptions& health, std::vector<HealthCheck>& che
   if (test.empty() || test.front() == "NONE") return;
   if (test.size() < 2 || (test.front() != "CMD" && test.front() != "CMD-SHELL")) {
     return losses.push_back(
-        {Option::health, Severity::refusal, "must be NONE, or CMD or CMD-SHELL with a command"});
+        {Option::health, Severity::invalid, "must be NONE, or CMD or CMD-SHELL with a command"});
   }
   HealthCheck check{
       .purpose = health.purpose,
@@ -80,7 +80,7 @@ void add_sysctls(const ContainerOptions& options, TaskSettings& settings, Losses
       settings.domainname = value;
     } else if (const std::string problem = problem_of_sysctl(name, settings); !problem.empty()) {
       // The adapter names the field.
-      losses.push_back({Option::sysctls, Severity::refusal, problem.substr(problem.find(' ') + 1)});
+      losses.push_back({Option::sysctls, Severity::invalid, problem.substr(problem.find(' ') + 1)});
     } else if (settings.sysctls.emplace(name, value).first->second != value) {
       losses.push_back({Option::sysctls, Severity::refusal,
                         "has " + name + ", which another container sets to a different value"});
@@ -109,20 +109,33 @@ void add_host_names(const ContainerOptions& options, TaskSettings& settings, Los
   }
 }
 
+// Monitoring agents read the machine's processes from such a mount.
+bool mounts_host_processes(const TaskSettings& settings) {
+  return std::ranges::any_of(settings.volumes, [](const VolumeMount& one) {
+    return one.kind == VolumeKind::host && (one.source == "/proc" || one.source == "/proc/");
+  });
+}
+
 void apply_namespace_modes(const ContainerOptions& options, TaskSettings& settings,
                            Losses& losses) {
-  // Refuses the modes that name another container.
   const auto is_host = [&](Option option, const std::string& mode) {
     constexpr auto known =
         std::to_array<std::string_view>({"", "default", "private", "shareable", "host"});
-    if (std::ranges::count(known, mode) == 0)
-      losses.push_back({option, Severity::refusal, "is " + mode + ", which is not supported"});
+    if (mode.starts_with("container:") || mode.starts_with("service:")) {
+      losses.push_back(
+          {option, Severity::refusal,
+           "is " + mode + ", which is not supported; run both programs in one container"});
+    } else if (std::ranges::count(known, mode) == 0) {
+      losses.push_back({option, Severity::invalid, "is " + mode + ", which is not supported"});
+    }
     return mode == "host";
   };
   const bool has_image = !settings.image.empty();  // Other tasks share the machine's namespaces.
   if (is_host(Option::pid_mode, options.pid_mode) && has_image)
-    losses.push_back({Option::pid_mode, Severity::refusal,
-                      "is host, but a container cannot see the machine's processes"});
+    losses.push_back({Option::pid_mode,
+                      mounts_host_processes(settings) ? Severity::warning : Severity::refusal,
+                      "is host, but a container cannot see the machine's processes, except in a "
+                      "mount of its /proc; only a task without an image can signal them"});
   // Most containers ask for this only to get a large /dev/shm, which they have here.
   if (is_host(Option::ipc_mode, options.ipc_mode) && has_image) {
     losses.push_back({Option::ipc_mode, Severity::warning,
@@ -147,8 +160,9 @@ void check_runtime_and_logs(const ContainerOptions& options, Losses& losses) {
       std::to_array<std::string_view>({"", "default", "runc", "crun", "io.containerd.runc.v2"});
   const bool is_for_gpus = options.runtime == "nvidia" && options.has_gpus;
   if (!is_for_gpus && std::ranges::count(plain_runtimes, options.runtime) == 0) {
-    losses.push_back(
-        {Option::runtime, Severity::refusal, "is " + options.runtime + ", which is not supported"});
+    losses.push_back({Option::runtime, Severity::refusal,
+                      "is " + options.runtime +
+                          ", which is not supported; leave it out for the isolation of runc"});
   }
   const std::string& driver = options.log_driver;
   if (driver.empty() || driver == "json-file" || driver == "local") return;
@@ -160,6 +174,7 @@ void check_runtime_and_logs(const ContainerOptions& options, Losses& losses) {
 void apply_shared_options(const ContainerOptions& options, ProcessModel model,
                           TaskSettings& settings, Losses& losses) {
   add_missing(settings.groups, options.groups);
+  std::erase(settings.groups, "");  // An unset variable leaves this.
   add_ulimits(options, settings, losses);
   add_devices(options, settings, losses);
   add_sysctls(options, settings, losses);

@@ -117,6 +117,8 @@ enum class Option : std::uint8_t {
 enum class Severity : std::uint8_t {
   note,     // The container behaves the same without the value.
   warning,  // Most containers work without it.
+  // Docker rejects it, and so do the APIs. Importers warn, because deployed files may have it.
+  invalid,
   refusal,  // The container must not run.
 };
 

@@ -13,9 +13,10 @@ namespace {
 
 // Every tmpfs has these, or programs do not depend on them.
 constexpr auto harmless_tmpfs_options = std::to_array<std::string_view>(
-    {"", "defaults", "nosuid", "nodev", "sync", "async", "dirsync", "atime", "noatime", "diratime",
-     "nodiratime", "relatime", "norelatime", "strictatime", "nostrictatime", "nomand", "private",
-     "rprivate", "mpol"});
+    {"",           "defaults",    "nosuid",        "nodev",    "sync",       "async",
+     "dirsync",    "atime",       "noatime",       "diratime", "nodiratime", "relatime",
+     "norelatime", "strictatime", "nostrictatime", "nomand",   "private",    "rprivate",
+     "mpol",       "huge",        "inode32",       "inode64"});
 
 std::string without_last_slashes(std::string path) {
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
@@ -42,12 +43,12 @@ VolumeMount tmpfs_mount(const Tmpfs& tmpfs, Losses& losses) {
     } else if ((name == "uid" || name == "gid") && parse_whole_number(value, 0, INT32_MAX)) {
       (name == "uid" ? user : group) = value;
     } else if (name == "suid" || name == "dev" || name == "nr_inodes" || name == "nr_blocks" ||
-               (name == "size" && value.ends_with('%'))) {
+               name == "noswap" || (name == "size" && value.ends_with('%'))) {
       losses.push_back(
           {Option::tmpfs, Severity::warning, "has the option " + option + ", which has no effect"});
     } else if (std::ranges::count(harmless_tmpfs_options, name) == 0) {
       losses.push_back(
-          {Option::tmpfs, Severity::refusal,
+          {Option::tmpfs, Severity::invalid,
            "has the option " + option + "; write options as in size=64m,mode=1770,uid=70"});
     }
   }

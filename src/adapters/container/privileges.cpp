@@ -73,7 +73,8 @@ Privileges privileges_of(const ContainerOptions& options, ProcessModel model, Lo
     constexpr std::size_t shown_max = 80;  // Docker's client sends the whole profile.
     losses.push_back({Option::security_options, Severity::refusal,
                       "has " + option.substr(0, shown_max) +
-                          ", but custom security profiles are not supported"});
+                          ", but custom security profiles are not supported; leave it out for the "
+                          "default seccomp filter"});
   }
   return privileges;
 }

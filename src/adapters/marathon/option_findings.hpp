@@ -20,14 +20,14 @@ inline void report_losses(const container::Losses& losses, LossAudience audience
                           const std::string& place, Findings& findings,
                           const std::map<container::Option, std::string_view>& fields = {}) {
   using container::Severity;
-  const Severity least = audience == LossAudience::api ? Severity::refusal : Severity::warning;
+  const bool is_api = audience == LossAudience::api;
   for (const container::Loss& loss : losses) {
     const auto field = fields.find(loss.option);
     findings.push_back(
         {.place = place + (field == fields.end() ? "" : "/" + std::string(field->second)),
          .what = loss.what,
-         .is_refusal = loss.severity >= least,
-         .is_fatal = loss.severity == Severity::refusal});
+         .is_refusal = loss.severity >= (is_api ? Severity::invalid : Severity::warning),
+         .is_fatal = loss.severity >= (is_api ? Severity::invalid : Severity::refusal)});
   }
 }
 

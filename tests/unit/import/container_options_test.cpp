@@ -103,10 +103,10 @@ TEST_CASE("the value of an option decides how severe its loss is", "[container_o
   check({.security_options = {"apparmor=not-unconfined"}}, Option::security_options, refusal);
   check({.ulimits = {{"nofile", -1, 10}}}, Option::ulimits, refusal);
   check({.devices = {parse_device("/dev/a:/dev/b:x")}}, Option::devices, refusal);
-  check({.tmpfs = {{"/a", "mode=9"}}}, Option::tmpfs, refusal);
-  check({.sysctls = {{"vm.swappiness", "1"}}}, Option::sysctls, refusal);
-  check({.sysctls = {{"net.core.somaxconn", "1"}}}, Option::sysctls, refusal);
-  check({.health = HealthOptions{.test = {"CMD"}}}, Option::health, refusal);
+  check({.tmpfs = {{"/a", "mode=9"}}}, Option::tmpfs, invalid);
+  check({.sysctls = {{"vm.swappiness", "1"}}}, Option::sysctls, invalid);
+  check({.sysctls = {{"net.core.somaxconn", "1"}}}, Option::sysctls, invalid);
+  check({.health = HealthOptions{.test = {"CMD"}}}, Option::health, invalid);
   CHECK(applied({.security_options = {"label:disable"},
                  .sysctls = {{"net.core.somaxconn", "1"}},
                  .ipc_mode = "shareable",

@@ -162,7 +162,7 @@ TEST_CASE("a service of Docker Compose has the restart policy of its file", "[im
 TEST_CASE("names that reach less than under Docker get a warning", "[import][compose]") {
   const Converted shop = convert(R"(name: shop
 services:
-  web: {image: x, scale: 2, volumes: ["a:/a", "b:/b"], command: "join shop-web-2:80"}
+  web: {image: x, scale: 2, hostname: w, volumes: ["a:/a", "b:/b"], command: "join shop-web-2:80"}
 volumes: {a: {name: common}, b: {name: shop_b}}
 networks: {default: {name: common}}
 )");
@@ -202,13 +202,38 @@ TEST_CASE("losses that break a service of Docker Compose are fatal", "[import][c
        {"network_mode: 'service:vpn'", "volumes: ['/var/run/docker.sock:/s']",
         "volumes: ['undefined:/v']", "volumes: [':/v']", "env_file: missing", "ports: ['80:x']",
         "ports: ['1-2:3-9']", "secrets: [undefined]", "depends_on: [b]", "enviroment: [A=1]",
-        "restart: alway", "cap_drop: [NET_RAV]", "pid: host",
-        "networks: {default: {ipv4_address: 10.0.0.2}}"}) {
+        "cap_drop: [NET_RAV]", "pid: host", "networks: {default: {ipv4_address: 10.0.0.2}}"}) {
     INFO(field);
     const Converted one = convert(std::string("services: {a: {image: x, ") + field + "}}");
     CHECK(std::ranges::any_of(one.imported.remarks, &Remark::is_fatal));
     CHECK(one.only().settings.network.mode == NetworkMode::cluster);
   }
+}
+
+TEST_CASE("values without which a service works do not stop its deployment", "[import][compose]") {
+  const auto remarks = [](const std::string& field) {
+    const std::string text = "services: {a: {image: x, " + field + "}}";
+    return import_files({.files = {{.name = "", .bytes = text}}}, true).remarks;
+  };
+  for (const char* field :
+       {"restart: alway", "sysctls: [vm.max_map_count=262144]", "userns_mode: keep-id",
+        "network_mode: host, dns_search: a.org", "tmpfs: '/a:U'", "ports: ['3000-5000:80']",
+        "pid: host, volumes: ['/proc:/host/proc:ro']",
+        "scale: 2, mac_address: '02:42:ac:11:00:02'"}) {
+    INFO(field);
+    CHECK(std::ranges::any_of(remarks(field), &Remark::is_loss));
+    CHECK(std::ranges::none_of(remarks(field), &Remark::is_fatal));
+  }
+  CHECK(remarks("shm_size: 1 gb, group_add: [''], mac_address: 02-42-AC-11-00-02").empty());
+}
+
+TEST_CASE("a migration need not pass the health check of its image", "[import][compose]") {
+  const Converted shop = convert(R"(services:
+  migrate: {image: x}
+  web: {image: x, depends_on: {migrate: {condition: service_completed_successfully}}}
+)");
+  CHECK_FALSE(shop.stage("migrate").settings.image_check.enabled);
+  CHECK(shop.stage("web").settings.image_check.enabled);
 }
 
 }  // namespace cluster::importing

@@ -32,15 +32,17 @@ Restarts read_restarts(ServiceFields& in, FieldReader<deploy_fields>& deploy) {
                             limit_max)};
   if (word == "always" || word == "unless-stopped" || word == "any") {
     restarts.condition = RestartCondition::always;
-  } else if (word == "on-failure" && count) {
+  } else if (word == "on-failure") {
     restarts.condition = RestartCondition::on_failure;
   } else if (word == "no" || word == "none" || word == "false") {  // YAML reads `no` as false.
     restarts = {.condition = RestartCondition::never};
-  } else if (!word.empty() && policy.has("condition")) {
-    policy.fatal("condition", "is none, on-failure or any");
   } else if (!word.empty()) {
-    in.fatal("restart", "is no, always, unless-stopped or on-failure[:COUNT]");
+    restarts.condition = RestartCondition::always;
+    in.refuse(policy.has("condition") ? "deploy" : "restart",
+              "has the unknown restart policy " + word +
+                  ", so the service always restarts; write no, always or on-failure");
   }
+  if (!count) in.refuse("restart", "has no number after its colon, so restarts are not limited");
   return restarts;
 }
 
@@ -139,8 +141,10 @@ class DeploymentReader {
     if (condition != RestartCondition::never) settings().restart_limit = restarts.limit;
     job_.settings.deployment.failures_max =
         restarts.condition ? failures_with_restart : failures_without_restart;
-    // Two versions could not listen on the same ports of a machine.
-    if (settings().network.mode == NetworkMode::host && !deploy.has("update_config")) {
+    // Two versions could not listen on the same ports of a machine, or share a MAC address.
+    const NetworkSettings& network = settings().network;
+    if ((network.mode == NetworkMode::host || !network.mac_address.empty()) &&
+        !deploy.has("update_config")) {
       job_.settings.deployment.healthy_min = 0;
       job_.settings.deployment.extra_max = 0;
     }

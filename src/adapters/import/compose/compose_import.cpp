@@ -193,6 +193,10 @@ class ProjectReader {
             pointer("/services", service) + "/volumes_from",
             "cannot share the volumes that an image declares; list them in `volumes` of " +
                 other->first));
+      } else if (job.is_active) {
+        project_.findings.push_back({pointer("/services", service) + "/volumes_from",
+                                     "shares only the `volumes` of " + other->first +
+                                         "; list the VOLUMEs of its image there too"});
       }
       for (VolumeMount mount : mounts) {
         if (is_tmpfs(mount) || std::ranges::count(own, mount.target, &VolumeMount::target) > 0)

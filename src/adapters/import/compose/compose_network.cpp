@@ -110,6 +110,7 @@ class ComposeNetworkReader {
       network_.segments.push_back(job_name(name));
       if (!is_internal(name, at)) network_.internal = false;
     }
+    std::ranges::replace(network_.mac_address, '-', ':');
     if (networks.size() == 1 && networks.contains("default")) network_.segments.clear();
     if (network_.internal && !std::exchange(network_.publish, {}).empty()) {
       in.refuse(
@@ -147,7 +148,8 @@ class ComposeNetworkReader {
         for (PublishedPort& port : network_.publish) {
           if (port.address.empty() && value != "0.0.0.0") port.address = value;
         }
-      } else if (is_off && (name == "enable_icc" || name == "enable_ip_masquerade")) {
+      } else if (is_off && (name == "enable_icc" ||
+                            (name == "enable_ip_masquerade" && !in.truth("internal", false)))) {
         in.fatal("driver_opts", "turns off " + name +
                                     ", which is not supported; use separate or internal networks");
       } else {
@@ -170,7 +172,11 @@ class ComposeNetworkReader {
           fatal_finding(place, "is no port; write 80, 8080:80 or 127.0.0.1:53:53/udp"));
     }
     // All ports of a published range may lead to one target.
-    const std::size_t count = std::max(targets->count, published->count);
+    std::size_t count = std::max(targets->count, published->count);
+    if (count > targets->count && network_.publish.size() + count > port_range_max) {
+      count = 1;
+      project_.findings.push_back({place, "has too many ports, so only the first is published"});
+    }
     if (is_published && network_.publish.size() + count > port_range_max) {
       return project_.findings.push_back(
           fatal_finding(place, "publishes more than 1000 ports; use network_mode: host"));

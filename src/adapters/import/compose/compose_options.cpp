@@ -69,7 +69,7 @@ void read_options(ServiceFields& in, std::vector<container::Tmpfs> tmpfs, StageS
                                       .hostname = in.text("hostname"),
                                       .domainname = in.text("domainname"),
                                       .dns = in.texts("dns"),
-                                      .dns_search = in.texts("dns_search"),
+
                                       .dns_options = in.texts("dns_opt"),
                                       .pid_mode = in.text("pid"),
                                       .ipc_mode = in.text("ipc"),
@@ -79,6 +79,8 @@ void read_options(ServiceFields& in, std::vector<container::Tmpfs> tmpfs, StageS
                                       .runtime = in.text("runtime")};
   options.log_driver = FieldReader<logging_fields>(in, "logging").text("driver");
   options.has_gpus = stage.resources.scalar("gpus") > Scalar();
+  if (stage.settings.network.mode == NetworkMode::cluster)
+    options.dns_search = in.texts("dns_search");
   read_ulimits(in, options);
   read_devices(in, options);
   for (const std::string& one : in.texts("extra_hosts"))

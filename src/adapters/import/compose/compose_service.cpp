@@ -46,6 +46,8 @@ class ServiceReader {
     read_deployment(in, name_, project_, job_);
     name_instances(in);
     read_options(in, std::move(tmpfs), stage());
+    // A migration often has the image of the server, whose check it never passes.
+    if (project_.references[name_].must_complete) settings().image_check = {};
     return std::move(job_);
   }
 
@@ -170,10 +172,16 @@ class ServiceReader {
           job_.job.name.substr(0, label_size_max - (is_single ? 0 : suffix_size_max));
       if (!is_single) settings().hostname_suffix = HostnameSuffix::index;
     }
+    if (stage().instances > 1 && !std::exchange(network.mac_address, {}).empty())
+      in.refuse("mac_address", "is not used, because replicas cannot share one");
+    // The masters derive the names of numbered instances from that of the project.
+    const bool has_names = settings().hostname_suffix == HostnameSuffix::index &&
+                           project_name(project_.files.name()) == project_.files.name();
     if (const std::string& replica = project_.references[name_].replica;
-        !is_single && !replica.empty()) {
+        !is_single && !has_names && !replica.empty()) {
       findings_.push_back({in.place(), "is addressed as " + replica +
-                                           ", but replicas have no DNS names of their own; use " +
+                                           ", but replicas lack such names if they have a "
+                                           "hostname, or the project an underscore; use " +
                                            name_});
     }
     const ServiceAlias alias{.name =

@@ -17,6 +17,7 @@ Result<double> read_size(const Json& value) {
                      : value.is_number() ? printed(value)
                                          : "";
   text = lower_case(text);
+  std::erase(text, ' ');
   double number = 0;
   const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
   std::string unit(end, static_cast<std::size_t>(text.data() + text.size() - end));
@@ -70,7 +71,7 @@ bool is_external_object(const Json& definition) {
 
 double bytes_of(ObjectReader& in, std::string_view name) {
   const Json* value = in.take(name);
-  if (value == nullptr) return 0;
+  if (value == nullptr || *value == "") return 0;
   const auto size = read_size(*value);
   if (!size) in.fatal(name, size.error().context);
   return size ? *size : 0;

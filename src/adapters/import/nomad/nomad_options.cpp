@@ -57,6 +57,10 @@ void apply_task_options(Group& group) {
   TaskSettings& settings = group.stage.settings;
   std::ranges::stable_sort(group.options, {}, &TaskOptions::container_index);
   for (auto& [options, place, index] : group.options) {
+    if (settings.network.mode != NetworkMode::cluster &&
+        !std::exchange(options.dns_search, {}).empty())
+      group.findings.push_back(
+          {place + "/dns_search_domains", "is only converted for the network mode bridge"});
     options.has_gpus = group.stage.resources.scalar("gpus") > Scalar();
     marathon::report_losses(index
                                 ? apply_options(options, settings, settings.containers[*index])
