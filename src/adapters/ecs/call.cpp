@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/bytes/sha256.hpp"
@@ -87,14 +88,22 @@ Result<Json> describe_all(const Call& call, const char* list, const char* kind,
 Result<void> admit_launch(const EcsCluster& cluster, Launch& launch) {
   if (auto dropped = drop_forbidden_host_users(cluster.client, launch.job); !dropped)
     return dropped.error();
-  const std::vector<std::string>& names = launch.required_volumes;
-  if (names.empty()) return {};
+  TaskSettings& settings = launch.job.stages.front().settings;
+  if (launch.required_volumes.empty() && settings.colocate.empty()) return {};
   const auto list = cluster.client.volumes().get();
-  if (!list) return list.error();
-  for (const std::string& name : names) {
-    if (std::ranges::count(list->volumes, qualified_name(cluster.project.name, name),
-                           &VolumeInfo::name) == 0)
+  if (!list) return launch.required_volumes.empty() ? Result<void>() : list.error();
+  std::map<std::string, std::size_t> copies;
+  for (const VolumeInfo& one : list->volumes) copies[one.name] += one.is_stale ? 0 : 1;
+  for (const std::string& name : launch.required_volumes) {
+    if (copies[qualified_name(cluster.project.name, name)] == 0)
       return invalid("no agent has the volume " + name + "; set autoprovision to create it");
+  }
+  // A group would wait for ever for a volume that several agents have. As in ECS, each task then
+  // uses that of its agent.
+  for (const VolumeMount& mount : settings.volumes) {
+    if (copies[qualified_name(cluster.project.name, mount.source)] < 2) continue;
+    settings.colocate.clear();
+    settings.unreachable_max = {};
   }
   return {};
 }

@@ -41,7 +41,7 @@ struct EcsCluster : ClusterName {
 Result<EcsCluster> open_cluster(const Call&, const std::string& name_or_arn);
 Result<EcsCluster> open_cluster(const Call&);  // Reads the field `cluster`.
 
-// Checks that the required volumes exist, and drops `host_users` if the caller may not have it.
+// Adapts it to the volumes that exist, and drops `host_users` if the caller may not have it.
 Result<void> admit_launch(const EcsCluster&, Launch&);
 
 // A record with a JSON object. One that does not exist is empty, and has the revision 0.

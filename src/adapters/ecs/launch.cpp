@@ -60,12 +60,20 @@ Json with_overrides(Json definition, ObjectReader& parameters) {
   return definition;
 }
 
+// Earlier versions ignored `cpuArchitecture` and recorded no required attribute. Their definitions
+// keep running on any agent.
+ConvertedDefinition convert_registered(Json definition, Findings& findings) {
+  if (definition.contains("runtimePlatform") && list_in(definition, "requiresAttributes").empty())
+    definition.erase("runtimePlatform");
+  return convert_definition(definition, "/taskDefinition", findings);
+}
+
 // Tasks go to the data of their shared volumes, unless they must run on different or given agents.
 void follow_shared_volumes(ObjectReader& in, StageSpec& stage) {
   TaskSettings& settings = stage.settings;
   const auto volume =
       std::ranges::find(settings.volumes, VolumeKind::persistent, &VolumeMount::kind);
-  const bool has_many = in.has("desiredCount") && in.number("desiredCount", 0) > 1;
+  const bool has_many = in.number(in.has("serviceName") ? "desiredCount" : "count", 0) > 1;
   const bool runs_apart =
       (in.has("serviceName") && in.text("schedulingStrategy") == "DAEMON") ||
       (has_many && count_ports(stage.resources) > 0) ||
@@ -145,6 +153,7 @@ Result<Json> registered_definition(const Json& request) {
   Findings findings;
   const ConvertedDefinition converted = convert_definition(request, "", findings);
   if (auto valid = check_findings(findings); !valid) return valid.error();
+  if (auto valid = check_findings(converted.objections); !valid) return valid.error();
   if (auto valid = service_of(converted).normalized(); !valid) return valid.error();
   Json definition = pick(request, definition_fields.groups.front().names);
   definition.update(pick(
@@ -152,6 +161,8 @@ Result<Json> registered_definition(const Json& request) {
   definition["family"] = converted.job.name;
   for (const char* list : {"volumes", "placementConstraints", "requiresAttributes"})
     definition[list] = list_in(definition, list);
+  if (!text_in(field(request, "runtimePlatform"), "cpuArchitecture").empty())
+    definition["requiresAttributes"].push_back({{"name", "ecs.cpu-architecture"}});
   definition["compatibilities"] =
       Json::array({"EC2", text_in(request, "networkMode") == "awsvpc" ? "FARGATE" : "EXTERNAL"});
   const Resources& size = converted.job.stages.front().resources;
@@ -168,7 +179,7 @@ Result<Json> registered_definition(const Json& request) {
 
 Launch task_launch(const Json& registered, ObjectReader& in) {
   const Json definition = with_overrides(registered, in);
-  ConvertedDefinition converted = convert_definition(definition, "/taskDefinition", in.findings());
+  ConvertedDefinition converted = convert_registered(definition, in.findings());
   Json task = read_common(definition, in, converted);
   JobSpec& job = converted.job;
   const std::string group = in.text("group", "family:" + job.name);
@@ -191,7 +202,7 @@ Launch task_launch(const Json& registered, ObjectReader& in) {
 }
 
 Launch service_launch(const Json& definition, ObjectReader& in) {
-  ConvertedDefinition converted = convert_definition(definition, "/taskDefinition", in.findings());
+  ConvertedDefinition converted = convert_registered(definition, in.findings());
   Json task = read_common(definition, in, converted);
   JobSpec job = service_of(converted);
   job.name = in.text("serviceName");

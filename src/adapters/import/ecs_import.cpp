@@ -12,6 +12,8 @@ namespace {
 void import_task_definition(const Json& value, const std::string& place, Source& source,
                             std::vector<ImportedJob>& jobs) {
   ecs::ConvertedDefinition converted = ecs::convert_definition(value, place, source.findings);
+  for (const Findings* more : {&converted.objections, &converted.warnings})
+    source.findings.insert(source.findings.end(), more->begin(), more->end());
   StageSpec& stage = converted.job.stages.front();
   TaskSettings& settings = stage.settings;
   settings.image =

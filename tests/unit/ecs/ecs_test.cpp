@@ -128,4 +128,22 @@ TEST_CASE("records expire a day after their change, unless their object exists",
   CHECK(records.values == kept);
 }
 
+TEST_CASE("a stored definition runs although it could not be registered again", "[ecs]") {
+  const Json stored = parse_object(R"({"family": "f", "memory": "64", "requiresAttributes": [],
+    "runtimePlatform": {"cpuArchitecture": "ARM64"}, "containerDefinitions": [
+      {"name": "a", "image": "a", "portMappings": [{"containerPort": 80}]},
+      {"name": "b", "image": "b", "portMappings": [{"containerPort": 80}],
+       "volumesFrom": [{"sourceContainer": "a"}]}]})");
+  const Json request = {{"serviceName", "s"}, {"desiredCount", 1}};
+  Findings findings;
+  ObjectReader in(request, "", findings);
+
+  for (const Launch& launch : {task_launch(stored, in), service_launch(stored, in)}) {
+    CHECK(launch.job.normalized());
+    CHECK(launch.job.stages.front().settings.placement.empty());
+  }
+  CHECK(check_findings(findings));
+  CHECK_FALSE(registered_definition(stored));
+}
+
 }  // namespace cluster::ecs

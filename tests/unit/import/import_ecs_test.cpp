@@ -49,6 +49,7 @@ TEST_CASE("containers of ECS share the mounts that they ask for, and no port", "
   CHECK_FALSE(shared.only().settings.volumes.at(0).read_only);
   CHECK(shared.only().settings.volumes.at(1).read_only);
   CHECK(shared.only().settings.volumes.at(1).containers == Lines{"b"});
+  CHECK(shared.says("gives only the mountPoints of a"));
   CHECK(pair(port, from).says("the VOLUMEs of an image cannot be shared"));
   CHECK(pair(port, port).says("containerPort is also that of another container"));
 }

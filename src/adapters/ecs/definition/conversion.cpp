@@ -71,6 +71,7 @@ class DefinitionReader {
       platform.fatal("operatingSystemFamily", "is not supported: agents run LINUX");
     read_architecture(platform, stage_.settings.placement);
     inherit_mounts();
+    for (const DefinedContainer& one : containers_) check_volumes_from(one);
     arrange();
     shared_.finish();
     result_.required_volumes = shared_.required_volumes();
@@ -106,7 +107,7 @@ class DefinitionReader {
     stage_.kill_grace =
         std::clamp(in.seconds("stopTimeout", 30), stage_.kill_grace, rules::kill_grace_max);
     add_size(in);
-    shared_.add(in);
+    shared_.add(in, result_.objections);
     containers_.push_back(std::move(one));
   }
 
@@ -166,19 +167,30 @@ class DefinitionReader {
       for (DefinedContainer& one : containers_) {
         for (const auto& [name, only_reads] : one.own.volumes_from) {
           const auto other = std::ranges::find(containers_, name, &DefinedContainer::name);
-          if (other == containers_.end()) return reject(one, "volumesFrom", "names no container");
-          if (rounds == 1 && other->own.mounts.empty()) {
-            reject(one, "volumesFrom",
-                   "names " + name +
-                       ", which has no mountPoints; the VOLUMEs of an image cannot be shared, so "
-                       "copy their files to a volume of the task");
-          }
+          if (other == containers_.end()) continue;
           for (VolumeMount mount : other->own.mounts) {
             mount.read_only |= only_reads;
             if (std::ranges::count(one.own.mounts, mount.target, &VolumeMount::target) == 0)
               one.own.mounts.push_back(std::move(mount));
           }
         }
+      }
+    }
+  }
+
+  void check_volumes_from(const DefinedContainer& one) {
+    const std::string place = marathon::pointer(one.place, "volumesFrom");
+    const std::string advice =
+        "; the VOLUMEs of an image cannot be shared, so copy their files to a volume of the task";
+    for (const auto& [name, only_reads] : one.own.volumes_from) {
+      const auto other = std::ranges::find(containers_, name, &DefinedContainer::name);
+      if (other == containers_.end()) {
+        result_.objections.push_back(marathon::fatal_finding(place, "names no container"));
+      } else if (other->own.mounts.empty()) {
+        result_.objections.push_back(marathon::fatal_finding(
+            place, "names " + name + ", which has no mountPoints" + advice));
+      } else {
+        result_.warnings.push_back({place, "gives only the mountPoints of " + name + advice});
       }
     }
   }

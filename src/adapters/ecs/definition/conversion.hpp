@@ -21,6 +21,9 @@ struct ConvertedDefinition {
   std::map<std::string, std::string> containers{};
   bool pins_images = true;
   std::vector<std::string> required_volumes{};  // These must exist before a task starts.
+  // Why some of its containers would not work. They do not stop a definition that is registered.
+  Findings objections{};
+  Findings warnings{};  // Only an importer can show them.
 };
 
 // The job is usable unless a finding is fatal. `place` is the definition's JSON pointer.

@@ -64,7 +64,7 @@ void SharedSettings::read_volume(const Json& item, const std::string& place, Fin
   volumes_[name] = std::move(volume);
 }
 
-void SharedSettings::add(ContainerFields& in) {
+void SharedSettings::add(ContainerFields& in, Findings& objections) {
   NetworkSettings& network = settings_.network;
   const std::vector<PortMapping> of_others = network.ports;
   in.each("portMappings", [&](const Json& item, const std::string& at) {
@@ -81,9 +81,9 @@ void SharedSettings::add(ContainerFields& in) {
       return other.port == inner && other.protocol == mapping.protocol;
     });
     if (is_taken)
-      return port.fatal(
-          "containerPort",
-          "is also that of another container, and they share one network; change one");
+      objections.push_back(marathon::fatal_finding(
+          port.place_of("containerPort"),
+          "is also that of another container, and they share one network; change one"));
     add_once(network.ports, mapping);
     if (mode_ == "bridge" && outer != 0)
       network.publish.push_back({.port = outer, .target = inner, .protocol = mapping.protocol});

@@ -22,7 +22,7 @@ std::map<std::string, std::string> pairs_of(marathon::ObjectReader&, std::string
 class SharedSettings {
  public:
   SharedSettings(DefinitionFields&, StageSpec&);
-  void add(ContainerFields&);
+  void add(ContainerFields&, marathon::Findings& objections);
   void finish();
   const std::map<std::string, VolumeMount>& volumes() const { return volumes_; }
   const std::vector<std::string>& required_volumes() const { return required_volumes_; }

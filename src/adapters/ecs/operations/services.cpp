@@ -8,6 +8,7 @@
 #include "adapters/ecs/launch.hpp"
 #include "adapters/ecs/operations.hpp"
 #include "base/bytes/sha256.hpp"
+#include "base/task/task_ports.hpp"
 #include "cluster/rules.hpp"
 
 namespace cluster::ecs {
@@ -91,6 +92,15 @@ void add_placement_event(const EcsCluster& cluster, const ServiceInfo& service, 
                               "instance met all of its requirements. Reason: {}.",
                               text_in(json, "serviceName"), fmt::join(why->reasons, "; "))}};
   json["events"].insert(json["events"].begin(), event);
+}
+
+// True if the service must leave the agent of its volumes to get a second set of host ports.
+bool must_spread(const EcsCluster& cluster, const std::string& name) {
+  const auto job = cluster.client.service_spec(name).get();
+  if (!job) return false;
+  const StageSpec& stage = job->stages.front();
+  return !stage.settings.colocate.empty() && stage.settings.network.mode == NetworkMode::host &&
+         count_ports(stage.resources) > 0;
 }
 
 // Deploys the parameters in `note` with the request's changes, if the service has this revision.
@@ -206,7 +216,7 @@ Result<Json> update_service(const Call& call) {
   if (!pick(call.request, "serviceName schedulingStrategy").empty())
     return invalid("serviceName and schedulingStrategy cannot change");
   if (auto valid = check_findings(call.in.findings()); !valid) return valid.error();
-  if (is_forced ||
+  if (is_forced || (count > 1 && service->instances <= 1 && must_spread(*cluster, name)) ||
       pick(call.request, "cluster service desiredCount forceNewDeployment") != call.request) {
     Json note = note_in(primary_version(*service)->settings.notes);
     note["service"] = object_in(note, "service");
