@@ -60,13 +60,15 @@ std::optional<std::string_view> find_name(std::string_view name, std::string_vie
   };
   // The search domain appends the project to a short name.
   const bool is_searched = !domain.empty() && name.ends_with("." + std::string(own));
+  const std::string_view short_name = is_searched ? name.substr(0, name.rfind('.')) : name;
+  for (const std::string_view key : {name, short_name}) {
+    const auto link = scope.links.find(std::string(key));
+    if (link == scope.links.end()) continue;
+    const auto found = find_in_segments(link->second, scope, table);
+    return found ? found : find(own, link->second);
+  }
   if (domain.empty() || is_searched) {
-    const std::string_view plain = is_searched ? name.substr(0, name.rfind('.')) : name;
-    if (const auto link = scope.links.find(std::string(plain)); link != scope.links.end()) {
-      const auto found = find_in_segments(link->second, scope, table);
-      return found ? found : find(own, link->second);
-    }
-    if (const auto found = find_in_segments(plain, scope, table)) return found;
+    if (const auto found = find_in_segments(short_name, scope, table)) return found;
   }
   // Neither the default project, which all roles share, nor the name of another project may shadow
   // an external domain. Nor may the default project's "db.shop" answer for "db.shop.svc".

@@ -19,6 +19,11 @@ def mount(name, path, **fields):
     return {"name": name, "mountPath": path} | fields
 
 
+def separate_volume(sub_path):
+    """Returns the volume that earlier versions made for this part of the claim "data"."""
+    return f"data-{sub_path}-" + hashlib.sha256(f"data/{sub_path}".encode()).hexdigest()[:6]
+
+
 def workload(kind, name, main, spec=None, annotations=None, **pod):
     pod |= {"containers": [main], "terminationGracePeriodSeconds": 0}
     return {"kind": kind, "metadata": {"name": name, "annotations": annotations},
@@ -36,7 +41,7 @@ class PodTest(ClusterTest):
     @classmethod
     def setUpClass(cls):
         command("ip", "link", "set", "lo", "up")
-        cls.cluster = Cluster("--masters", "1", "--agents", "1")
+        cls.cluster = Cluster("--masters", "1", "--agents", "2")
         os.chmod(cls.cluster.base, 0o755)
         cls.image = write_probe_image(cls.cluster.base + "/image")
         cls.api = enable_api(cls.cluster, "ecs")
@@ -102,13 +107,46 @@ class PodTest(ClusterTest):
             spec = {"serviceName": "peers", "volumeClaimTemplates": [{"metadata": {"name": claim}}]}
             self.deploy("old", workload("StatefulSet", "db", main, spec))
 
-        deploy("data-db-" + hashlib.sha256(b"data/db").hexdigest()[:6])  # Earlier versions chose this name.
+        deploy(separate_volume("db"))
         self.assertEqual(["db-0", "db-0.peers.default.svc.cluster.local"],
                          self.inside("old~db.0", "echo kept >/rows/f; hostname; hostname -f"))
         deploy("data", subPath="db")
         self.cluster("projects", "remove", "old", check=True)
         deploy("data", subPath="db")
         self.assertEqual(["kept"], self.inside("old~db.0", "cat /rows/f"))
+
+    def test_the_separate_volumes_of_one_claim_stay_on_their_agents(self):
+        def deployment(name, agent, claim, **fields):
+            main = self.script("main", f"echo {name} >>/v/f; exec sleep 999", mount("v", "/v", **fields),
+                               readinessProbe={"exec": {"command": ["true"]}, "periodSeconds": 1})
+            return workload("Deployment", name, main, nodeSelector=agent and {"agent": agent},
+                            volumes=[{"name": "v", "persistentVolumeClaim": {"claimName": claim}}])
+
+        self.deploy("apart", *(deployment(name, agent["id"], separate_volume(name))
+                               for name, agent in zip("ab", self.cluster.json("agents"), strict=True)))
+        self.deploy("apart", *(deployment(name, None, "data", subPath=name) for name in "ab"))
+        self.assertEqual(list("aabb"), self.inside("apart~a", "cat /v/f") + self.inside("apart~b", "cat /v/f"))
+        self.cluster("projects", "remove", "apart", check=True)
+
+    def test_a_service_may_select_one_pod_which_finds_that_name_before_it_runs(self):
+        main = self.script("main", "hostname >/tmp/name; exec httpd -f -h /tmp",
+                           readinessProbe={"tcpSocket": {"port": 80}, "periodSeconds": 1})
+        first = self.script("first", "nslookup -type=a to-$HOSTNAME.default.svc")
+        services = [{"kind": "Service", "metadata": {"name": f"to-db-{i}"}, "spec": {
+            "selector": {"statefulset.kubernetes.io/pod-name": f"db-{i}"},
+            "ports": [{"port": 80 + i, "targetPort": 80}]}} for i in (0, 1)]
+        self.deploy("single", workload("StatefulSet", "db", main, {"serviceName": "db", "replicas": 2},
+                                       initContainers=[first]), *services)
+        for client, address, name in ((1, "to-db-0", "db-0"), (0, "to-db-1.default.svc.cluster.local:81", "db-1")):
+            self.assertEqual([name] * 4, self.inside(f"single~db.{client}", "wget -qO-" + f" {address}/name" * 4))
+        self.cluster("projects", "remove", "single", check=True)
+
+    def test_a_volume_may_be_mounted_within_a_config_map(self):
+        main = self.script("main", "echo b >/c/e/f; cat /c/a /c/e/f /c/more", mount("e", "/c/e"), mount("c", "/c"),
+                           mount("c", "/c/more", subPath="a"))
+        self.deploy("nested", {"kind": "ConfigMap", "metadata": {"name": "c"}, "data": {"a": "a\n"}},
+                    job("pod", main, volumes=[{"name": "e"}, {"name": "c", "configMap": {"name": "c"}}]))
+        self.assertEqual(list("aba"), self.output("nested~pod"))
 
     def test_hooks_run_at_their_events_in_the_order_of_their_weights(self):
         hooks = (("a", "pre-install", 10), ("b", "pre-install,pre-upgrade", 9), ("c", "pre-upgrade", -1),
@@ -139,6 +177,22 @@ class PodTest(ClusterTest):
              "dependsOn": [{"containerName": "writer", "condition": "SUCCESS"}]}, volumes=[{"name": "v"}])
         until(lambda: task()["lastStatus"] == "STOPPED", 20, "the task has ended")
         self.assertEqual(7, task()["containers"][1].get("exitCode"), task())
+
+    def test_ecs_tasks_go_to_their_shared_volume_unless_several_agents_have_one(self):
+        def runs_seen(family, operation="RunTask", **fields):
+            arn = self.call(operation, taskDefinition=family, **fields)["tasks"][0]["taskArn"]
+            return until(lambda: self.call("DescribeTasks", tasks=[arn])["tasks"][0]["containers"][0].get("exitCode"),
+                         20, "the task has ended")
+
+        agents = [one["id"] for one in self.cluster.json("agents")]
+        for family, holders in (("first", agents[:1]), ("second", agents[1:]), ("both", agents)):
+            self.call("RegisterTaskDefinition", family=family, networkMode="none", containerDefinitions=[{
+                "name": "a", "image": self.image, "entryPoint": ["sh", "-c", "echo >>/v/f; exit $(wc -l </v/f)"],
+                "memory": 32, "mountPoints": [{"sourceVolume": family, "containerPath": "/v"}]}],
+                volumes=[{"name": family, "dockerVolumeConfiguration": {"scope": "shared"}}])
+            for agent in holders:
+                self.assertEqual(1, runs_seen(family, "StartTask", containerInstances=[agent]))
+            self.assertEqual(2, runs_seen(family), family)
 
     def test_an_ecs_task_has_an_interface_and_no_health_within_its_start_period(self):
         starting, failing = (self.run_ecs_task({"name": "a", "command": ["exec sleep 999"], "healthCheck": {

@@ -38,7 +38,7 @@ Remark remark_of(const Source&, const Finding&);
 void import_marathon(Source&, std::vector<ImportedJob>&);
 void import_nomad(Source&, std::vector<ImportedJob>&);
 // Objects of Kubernetes refer to each other, also across files.
-void import_kubernetes(std::vector<Source*>&, std::vector<ImportedJob>&);
+void import_kubernetes(std::vector<Source*>&, bool is_application, std::vector<ImportedJob>&);
 void import_crontab(Source&, std::vector<ImportedJob>&);
 void import_slurm(Source&, std::vector<ImportedJob>&);
 void import_chronos(Source&, std::vector<ImportedJob>&);

@@ -110,7 +110,7 @@ class Importer {
     nomad::resolve_template_services(result_);
     for (const auto& files : compose_projects_)
       import_compose(files, request_, is_application_, result_);
-    if (!manifests.empty()) import_kubernetes(manifests, result_.jobs);
+    if (!manifests.empty()) import_kubernetes(manifests, is_application_, result_.jobs);
     for (const Source& source : sources_) add_remarks(source);
     choose_project();
     finish_jobs();

@@ -14,32 +14,59 @@ namespace {
 // The project has this note until its first deployment has succeeded.
 constexpr const char* installing_note = "application.installing";
 
-// Finds the separate volumes that earlier versions made for the `subPath`s of Kubernetes' claims.
-class SeparateVolumes {
- public:
-  explicit SeparateVolumes(const ApplicationRun& run) : run_(run) {}
+// With "JOB/VOLUME", it says that this external volume was created with `sub_path`s.
+constexpr const char* sub_paths_note = "volume.sub_paths.";
 
-  Result<void> adopt(const JobSpec& job, VolumeMount& mount) {
+// Earlier versions made a separate volume for each `subPath` of a Kubernetes claim, and mounted an
+// external volume whole. Data that was stored so keeps its layout.
+class SubPathLayouts {
+ public:
+  explicit SubPathLayouts(ApplicationRun& run) : run_(run) {}
+
+  Result<void> adopt(JobSpec& job, VolumeMount& mount) {
+    const auto service = run_.client.service_spec(job.name).get();
+    if (!service && service.error().code != Errc::not_found) return service.error();
+    const TaskSettings deployed = service ? service->stages.front().settings : TaskSettings();
+    if (!mount.csi.driver.empty()) return adopt_whole_volume(job.name, deployed, mount);
     const std::string name = volume_named_after(mount.source + "/" + mount.sub_path);
-    const auto deployed = run_.client.service_spec(job.name).get();
-    if (!deployed && deployed.error().code != Errc::not_found) return deployed.error();
-    bool is_in_use = false;
-    for (const VolumeMount& one :
-         deployed ? deployed->stages.front().settings.volumes : std::vector<VolumeMount>()) {
-      const std::string_view source = unqualified_name(one.source);
-      if (source == mount.source && one.sub_path == mount.sub_path) return {};
-      is_in_use |= source == name;
-    }
-    if (!is_in_use && !exists(job.name, name)) return {};
+    if (has_mount(deployed, mount.source, mount.sub_path)) return {};
+    if (!has_mount(deployed, name, "") && !exists(job.name, name)) return {};
     run_.report(
         {.name = job.name,
          .text = fmt::format("{} keeps its data in the separate volume {}", mount.target, name)});
+    // The separate volumes of one claim may be on different agents.
+    if (std::string& group = job.stages.front().settings.colocate; !group.empty())
+      group = deployed.colocate.empty() ? name : std::string(unqualified_name(deployed.colocate));
     mount.source = name;
     mount.sub_path.clear();
     return {};
   }
 
  private:
+  static bool has_mount(const TaskSettings& settings, const std::string& source,
+                        const std::string& sub_path) {
+    return std::ranges::any_of(settings.volumes, [&](const VolumeMount& one) {
+      return unqualified_name(one.source) == source && one.sub_path == sub_path;
+    });
+  }
+
+  Result<void> adopt_whole_volume(const std::string& job, const TaskSettings& deployed,
+                                  VolumeMount& mount) {
+    const std::string note = sub_paths_note + job + "/" + mount.source;
+    // Only job files name a volume by its id.
+    if (run_.notes.contains(note) || !mount.csi.id.empty()) return {};
+    if (has_mount(deployed, mount.source, mount.sub_path) ||
+        (!has_mount(deployed, mount.source, "") && !exists(job, mount.source)))
+      return run_.set_notes({{note, "true"}});
+    run_.report({.kind = ApplicationEventKind::warning,
+                 .name = job,
+                 .text = fmt::format(
+                     "{} keeps the whole volume {}, which was created without the subPath {}",
+                     mount.target, mount.source, mount.sub_path)});
+    mount.sub_path.clear();
+    return {};
+  }
+
   bool exists(const std::string& job, const std::string& name) {
     if (!volumes_) list_volumes();
     return std::ranges::any_of(*volumes_, [&](const VolumeInfo& one) {
@@ -58,18 +85,18 @@ class SeparateVolumes {
                  (list ? "some agents did not respond" : list.error().context)});
   }
 
-  const ApplicationRun& run_;
+  ApplicationRun& run_;
   std::optional<std::vector<VolumeInfo>> volumes_;
 };
 
 }  // namespace
 
 Result<void> keep_separate_volumes(ApplicationRun& run) {
-  SeparateVolumes separate(run);
+  SubPathLayouts layouts(run);
   for (ApplicationJob& job : run.spec.jobs) {
     for (VolumeMount& mount : job.spec.stages.front().settings.volumes) {
       if (mount.kind != VolumeKind::persistent || mount.sub_path.empty()) continue;
-      if (auto adopted = separate.adopt(job.spec, mount); !adopted) return adopted;
+      if (auto adopted = layouts.adopt(job.spec, mount); !adopted) return adopted;
     }
   }
   return {};

@@ -482,4 +482,31 @@ TEST_CASE("a volume that nothing mounts needs no Secret", "[import]") {
             .says("names missing, which is in none"));
 }
 
+TEST_CASE("the ports that a NetworkPolicy would close get a warning", "[import]") {
+  const std::string text = workload("Job", "", "volumes: []", "ports: [{containerPort: 80}]") +
+                           "---\nkind: NetworkPolicy\nmetadata: {name: p}\nspec: ";
+  CHECK(convert(text + "{ingress: [{ports: [{port: 80}]}]}").losses().size() == 1);
+  CHECK(convert(text + "{ingress: [{}]}").losses().empty());
+}
+
+TEST_CASE("a Service is converted by its values", "[import]") {
+  const std::string text = workload("StatefulSet", "serviceName: s", "volumes: []", "ports: []") +
+                           "---\nkind: Service\nmetadata: {name: one}\nspec: {ports: [{port: 80}], "
+                           "selector: {app: web, apps.kubernetes.io/pod-index: '0'}, ";
+  CHECK(convert(text + "sessionAffinity: None, internalTrafficPolicy: Cluster}").losses().empty());
+  CHECK(convert(text + "sessionAffinity: ClientIP}").losses().size() == 1);
+  const Converted outside = convert(text + "type: NodePort}");
+  CHECK(outside.says("single pods are not published"));
+  CHECK(outside.only().settings.network.publish.empty());
+}
+
+TEST_CASE("a job file that is imported again has the same volume for a subPath", "[import]") {
+  const Converted web = convert(workload(
+      "Deployment", "replicas: 1", "volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]",
+      "volumeMounts: [{name: v, mountPath: /v, subPath: db}]"));
+  CHECK(web.only().settings.volumes.at(0).source == "data-db-c86ba0");
+  CHECK(web.only().settings.volumes.at(0).sub_path.empty());
+  CHECK(web.says(R"(write source = "data" and sub_path = "db")"));
+}
+
 }  // namespace cluster::importing

@@ -37,13 +37,14 @@ std::uint32_t percentage_of(const Json* value, std::uint32_t instances, std::uin
 
 class WorkloadReader {
  public:
-  WorkloadReader(const Objects& objects, Workload& workload)
+  WorkloadReader(const Objects& objects, Workload& workload, bool is_application)
       : objects_(objects),
         workload_(workload),
         findings_(*workload.object->findings),
         stage_(workload.job.job.stages.emplace_back(StageSpec{.name = "main"})),
         pod_{.objects = objects, .workload = workload, .stage = stage_, .findings = findings_} {
     workload.job.job.name = workload.job_name;
+    pod_.is_application = is_application;
   }
 
   void read() {
@@ -268,7 +269,9 @@ class HelperReader {
     } else if (object.kind == "PersistentVolumeClaim") {
       FieldReader<object_fields> in(*object.value, object.place, *object.findings);
       WorkloadReader::skip_head(in);
-      FieldReader<claim_fields>(in, "spec").take("accessModes");
+      FieldReader<claim_fields> spec(in, "spec");
+      spec.take("accessModes");
+      accept_default(spec, "volumeMode", "Filesystem");
     } else if (object.kind.empty()) {
       object.findings->push_back({object.place, "has no kind, and was left out"});
     } else {
@@ -354,10 +357,12 @@ void set_ports(Workload& workload) {
 }  // namespace
 }  // namespace kubernetes
 
-void import_kubernetes(std::vector<Source*>& sources, std::vector<ImportedJob>& jobs) {
+void import_kubernetes(std::vector<Source*>& sources, bool is_application,
+                       std::vector<ImportedJob>& jobs) {
   using namespace kubernetes;
   Objects objects(sources);
-  for (Workload& workload : objects.workloads()) WorkloadReader(objects, workload).read();
+  for (Workload& workload : objects.workloads())
+    WorkloadReader(objects, workload, is_application).read();
   HelperReader helpers(objects);
   for (const Object& object : objects.all()) {
     if (!Objects::runs_pods(object.kind)) helpers.read(object);

@@ -100,6 +100,12 @@ class Objects {
   bool has_namespaces_ = false;       // There are several, so names need them.
 };
 
+// Marks an unsupported field as read if it has the value that the cluster implements.
+inline void accept_default(ObjectReader& in, std::string_view name, const char* value) {
+  const Json* given = ObjectReader(in).take(name);
+  if (given != nullptr && *given == value) in.take(name);
+}
+
 // Reads "selector": either labels, or an object with matchLabels. None: it has conditions that are
 // more than labels with one value.
 std::optional<Texts> read_selector(const Json&, const std::string& place, Findings&);

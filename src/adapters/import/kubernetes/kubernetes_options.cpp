@@ -21,6 +21,7 @@ PodOptions::PodOptions(FieldReader<pod_fields>& in, PodContext& pod) : in_(in), 
   container::ContainerOptions& options = main_.options;
   FieldReader<pod_security_fields> context(in, "securityContext");
   read_identity(context, defaults_);
+  accept_default(context, "supplementalGroupsPolicy", "Merge");
   pod.stage.settings.volume_group = context.text("fsGroup");
   options.groups = context.texts("supplementalGroups");
   context.each("sysctls", [&](const Json& item, const std::string& at) {
@@ -76,6 +77,7 @@ std::string PodOptions::read(FieldReader<container_fields>& in, bool is_main) {
   options.tty = is_main && in.truth("tty", false);
   options.stdin_open = is_main && in.truth("stdin", false);
   FieldReader<container_security_fields> context(in, "securityContext");
+  accept_default(context, "procMount", "Default");
   Identity identity = defaults_;
   read_identity(context, identity);
   for (const auto& [name, type] : identity.profiles)

@@ -27,10 +27,11 @@ struct PodContext {
   Findings& findings;
   std::map<std::string, PodVolume> volumes{};
   std::map<std::string, std::uint16_t> port_names{};
-  Texts links{};            // See `Objects::service_links`.
-  bool is_indexed = false;  // Its name ends in its number.
-  std::string subdomain{};  // The Service of its StatefulSet.
-  std::string container{};  // The one that is being read, as mounts name it.
+  Texts links{};                // See `Objects::service_links`.
+  bool is_indexed = false;      // Its name ends in its number.
+  std::string subdomain{};      // The Service of its StatefulSet.
+  std::string container{};      // The one that is being read, as mounts name it.
+  bool is_application = false;  // False: it becomes a job file.
   const std::string& space() const { return workload.object->space; }
 };
 

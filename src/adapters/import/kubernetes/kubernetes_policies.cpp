@@ -77,9 +77,9 @@ bool opens_port(const OpenRule& rule, const PodPort& port) {
          });
 }
 
-// Says what the policy forbids and no other one allows. Empty: nothing.
-std::string restriction_of(NetworkPolicy policy, const std::vector<NetworkPolicy>& all,
-                           const Workload& workload) {
+// Adds what the other policies of the workload allow.
+NetworkPolicy with_other_rules(NetworkPolicy policy, const std::vector<NetworkPolicy>& all,
+                               const Workload& workload) {
   for (const NetworkPolicy& other : all) {
     if (!other.selector || other.object->space != workload.object->space ||
         !may_select(other, workload))
@@ -87,6 +87,15 @@ std::string restriction_of(NetworkPolicy policy, const std::vector<NetworkPolicy
     policy.ingress.insert(policy.ingress.end(), other.ingress.begin(), other.ingress.end());
     policy.egress.insert(policy.egress.end(), other.egress.begin(), other.egress.end());
   }
+  return policy;
+}
+
+bool opens_all_ports(const std::vector<OpenRule>& rules) {
+  return std::ranges::any_of(rules, [](const OpenRule& rule) { return rule.empty(); });
+}
+
+// Says what the policy forbids, apart from ports that the pods do not declare. Empty: nothing.
+std::string restriction_of(const NetworkPolicy& policy, const Workload& workload) {
   const auto is_open = [&](const PodPort& port) {
     return std::ranges::any_of(policy.ingress,
                                [&](const OpenRule& rule) { return opens_port(rule, port); });
@@ -94,8 +103,7 @@ std::string restriction_of(NetworkPolicy policy, const std::vector<NetworkPolicy
   if (policy.limits_ingress &&
       (policy.ingress.empty() || !std::ranges::all_of(workload.ports, is_open)))
     return "all tasks of the project could connect to " + workload.job_name + "; write allow_from";
-  if (policy.limits_egress &&
-      std::ranges::none_of(policy.egress, [](const OpenRule& rule) { return rule.empty(); }))
+  if (policy.limits_egress && !opens_all_ports(policy.egress))
     return workload.job_name + " could connect to any address; write network.internal";
   return {};
 }
@@ -109,16 +117,25 @@ void check_network_policies(Objects& objects) {
   }
   for (const NetworkPolicy& policy : policies) {
     std::string lost;
+    bool closes_other_ports = false;
     for (const Workload& workload : objects.workloads()) {
-      if (lost.empty() && may_select(policy, workload))
-        lost = restriction_of(policy, policies, workload);
+      if (!lost.empty() || !may_select(policy, workload)) continue;
+      const NetworkPolicy merged = with_other_rules(policy, policies, workload);
+      lost = restriction_of(merged, workload);
+      closes_other_ports |= merged.limits_ingress && !opens_all_ports(merged.ingress);
     }
     const std::string place = pointer(policy.object->place, "kind");
-    policy.object->findings->push_back(
-        lost.empty()
-            ? Finding{place, "is a NetworkPolicy that restricts no declared port of these pods",
-                      false}
-            : fatal_finding(place, "is NetworkPolicy, which was not converted: " + lost));
+    Findings& findings = *policy.object->findings;
+    if (!lost.empty()) {
+      findings.push_back(
+          fatal_finding(place, "is NetworkPolicy, which was not converted: " + lost));
+    } else if (closes_other_ports) {
+      findings.push_back({place,
+                          "is a NetworkPolicy that admits everybody to the pods' declared ports; "
+                          "their other ports stay open to the project too"});
+    } else {
+      findings.push_back({place, "is a NetworkPolicy that restricts none of these pods", false});
+    }
   }
 }
 

@@ -7,6 +7,7 @@
 
 #include "adapters/import/kubernetes/kubernetes_pod.hpp"
 #include "base/text/lower_case.hpp"
+#include "cluster/text.hpp"
 
 namespace cluster::importing::kubernetes {
 namespace {
@@ -97,6 +98,50 @@ void report_shadowed_service(const Object& service, const std::vector<std::size_
   }
 }
 
+struct SelectedPods {
+  std::vector<std::size_t> workloads{};
+  std::string index{};  // Not empty: only this pod of one StatefulSet.
+};
+
+SelectedPods select_pods(Objects& objects, const std::string& space, Texts selector) {
+  const auto name = selector.extract("statefulset.kubernetes.io/pod-name");
+  const auto number = selector.extract("apps.kubernetes.io/pod-index");
+  if (!name && !number) return {.workloads = objects.select(space, selector)};
+  const std::string index =
+      number ? number.mapped() : name.mapped().substr(name.mapped().rfind('-') + 1);
+  if (!parse_whole_number(index, 0, UINT32_MAX)) return {};
+  SelectedPods pods{.index = index};
+  for (std::size_t i = 0; i < objects.workloads().size(); ++i) {
+    const Workload& one = objects.workloads()[i];
+    if (one.object->space == space && one.job.job.stages.front().settings.ordered &&
+        std::ranges::includes(one.labels, selector) &&
+        (!name || name.mapped() == one.object->name + "-" + index))
+      pods.workloads.push_back(i);
+  }
+  return pods.workloads.size() == 1 ? pods : SelectedPods();
+}
+
+// An alias stands for all instances, so clients get links to the pod's name below an alias.
+void link_to_pod(const Object& service, Workload& set, const std::string& index, ServiceAlias alias,
+                 Objects& objects) {
+  constexpr std::size_t links_max = 100;
+  alias.name = "pods." + service.name;
+  // Members announce this address to each other, and a virtual one is valid on one machine only.
+  alias.headless |= std::ranges::all_of(
+      alias.ports, [](const ServiceAliasPort& port) { return port.port == port.target; });
+  const std::string target = set.job_name + "-" + index + "." + alias.name;
+  for (Workload& client : objects.workloads()) {
+    NetworkSettings& network = network_of(client);
+    if (network.mode != NetworkMode::cluster) continue;
+    if (network.links.size() + 2 > links_max)
+      return service.findings->push_back(
+          {service.place, "has no DNS name, because over 50 Services select single pods"});
+    network.links[service.name + "." + service.space] = target;
+    if (client.object->space == service.space) network.links[service.name] = target;
+  }
+  add_once(network_of(set).aliases, std::move(alias));
+}
+
 void report_names_in(const Json& value, const std::string& place, const Objects& objects,
                      Findings& findings) {
   if (value.is_structured()) {
@@ -131,26 +176,60 @@ void ServiceConverter::read(const Object& object) {
   const bool is_headless = spec.text("clusterIP") == "None";
   const bool routes_unready = spec.truth("publishNotReadyAddresses", false);
   spec.take("ports");
+  accept_default(spec, "sessionAffinity", "None");
+  accept_default(spec, "internalTrafficPolicy", "Cluster");
   if (const std::string name = spec.text("externalName"); !name.empty()) {
     return spec.fatal("externalName", "is " + name + "; give its clients this name");
   }
   std::vector<Workload>& workloads = objects_.workloads();
-  std::vector<std::size_t> selected = objects_.select(object.space, selector);
+  const SelectedPods pods = select_pods(objects_, object.space, selector);
+  std::vector<std::size_t> selected = pods.workloads;
   std::erase_if(selected, [&](std::size_t i) { return !workloads[i].is_converted; });
   if (selected.empty()) {
     return object.findings->push_back({selector.empty() ? spec.place() : spec.place_of("selector"),
                                        "selects nothing that was converted"});
   }
-  KnownService& known = known_[object.space + "/" + object.name];
+
   report_shadowed_service(object, selected, objects_);
   const bool has_ranges = spec.ObjectReader::has("loadBalancerSourceRanges") &&
                           !object.value->at("spec").at("loadBalancerSourceRanges").empty();
   const bool is_published =
       type == "NodePort" ||
       (type == "LoadBalancer" && !report_balancer_restrictions(object) && !has_ranges);
-  std::map<std::size_t, std::vector<ServiceAliasPort>> ports;  // By workload.
+  const std::string key = object.space + "/" + object.name;
+  auto ports = read_ports(spec, selected, is_published && pods.index.empty(), known_[key]);
+  if (!pods.index.empty()) {
+    known_.erase(key);  // An Ingress would route to all pods.
+    if (is_published) spec.refuse("type", "is " + type + ", but single pods are not published");
+  }
+  for (const std::size_t index : selected) {
+    if (!can_have_aliases(workloads[index])) {
+      spec.refuse(
+          "selector",
+          "selects " + workloads[index].job_name +
+              ", which does not get the Service's name, because it is a batch or uses hostNetwork");
+      continue;
+    }
+    NetworkSettings& network = network_of(workloads[index]);
+
+    ServiceAlias alias{.name = object.name, .ports = ports[index], .headless = is_headless};
+    if (!pods.index.empty())
+      return link_to_pod(object, workloads[index], pods.index, alias, objects_);
+    network.route_unready = network.route_unready || routes_unready;
+    // The pods' search domain resolves a name that several namespaces have.
+    if (objects_.namespaces_with_service(object.name) == 1) add_once(network.aliases, alias);
+    alias.name += "." + object.space;
+    add_once(network.aliases, std::move(alias));
+  }
+}
+
+ServiceConverter::PortsByWorkload ServiceConverter::read_ports(
+    FieldReader<service_fields>& spec, const std::vector<std::size_t>& selected, bool is_published,
+    KnownService& known) {
+  std::vector<Workload>& workloads = objects_.workloads();
+  PortsByWorkload ports;
   spec.each("ports", [&](const Json& item, const std::string& at) {
-    FieldReader<service_port_fields> one(item, at, *object.findings);
+    FieldReader<service_port_fields> one(item, at, spec.findings());
     ServiceAliasPort port{
         .port = static_cast<std::uint16_t>(one.whole("port", 0, service_port_max)),
         .protocol = one.text("protocol") == "UDP" ? "udp" : "tcp",
@@ -168,29 +247,14 @@ void ServiceConverter::read(const Object& object) {
       if (!can_have_aliases(workloads[index]) || !is_published) continue;
       if (publisher.empty()) {
         publisher = workloads[index].job_name;
-        publish(one, type, port, network_of(workloads[index]));
+        publish(one, spec.text("type"), port, network_of(workloads[index]));
       } else {
         one.refuse("port",
                    "is published only for " + publisher + ", not for " + workloads[index].job_name);
       }
     }
   });
-  for (const std::size_t index : selected) {
-    if (!can_have_aliases(workloads[index])) {
-      spec.refuse(
-          "selector",
-          "selects " + workloads[index].job_name +
-              ", which does not get the Service's name, because it is a batch or uses hostNetwork");
-      continue;
-    }
-    NetworkSettings& network = network_of(workloads[index]);
-    network.route_unready = network.route_unready || routes_unready;
-    ServiceAlias alias{.name = object.name, .ports = ports[index], .headless = is_headless};
-    // The pods' search domain resolves a name that several namespaces have.
-    if (objects_.namespaces_with_service(object.name) == 1) add_once(network.aliases, alias);
-    alias.name += "." + object.space;
-    add_once(network.aliases, std::move(alias));
-  }
+  return ports;
 }
 
 // All load balancers share the addresses of the machines, so only one can have a port.

@@ -18,6 +18,10 @@ class ServiceConverter {
   const KnownServices& known() const { return known_; }
 
  private:
+  using PortsByWorkload = std::map<std::size_t, std::vector<ServiceAliasPort>>;
+
+  PortsByWorkload read_ports(FieldReader<service_fields>&, const std::vector<std::size_t>& selected,
+                             bool is_published, KnownService&);
   void publish(FieldReader<service_port_fields>&, const std::string& type, const ServiceAliasPort&,
                NetworkSettings&);
 

@@ -151,18 +151,21 @@ void mount_files(const PodVolume& volume, const std::string& path, const std::st
   }
 }
 
-void set_sub_path(FieldReader<mount_fields>& in, const std::string& sub_path, VolumeMount& mount) {
+// Claims that earlier versions deployed have another layout. The deployment of an application finds
+// out which one its project has (earlier_deployments.cpp), while job files must keep the old one.
+void set_sub_path(FieldReader<mount_fields>& in, const std::string& sub_path, VolumeMount& mount,
+                  bool is_application) {
+  const std::string advice = "; for a new volume or one of `cluster deploy`, write source = \"" +
+                             mount.source + "\" and sub_path = \"" + sub_path + "\"";
   if (mount.kind == VolumeKind::host) {
     mount.source += "/" + sub_path;
-  } else if (!mount.csi.driver.empty()) {
-    // Deployed applications have their data at the top of such a volume.
-    in.refuse("subPath", "was not converted: the whole volume appears at " + mount.target);
-  } else {
+  } else if (mount.kind != VolumeKind::persistent || is_application) {
     mount.sub_path = sub_path;
-    if (mount.kind != VolumeKind::persistent) return;
-    in.note("subPath",
-            "is a part of its claim's volume; if an earlier import has put its data into " +
-                volume_named_after(mount.source + "/" + sub_path) + ", keep that source");
+  } else if (mount.csi.driver.empty()) {
+    mount.source = volume_named_after(mount.source + "/" + sub_path);
+    in.refuse("subPath", "became the separate volume " + mount.source + advice);
+  } else {
+    in.refuse("subPath", "was not converted: the whole volume appears at " + mount.target + advice);
   }
 }
 
@@ -201,6 +204,8 @@ void read_mounts(FieldReader<container_fields>& in, PodContext& pod) {
     while (path.size() > 1 && path.ends_with('/')) path.pop_back();
     if (!path.empty() && !path.starts_with('/')) path.insert(0, "/");
     std::string sub_path = one.text("subPath");
+    accept_default(one, "mountPropagation", "None");
+    accept_default(one, "recursiveReadOnly", "Disabled");
     const bool is_read_only = one.truth("readOnly", false);
     if (volume == pod.volumes.end()) return one.refuse("name", "names no volume of the pod");
     if (!volume->second.is_converted) {
@@ -213,7 +218,7 @@ void read_mounts(FieldReader<container_fields>& in, PodContext& pod) {
     VolumeMount mount = volume->second.mount;
     mount.target = path;
     mount.read_only = mount.read_only || is_read_only;
-    if (!sub_path.empty()) set_sub_path(one, sub_path, mount);
+    if (!sub_path.empty()) set_sub_path(one, sub_path, mount, pod.is_application);
     add_for_container(pod.stage.settings.volumes, std::move(mount), pod.container);
   });
   for (auto& [path, use] : files) {
