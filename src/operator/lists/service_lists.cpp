@@ -71,13 +71,8 @@ operators::Json services_before(const ServiceInfo& service) {
 }
 
 operators::Json count_json(const VersionCount& count) {
-  operators::Json json = {{"version", count.version},
-                          {"wanted", count.wanted},
-                          {"running", count.running},
-                          {"ready", count.ready}};
-  if (count.completed > 0) json["completed"] = count.completed;
-  if (count.failed > 0) json["failed"] = count.failed;
-  return json;
+  return {{"version", count.version}, {"wanted", count.wanted},       {"running", count.running},
+          {"ready", count.ready},     {"completed", count.completed}, {"failed", count.failed}};
 }
 
 std::string service_message(const ServiceInfo& service) {

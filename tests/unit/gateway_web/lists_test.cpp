@@ -176,8 +176,8 @@ TEST_CASE("the list of services shows the versions that have instances", "[gatew
   CHECK(service["name"] == "web");
   CHECK(service["deployment"] == "running");
   CHECK(service["next"] == 1);
-  CHECK(service["counts"] ==
-        Json::parse(R"([{"version": 1, "wanted": 2, "running": 0, "ready": 0}])"));
+  CHECK(service["counts"] == Json::parse(R"([{"version": 1, "wanted": 2, "running": 0, "ready": 0,
+                         "completed": 0, "failed": 0}])"));
   CHECK(cluster.list("services", {{"deployment", "failed"}})["matched"] == 0);
 }
 

@@ -230,7 +230,8 @@ TEST_CASE("a service has its numbers, versions, decisions and its deployment", "
                              .counts = {{.version = 1, .wanted = 3, .running = 2, .ready = 1}}};
   check_has(json_of(row), R"({"name": "web", "version": 1, "instances": 3, "running": 2, "ready": 1,
       "next": 2, "is_stopping": false, "is_newer": false, "exposed": [], "depends_on": [],
-      "counts": [{"version": 1, "wanted": 3, "running": 2, "ready": 1}],
+      "counts": [{"version": 1, "wanted": 3, "running": 2, "ready": 1,
+                  "completed": 0, "failed": 0}],
       "deployment": {"from": 1, "to": 2, "state": "running", "has_ended": false,
                      "waits_for": "nothing", "batch": 1, "batches": 1,
                      "started": "1970-01-01T02:00:00.000Z", "since": null, "ended": null,
