@@ -17,6 +17,7 @@
 #include "adapters/docker/engine/image_spool.hpp"
 #include "adapters/docker/engine/images.hpp"
 #include "agentlib/files/tar_writer.hpp"
+#include "model/job_network.hpp"
 
 using namespace cluster;
 using namespace cluster::docker;
@@ -70,6 +71,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (marathon::parse_json(text)) load_manifest(text);
   for (const char* verb : {"", "ENV ", "VOLUME ", "CMD "})
     static_cast<void>(with_image_changes(body, {verb + text}));
+  if (const auto record = parse_job_network(text))
+    static_cast<void>(problem_of(TaskSettings{
+        .network = with_job_network({.mode = NetworkMode::cluster}, record->network)}));
   familiar_image_name(text);
   return 0;
 }

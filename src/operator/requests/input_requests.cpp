@@ -168,7 +168,7 @@ void hold_image(const Call& call, const wire::HoldImage& hold) {
   const auto project = registry::find_project(call.state.tables(), hold.project);
   if (!project && hold.project != default_project)
     return call.fail(Errc::not_found, "there is no project " + hold.project);
-  if (!call.has_format(registry::format_of_projects) || !call.has_room()) return;
+  if (!call.has_format(registry::format_of_projects) || (hold.is_held && !call.has_room())) return;
   std::optional<Bytes> value;
   if (hold.is_held) value = Bytes("id " + (project ? project->id : ""));
   call.change_document(std::string(held_image_documents) + hold.project + "/" + image->digest,
