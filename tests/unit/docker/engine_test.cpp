@@ -124,6 +124,23 @@ TEST_CASE("Docker's keys match in any case, and those of users keep theirs", "[e
   CHECK_FALSE(engine_config(R"({"hostconfig": {"maskedpaths": ["/a"]}})"));
 }
 
+TEST_CASE("a container of an earlier version stays usable and gains no privileges", "[engine]") {
+  Json record = marathon::parse_json(R"({"body": {"Image": "a", "Cmd": ["sh"], "name": "b",
+      "HostConfig": {"NetworkMode": "host", "DnsSearch": ["test"], "Init": false,
+                     "Tmpfs": {"/run": "unheard-of"}}}})")
+                    .value();
+
+  const TaskSettings settings =
+      convert_stored_container(record, "c").value().job.stages.front().settings;
+
+  CHECK(settings.init);
+  CHECK_FALSE(settings.host_users);
+  CHECK_FALSE(settings.new_privileges);
+  CHECK(problem_of(settings).empty());
+  record["image_user"] = "";
+  CHECK_FALSE(convert_stored_container(record, "c"));
+}
+
 TEST_CASE("changes of an image are read as in a Dockerfile", "[engine]") {
   const auto config = with_image_changes({}, {"ENV A one two\nenv B=\"${A}!\" C='$A'", "CMD a b"});
   CHECK(texts_at(config.value(), "Env") == EngineWords{"A=one two", "B=one two!", "C=$A"});

@@ -107,27 +107,36 @@ container::ContainerOptions read_container_options(ObjectReader& in, ObjectReade
   return options;
 }
 
-void apply_container_options(ObjectReader& in, ObjectReader& host, StageSpec& stage) {
+void apply_container_options(ObjectReader& in, ObjectReader& host, bool is_earlier,
+                             StageSpec& stage) {
   using container::Option;
-  marathon::report_losses(container::apply_options(read_container_options(in, host), stage.settings,
-                                                   stage.command.environment),
-                          marathon::LossAudience::api, in,
-                          {{Option::health, "Healthcheck/Test"},
-                           {Option::privileged, "HostConfig/Privileged"},
-                           {Option::cap_add, "HostConfig/CapAdd"},
-                           {Option::cap_drop, "HostConfig/CapDrop"},
-                           {Option::security_options, "HostConfig/SecurityOpt"},
-                           {Option::ulimits, "HostConfig/Ulimits"},
-                           {Option::devices, "HostConfig/Devices"},
-                           {Option::sysctls, "HostConfig/Sysctls"},
-                           {Option::extra_hosts, "HostConfig/ExtraHosts"},
-                           {Option::pid_mode, "HostConfig/PidMode"},
-                           {Option::ipc_mode, "HostConfig/IpcMode"},
-                           {Option::uts_mode, "HostConfig/UTSMode"},
-                           {Option::userns_mode, "HostConfig/UsernsMode"},
-                           {Option::cgroup_mode, "HostConfig/CgroupnsMode"},
-                           {Option::runtime, "HostConfig/Runtime"},
-                           {Option::log_driver, "HostConfig/LogConfig/Type"}});
+  container::ContainerOptions options = read_container_options(in, host);
+  if (is_earlier) {
+    options.model = container::ProcessModel::native;
+    options.init = true;
+    options.domainname.clear();
+    options.dns_options.clear();
+    if (stage.settings.network.mode == NetworkMode::host) options.dns_search.clear();
+  }
+  marathon::report_losses(
+      container::apply_options(options, stage.settings, stage.command.environment),
+      marathon::LossAudience::api, in,
+      {{Option::health, "Healthcheck/Test"},
+       {Option::privileged, "HostConfig/Privileged"},
+       {Option::cap_add, "HostConfig/CapAdd"},
+       {Option::cap_drop, "HostConfig/CapDrop"},
+       {Option::security_options, "HostConfig/SecurityOpt"},
+       {Option::ulimits, "HostConfig/Ulimits"},
+       {Option::devices, "HostConfig/Devices"},
+       {Option::sysctls, "HostConfig/Sysctls"},
+       {Option::extra_hosts, "HostConfig/ExtraHosts"},
+       {Option::pid_mode, "HostConfig/PidMode"},
+       {Option::ipc_mode, "HostConfig/IpcMode"},
+       {Option::uts_mode, "HostConfig/UTSMode"},
+       {Option::userns_mode, "HostConfig/UsernsMode"},
+       {Option::cgroup_mode, "HostConfig/CgroupnsMode"},
+       {Option::runtime, "HostConfig/Runtime"},
+       {Option::log_driver, "HostConfig/LogConfig/Type"}});
 }
 
 void read_container_restarts(ObjectReader& host, ContainerConfig& config) {
@@ -196,6 +205,33 @@ void read_anonymous_volumes(ObjectReader& in, const std::string& id, TaskSetting
   for (const auto& entry : paths->items()) add_anonymous_volume(id, entry.key(), settings);
 }
 
+Result<ContainerConfig> read_container_body(const Json& given, const std::string& id,
+                                            bool is_earlier) {
+  const Json body =
+      canonical_body("/containers/create", given);  // Older records are as clients sent them.
+  ContainerConfig config;
+  StageSpec& stage = config.job.stages.emplace_back(StageSpec{.name = "main"});
+  Findings findings;
+  ObjectReader in(body, "", findings);
+  ObjectReader host(in, "HostConfig");
+  read_container_program(in, stage);
+  take_container_constraints(stage);
+  read_container_resources(host, stage);
+  read_container_restarts(host, config);
+  read_container_networks(in, host, config);
+  config.volumes = read_mounts(host, id, stage.settings);
+  read_anonymous_volumes(in, id, stage.settings);
+  apply_container_options(in, host, is_earlier, stage);
+  host.skip({"ConsoleSize", "ContainerIDFile"});
+  host.finish();
+  in.finish();
+  if (is_earlier) findings.clear();
+  auto warnings = warnings_of(body, findings);
+  if (!warnings) return warnings.error();
+  config.warnings = *std::move(warnings);
+  return config;
+}
+
 }  // namespace
 
 Json with_image_defaults(Json body, const Json& image, const std::string& id) {
@@ -248,29 +284,12 @@ EndpointConfig read_endpoint(ObjectReader& parent, const std::string& field) {
   return endpoint;
 }
 
-Result<ContainerConfig> convert_container(const Json& given, const std::string& id) {
-  const Json body =
-      canonical_body("/containers/create", given);  // Older records are as clients sent them.
-  ContainerConfig config;
-  StageSpec& stage = config.job.stages.emplace_back(StageSpec{.name = "main"});
-  Findings findings;
-  ObjectReader in(body, "", findings);
-  ObjectReader host(in, "HostConfig");
-  read_container_program(in, stage);
-  take_container_constraints(stage);
-  read_container_resources(host, stage);
-  read_container_restarts(host, config);
-  read_container_networks(in, host, config);
-  config.volumes = read_mounts(host, id, stage.settings);
-  read_anonymous_volumes(in, id, stage.settings);
-  apply_container_options(in, host, stage);
-  host.skip({"ConsoleSize", "ContainerIDFile"});
-  host.finish();
-  in.finish();
-  auto warnings = warnings_of(body, findings);
-  if (!warnings) return warnings.error();
-  config.warnings = *std::move(warnings);
-  return config;
+Result<ContainerConfig> convert_container(const Json& body, const std::string& id) {
+  return read_container_body(body, id, false);
+}
+
+Result<ContainerConfig> convert_stored_container(const Json& record, const std::string& id) {
+  return read_container_body(json_at(record, "body"), id, !record.contains("image_user"));
 }
 
 }  // namespace cluster::docker

@@ -30,6 +30,9 @@ Json with_image_defaults(Json body, const Json& image, const std::string& id);
 
 // `body` has the image's defaults. Fails for fields that are set and cannot be honoured.
 Result<ContainerConfig> convert_container(const Json& body, const std::string& id);
+// Converts the record at `container_config_key`. A container of an earlier version keeps its init
+// process and its user namespace, and the options that were ignored then are not refused now.
+Result<ContainerConfig> convert_stored_container(const Json& record, const std::string& id);
 
 // Reads an entry of EndpointsConfig.
 EndpointConfig read_endpoint(marathon::ObjectReader& parent, const std::string& field);

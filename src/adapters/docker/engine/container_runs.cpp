@@ -175,7 +175,7 @@ Result<JobSpec> stored_job_of(const Scope& scope, const Container& container) {
   auto stored = read_record(scope, container_config_key(container.id));
   if (!stored) return stored.error();
   if (stored->is_null()) return Error{Errc::not_found, "No such container: " + container.id};
-  auto config = convert_container(json_at(*stored, "body"), container.id);
+  auto config = convert_stored_container(*stored, container.id);
   if (!config) return config.error();
   TaskSettings& settings = config->job.stages.front().settings;
   settings.image = text_at(*stored, "image");
@@ -183,8 +183,6 @@ Result<JobSpec> stored_job_of(const Scope& scope, const Container& container) {
     if (const auto image = find_image(scope, container.image_id))
       (*stored)["image_user"] = text_at(json_at(*image, "config"), "User");
   }
-  // Earlier versions accepted search domains on the host network.
-  if (settings.network.mode == NetworkMode::host) settings.network.search.clear();
   // Only another user than the image's needs the right `run-as`.
   if (settings.user == text_at(*stored, "image_user")) settings.user.clear();
   return std::move(config->job);
