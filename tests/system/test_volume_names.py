@@ -47,6 +47,17 @@ class VolumeNamesTest(DockerApiTest):
             reader = self.container("cat /d/file; touch /d/file", VolumesFrom=[os.path.basename(old) + ":ro"])
             self.assertRegex(self.output_of(reader), "^rows\n.*Read-only")
 
+    def test_an_anonymous_volume_outlasts_a_container_that_has_named_it(self):
+        old = self.container("echo rows >/d/file", "/d")
+        self.output_of(old)
+        volume = self.call("GET", old + "/json")["Mounts"][0]["Name"]
+        self.call("DELETE", old, status=204)
+        rescuer = self.container("true", volume + ":/d", "/own")
+        own, = {one["Name"] for one in self.call("GET", rescuer + "/json")["Mounts"]} - {volume}
+        self.call("DELETE", rescuer + "?v=1", status=204)
+        self.call("GET", "/volumes/" + own, status=404)
+        self.assertEqual(self.output_of(self.container("cat /d/file", volume + ":/d")), "rows\n")
+
     def test_unrelated_volumes_share_an_agent_only_while_it_has_room(self):
         large = [self.start(self.container("sleep 600", f"large{i}:/d", NanoCpus=600_000_000)) for i in range(2)]
         self.assertEqual(sorted(map(self.node_of, large)), ["agent-1", "agent-2"])

@@ -58,6 +58,22 @@ bool remove_moved_layer(const Scope& scope, const Json& layer, const VolumeList&
   });
 }
 
+// As in Docker, a volume that the request has named is not the container's own, even if it began as
+// an anonymous one: `docker run --rm -v ID:/data` is how people rescue its files.
+Result<std::vector<VolumeMount>> unnamed_volumes_of(const Scope& scope,
+                                                    const Container& container) {
+  std::vector<VolumeMount> mounts = container.mounts;
+  std::erase_if(mounts, [](const VolumeMount& one) {
+    return one.kind != VolumeKind::persistent || !is_anonymous_name(one.source);
+  });
+  if (mounts.empty()) return mounts;
+  const auto stored = read_record(scope, container_config_key(container.id));
+  if (!stored) return stored.error();
+  const std::string host = marathon::printed(json_at(json_at(*stored, "body"), "HostConfig"));
+  std::erase_if(mounts, [&](const VolumeMount& one) { return host.find(one.source) != host.npos; });
+  return mounts;
+}
+
 bool is_removal_due(const Container& container) {
   return container.auto_remove && container.phase == ContainerPhase::exited &&
          time_of(container.kept_until) < wall_now();
@@ -224,16 +240,16 @@ Result<void> erase_container(const Scope& scope, const Container& container, boo
                 {.key = container_name_key(container.name)},
                 container_event(container, "destroy")};
   discard_layer(container, writes);
+  const auto own = with_volumes ? unnamed_volumes_of(scope, container) : std::vector<VolumeMount>();
+  if (!own) return own.error();
   Json volumes = Json::array();
-  for (const VolumeMount& mount : container.mounts) {
-    if (with_volumes && mount.kind == VolumeKind::persistent) volumes.push_back(mount.source);
-  }
+  for (const VolumeMount& mount : *own) volumes.push_back(mount.source);
   if (!volumes.empty())
     writes.push_back({released_volumes + container.id, marathon::printed({{"volumes", volumes}})});
   if (const auto written = scope.records.write(std::move(writes)); !written) return written.error();
   // Lists remove containers automatically, and removing a volume lists the containers.
   if (volumes.empty() || container.auto_remove) return {};
-  return remove_anonymous_volumes(scope, {.volumes = container.mounts});
+  return remove_anonymous_volumes(scope, {.volumes = *own});
 }
 
 void clean_up_containers(const Scope& scope) {
