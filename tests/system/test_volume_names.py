@@ -107,6 +107,21 @@ class VolumeNamesTest(DockerApiTest):
             self.call("DELETE", "/volumes/" + name, status=status)
             self.assertEqual(len(self.holders(name)), copies)
 
+    def test_replicas_with_a_volume_on_each_agent_can_be_scaled_down(self):
+        program = {"Image": self.registry.image, "Args": ["sleep", "600"], "Init": True,
+                   "Mounts": [{"Source": "each", "Target": "/d"}]}
+        spec = {"Name": "apart", "TaskTemplate": {"ContainerSpec": program, "Placement": {"MaxReplicas": 1}}}
+
+        def tasks():
+            found = self.call("GET", '/tasks?filters={"service":["apart"],"desired-state":["running"]}')
+            return {one["ID"] for one in found if one["Status"]["State"] == "running"}
+        self.call("POST", "/services/create", {**spec, "Mode": {"Replicated": {"Replicas": 2}}}, 201)
+        self.addCleanup(self.call, "DELETE", "/services/apart")
+        before = until(lambda: len(found := tasks()) == 2 and found, 30, "both run")
+        self.call("POST", "/services/apart/update?version=1", {**spec, "TaskTemplate": {
+            **spec["TaskTemplate"], "ForceUpdate": 1}})
+        until(lambda: tasks() - before, 30, "a new task runs")
+
     def test_a_container_finds_the_volume_of_a_swarm_service(self):
         for node in "agent-1", "agent-2":
             task = {"ContainerSpec": {"Image": self.registry.image, "Args": ["sh", "-c", "echo rows >/d/file"],

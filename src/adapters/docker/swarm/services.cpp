@@ -38,12 +38,23 @@ Result<std::vector<NetworkAttachment>> resolve_references(const Scope& scope, Js
   return networks;
 }
 
+// Such a service may have a volume of one name on several agents, among which no group can choose.
+Result<bool> has_ungrouped_volumes(const Scope& scope, const SwarmService& service) {
+  if (service.native.name.empty()) return false;
+  const auto spec = scope.client.service_spec(service.native.name).get();
+  if (!spec) return spec.error();
+  const TaskSettings& settings = spec->stages.front().settings;
+  return settings.colocate.empty() &&
+         std::ranges::count(settings.volumes, VolumeKind::persistent, &VolumeMount::kind) > 0;
+}
+
 // The services of a stack that have the same constraints keep their volumes on one agent.
-std::string volume_group_of(const Json& spec, const JobSpec& job) {
+std::string volume_group_of(const Json& spec, const JobSpec& job, bool was_ungrouped) {
+  const bool is_single = job.stages.front().instances <= 1 && !was_ungrouped;
   if (service_mode(spec).starts_with("Global")) return "";
   std::string key = text_at(json_at(spec, "Labels"), "com.docker.stack.namespace");
   for (const PlacementRule& rule : job.stages.front().settings.placement) {
-    if (rule.rule > PlacementOperator::unlike && job.stages.front().instances <= 1) continue;
+    if (rule.rule > PlacementOperator::unlike && is_single) continue;
     if (rule.rule > PlacementOperator::unlike) return "";  // Its tasks are meant to run apart.
     key += " " + rule.attribute + (rule.rule == PlacementOperator::is ? "=" : "!") + rule.value;
   }
@@ -183,8 +194,11 @@ Result<std::vector<std::string>> apply_service(const Scope& scope, const SwarmSe
   if (!dropped->empty()) converted->warnings.push_back("the service " + *dropped);
   TaskSettings& settings = job.stages.front().settings;
   for (auto& [name, volume] : converted->volumes) volume["Status"] = {{"Service", job.name}};
-  const auto created =
-      create_mounted_volumes(scope, settings, converted->volumes, volume_group_of(spec, job));
+  const auto was_ungrouped =
+      converted->volumes.empty() ? false : has_ungrouped_volumes(scope, before);
+  if (!was_ungrouped) return was_ungrouped.error();
+  const auto created = create_mounted_volumes(scope, settings, converted->volumes,
+                                              volume_group_of(spec, job, *was_ungrouped));
   if (!created) return created.error();
   Json note = next_note(before, spec, change);
   note["Endpoint"] = endpoint_json(
