@@ -46,13 +46,13 @@ class NetworkTest(DockerApiTest):
     def test_running_containers_join_and_leave(self):
         self.network("front")
         self.network("back")
-        client, _ = self.server("front")
+        client, _ = self.server("front", {"Links": ["renamed:linked"]})
         server, address = self.server("bridge")
         self.assertFalse(self.reaches(client, address))
         self.change("connect", server, Aliases=["db"])
         self.change("connect", client, Links=["db:database"])
         self.call("POST", server + "/rename?name=renamed", status=204)
-        for host in address, "db", "database", "renamed":
+        for host in address, "db", "database", "renamed", "linked":
             until(lambda one=host: self.reaches(client, one), 20, "it reaches " + host)
         self.change("disconnect", client)
         until(lambda: not self.reaches(client, address), 20, "it is cut off")

@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import time
 
 from docker_api import DockerApiTest
 from harness import until
@@ -64,6 +65,15 @@ class VolumeNamesTest(DockerApiTest):
         for name in "left", "right":
             self.start(self.container("sleep 600", name + ":/d", NanoCpus=100_000_000))
         self.assertEqual(self.output_of(self.container("echo both", "left:/a", "right:/b")), "both\n")
+
+    def test_a_container_that_no_agent_can_have_fails_at_once(self):
+        for node in "agent-1", "agent-2":
+            self.output_of(self.container("true", f"on-{node}:/d", node=node))
+        began = time.monotonic()
+        for path, why in ((self.container("true", "on-agent-1:/a", "on-agent-2:/b"), "but on-agent-2 is on"),
+                          (self.container("true", node="agent-3"), "allow no agent")):
+            self.assertIn(why, self.call("POST", path + "/start", status=500)["message"])
+        self.assertLess(time.monotonic() - began, 40)
 
     def test_a_group_waits_for_an_absent_agent_and_does_not_guess_among_copies(self):
         for volume, node in ("twice", "agent-1"), ("twice", "agent-2"), ("away", "agent-2"):

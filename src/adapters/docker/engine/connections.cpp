@@ -164,6 +164,7 @@ Result<void> apply_container_networks(const Scope& scope, const Container& conta
   auto job = stored_job_of(scope, container);
   if (!job) return job.error();
   if (auto added = add_container_networks(scope, container, *job); !added) return added;
+  if (auto added = add_container_links(scope, container, job->stages.front()); !added) return added;
   const NetworkSettings& settings = job->stages.front().settings.network;
   if (settings.mode != NetworkMode::cluster) return {};
   JobNetwork network{
@@ -172,9 +173,13 @@ Result<void> apply_container_networks(const Scope& scope, const Container& conta
   return lasting_client(scope).change_job_network(container.job(), std::move(network)).get();
 }
 
-Result<void> add_container_links(const Scope& scope, const Container& container,
-                                 const std::vector<std::string>& links, StageSpec& stage) {
-  if (std::ranges::count(container.networks, "bridge", &ContainerNetwork::name) == 0) {
+Result<void> add_container_links(const Scope& scope, const Container& container, StageSpec& stage) {
+  const auto stored = read_record(scope, container_config_key(container.id));
+  if (!stored) return stored.error();
+  const auto links = texts_at(json_at(json_at(*stored, "body"), "HostConfig"), "Links");
+  // The variables and /etc/hosts of a running container cannot change.
+  if (container.is_running() ||
+      std::ranges::count(container.networks, "bridge", &ContainerNetwork::name) == 0) {
     if (stage.settings.network.mode == NetworkMode::cluster)
       add_dns_links(links, stage.settings.network);
     return {};

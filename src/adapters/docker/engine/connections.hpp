@@ -1,9 +1,6 @@
 // Connects containers to networks and links them to each other, also while they run.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "adapters/docker/engine/container_config.hpp"
 #include "adapters/docker/engine/container_store.hpp"
 
@@ -17,7 +14,6 @@ Result<void> add_container_networks(const Scope&, const Container&, JobSpec&);
 Result<void> apply_container_networks(const Scope&, const Container&);
 
 // Applies HostConfig.Links. On the network "bridge", the linked containers must run.
-Result<void> add_container_links(const Scope&, const Container&,
-                                 const std::vector<std::string>& links, StageSpec&);
+Result<void> add_container_links(const Scope&, const Container&, StageSpec&);
 
 }  // namespace cluster::docker

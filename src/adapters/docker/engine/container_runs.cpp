@@ -135,7 +135,13 @@ void mount_layer(const Container& container, TaskSettings& settings) {
 // Only a new agent could help such a task, and only a node pool adds one by itself.
 bool fits_no_agent(const TaskInfo& task) {
   return task.why.starts_with("waits for an agent with ") ||
+         task.why.starts_with("its placement rules allow no agent: ") ||
          task.why.find("; the largest agent has ") != task.why.npos;
+}
+
+bool has_scattered_volumes(const TaskInfo& task) {
+  return task.why.find("several agents have a volume ") != task.why.npos ||
+         task.why.find("; restore a backup of one into ") != task.why.npos;
 }
 
 bool may_add_agents(const Scope& scope) {
@@ -156,7 +162,8 @@ Result<TaskInfo> await_launch(const Scope& scope, const std::string& job,
     if (task.state == TaskState::running || is_terminal(task.state)) return task;
     const auto waited = std::chrono::ceil<Duration>(std::chrono::steady_clock::now() - began);
     if (task.agent.empty() && !task.why.empty() &&
-        (waited > placement_time_max || (fits_no_agent(task) && !may_add_agents(scope))))
+        (waited > placement_time_max || has_scattered_volumes(task) ||
+         (fits_no_agent(task) && !may_add_agents(scope))))
       return Error{Errc::insufficient, "no agent can run it: " + task.why};
     const std::string& why = task.why.empty() ? task.message : task.why;
     if (on_progress && !why.empty() && std::exchange(told, why) != why) on_progress(why);
@@ -197,10 +204,7 @@ Result<void> complete_job(const Scope& scope, const Container& container, JobSpe
 Result<void> start_container(const Scope& scope, Container container) {
   auto job = runnable_job_of(scope, container);
   if (!job) return job.error();
-  const auto stored = read_record(scope, container_config_key(container.id));
-  if (!stored) return stored.error();
-  const auto links = texts_at(json_at(json_at(*stored, "body"), "HostConfig"), "Links");
-  if (auto linked = add_container_links(scope, container, links, job->stages.front()); !linked)
+  if (auto linked = add_container_links(scope, container, job->stages.front()); !linked)
     return linked;
   if (auto ended = end_copy_job(scope, container); !ended) return ended;
   const auto submitted = submit_run(scope, container, *std::move(job));
@@ -289,6 +293,8 @@ Result<Reply> with_container_files(const Scope& scope, Container container,
   settings.standard_input = StandardInput::none;
   settings.checks.clear();
   settings.restart = {};
+  settings.retry_on.clear();
+  job->stages.front().attempts_max = 1;  // Nobody would use or stop another attempt.
   settings.await_reader = false;
   settings.time_max = std::chrono::hours(1);
   const auto submitted = lasting_client(scope).submit(*std::move(job)).get();
