@@ -5,6 +5,7 @@ import tempfile
 import urllib.parse
 
 from docker_api import DockerApiTest
+from harness import until
 from namespaces import run_in_namespaces
 
 
@@ -33,6 +34,14 @@ class ImageTest(DockerApiTest):
         self.assertEqual(self.output_of(self.create("cat /www/index.html", Image="flat")), "one\n")
         self.transfer("POST", "/images/create?fromSrc=-&repo=cut", files[:100_000], 500)
         self.call("GET", "/images/cut/json", status=404)
+
+    def test_a_service_runs_and_keeps_an_imported_image(self):
+        self.transfer("POST", "/images/create?fromSrc=-&repo=localhost:1/own", self.transfer(
+            "GET", self.create("true") + "/export"))
+        task = {"ContainerSpec": {"Image": "localhost:1/own", "Command": ["/bin/true"]}}
+        self.call("POST", "/services/create", {"Name": "own", "TaskTemplate": task, "Mode": {"ReplicatedJob": {}}}, 201)
+        until(lambda: [one["Status"]["State"] for one in self.call("GET", "/tasks")] == ["complete"], 30, "it ends")
+        self.assertIn("service own", self.call("DELETE", "/images/localhost:1/own", status=409)["message"])
 
     def test_skopeo_reads_and_writes_the_same_archives(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -13,7 +13,8 @@ bool enforces_limits(const AgentInfo& agent) { return !agent.isolation.starts_wi
 
 void warn_about_limits(const Scope& scope, const StageSpec& stage,
                        std::vector<std::string>& warnings) {
-  if (stage.settings.cpu_burst && stage.resources.mem() == Scalar()) return;
+  const TaskSettings& settings = stage.settings;
+  if (settings.cpu_burst && settings.cpus_max <= 0 && stage.resources.mem() == Scalar()) return;
   const auto agents = scope.client.agents().get();
   if (!agents) return;
   for (const AgentInfo& agent : *agents) {

@@ -3,6 +3,7 @@
 
 #include "adapters/docker/engine/container_store.hpp"
 #include "adapters/docker/engine/images.hpp"
+#include "adapters/docker/swarm/services.hpp"
 
 namespace cluster::docker {
 namespace {
@@ -18,6 +19,20 @@ Result<void> untag_image(const Scope& scope, const Json& image, Json& report) {
   if (!written) return written.error();
   if (is_named_record(image)) report.push_back({{"Untagged", name}});
   return {};
+}
+
+// Returns the names of services by the digests of their held images, which each update needs.
+Result<Labels> services_by_held_image(const Scope& scope) {
+  const auto services = list_services(scope);
+  if (!services) return services.error();
+  Labels users;
+  for (const SwarmService& service : *services) {
+    const Json& spec = json_at(json_at(service.spec(), "TaskTemplate"), "ContainerSpec");
+    const auto image = find_held_image(scope, text_at(spec, "Image"));
+    if (!image) return image.error();
+    if (!image->is_null()) users[text_at(*image, "digest")] = service.name;
+  }
+  return users;
 }
 
 // An image that a container needs stays without a name.
@@ -55,6 +70,11 @@ Result<Reply> delete_image(Request& request) {
     if (auto done = untag_image(request, *image, report); !done) return done.error();
     return json_reply(report);
   }
+  const auto services = services_by_held_image(request);
+  if (!services) return services.error();
+  if (services->contains(digest))
+    return Error{Errc::conflict, "conflict: unable to delete " + request.name +
+                                     " - image is being used by service " + services->at(digest)};
   auto users = list_containers(request);
   if (!users) return users.error();
   std::erase_if(*users, [&](const Container& one) { return one.image_id != digest; });
@@ -84,6 +104,9 @@ Result<Reply> prune_images(Request& request) {
   const auto containers = list_containers(request);
   if (!containers) return containers.error();
   for (const Container& one : *containers) images->erase(one.image_id);
+  const auto services = services_by_held_image(request);
+  if (!services) return services.error();
+  for (const auto& [digest, service] : *services) images->erase(digest);
   Json report = Json::array();
   std::int64_t size = 0;
   for (const auto& [digest, names] : *images) {

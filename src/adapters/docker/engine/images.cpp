@@ -280,6 +280,12 @@ Result<Json> find_image(const Scope& scope, const std::string& name) {
   return Error{Errc::not_found, "No such image: " + familiar_image_name(name)};
 }
 
+Result<Json> find_held_image(const Scope& scope, const std::string& name) {
+  auto image = read_record(scope, image_records + familiar_image_name(name));
+  if (image && json_at(*image, "held") != true) return Json();
+  return image;
+}
+
 Routes image_routes() {
   return {{"GET", "/images/json", get_images},
           {"GET", "/images/*/json", get_image},

@@ -17,6 +17,8 @@ std::string familiar_image_name(std::string name);
 // Finds a record by its name or id. It has "name", "digest", "config", "pulled", and "source",
 // which is the name for tasks.
 Result<Json> find_image(const Scope&, const std::string& name);
+// Returns the record of an imported, loaded or committed image with this name, or null.
+Result<Json> find_held_image(const Scope&, const std::string& name);
 Result<Json> store_image(const Scope&, Json image, const std::string& name, const char* action);
 inline std::string untagged_name(const Json& image) { return "@" + text_at(image, "digest"); }
 inline constexpr const char* image_records = "images/";

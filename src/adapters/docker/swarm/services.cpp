@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "adapters/docker/engine/engine_resources.hpp"
+#include "adapters/docker/engine/images.hpp"
 #include "adapters/docker/resources/resources.hpp"
 #include "base/task/permitted_host_users.hpp"
 #include "base/task/task_ports.hpp"
@@ -193,6 +195,10 @@ Result<std::vector<std::string>> apply_service(const Scope& scope, const SwarmSe
   if (!dropped) return dropped.error();
   if (!dropped->empty()) converted->warnings.push_back("the service " + *dropped);
   TaskSettings& settings = job.stages.front().settings;
+  warn_about_limits(scope, job.stages.front(), converted->warnings);
+  const auto held = find_held_image(scope, settings.image);
+  if (!held) return held.error();
+  if (!held->is_null()) settings.image = text_at(*held, "source");
   for (auto& [name, volume] : converted->volumes) volume["Status"] = {{"Service", job.name}};
   const auto was_ungrouped =
       converted->volumes.empty() ? false : has_ungrouped_volumes(scope, before);
