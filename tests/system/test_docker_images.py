@@ -28,6 +28,13 @@ class ImageTest(DockerApiTest):
         again = self.create("echo $B $(cat b /www/index.html) $(stat -c %u,%h b) /bin/v[i]", Image="mine")
         self.assertEqual(self.output_of(again), "a b new one 33,2 /bin/v[i]\n")
 
+    def test_a_running_container_goes_on_after_a_commit_and_all_tags_are_saved(self):
+        path = self.start(self.create("exec sleep 600"))
+        self.call("POST", f"/commit?container={path.split('/')[2]}&repo=live&tag=1", status=201)
+        self.assertNotIn("\nT", self.execute(path, "ps -o stat"))
+        self.call("POST", "/images/live:1/tag?repo=live&tag=2", status=201)
+        self.assertTrue(b'"RepoTags":["live:1","live:2"]' in self.transfer("GET", "/images/live/get"))
+
     def test_an_export_can_be_imported(self):
         files = self.transfer("GET", self.create("true") + "/export")
         self.transfer("POST", "/images/create?fromSrc=-&repo=flat", gzip.compress(files, 1))

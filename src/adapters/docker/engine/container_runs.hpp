@@ -15,6 +15,8 @@ Result<TaskInfo> await_launch(const Scope&, const std::string& job,
                               const std::function<void(const std::string&)>& on_progress = {});
 void abandon_job(const Scope&, const std::string& job);  // It works after the client has left.
 
+Result<Container> set_container_paused(Request&, const Container&, bool pauses);
+
 Result<JobSpec> stored_job_of(const Scope&, const Container&);  // Converts its stored request.
 // Adds the container's names, networks and layer to its converted job.
 Result<void> complete_job(const Scope&, const Container&, JobSpec&);

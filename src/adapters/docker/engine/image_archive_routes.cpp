@@ -95,8 +95,10 @@ Result<Reply> commit_container(Request& request) {
   for (const char* name : {"User", "ExposedPorts", "Env", "Cmd", "Entrypoint", "Healthcheck",
                            "Volumes", "WorkingDir", "Labels", "StopSignal"})
     config[name] = json_at(merged, name);
-  const auto facts = new_image_facts(request, config);
+  auto facts = new_image_facts(request, config);
   if (!facts) return facts.error();
+  if (const auto parent = find_image(request, container->image_id))
+    (*facts)["architecture"] = architecture_of(*parent);
   const Json origin = {{"Container", container->id},
                        {"ContainerConfig", {{"Image", container->image}}},
                        {"Parent", container->image_id},
@@ -104,13 +106,16 @@ Result<Reply> commit_container(Request& request) {
   const bool may_pause = !container->is_paused &&
                          (!request.query.contains("pause") || query_flag(request.query, "pause"));
   return read_container_files(request, *container, [&](const std::string& task) -> Result<Reply> {
-    const Client client = lasting_client(request);
     const bool pauses = may_pause && task == container->task();
-    if (auto paused = pauses ? client.pause_task(task).get() : Result<void>(); !paused)
+    // If this master dies, the record tells the user to unpause it.
+    const auto paused = pauses ? set_container_paused(request, *container, true) : container;
+    if (!paused) {
+      static_cast<void>(lasting_client(request).resume_task(task).get());
       return paused.error();
+    }
     ImageSpool spool;
     const auto layer = spool.add(std::bind_front(export_task, std::ref(request), task));
-    if (auto resumed = pauses ? client.resume_task(task).get() : Result<void>(); !resumed)
+    if (auto resumed = pauses ? set_container_paused(request, *paused, false) : paused; !resumed)
       return resumed.error();
     const auto id =
         register_image(request, spool, single_layer_image(spool, layer, *facts), origin, "commit");
@@ -196,13 +201,37 @@ void note_saved_image(const Scope& scope, const std::string& digest, const Spool
   }
 }
 
+// A repository without a tag stands for all its tags.
+Result<std::vector<std::string>> names_to_save(const Request& request) {
+  std::vector<std::string> names;
+  for (const std::string& name :
+       request.name.empty() ? query_values(request, "names") : std::vector{request.name}) {
+    const std::size_t before = names.size();
+    const std::string full = familiar_image_name(name);
+    if (full.ends_with(":latest") && !name.ends_with(":latest")) {
+      const std::string prefix = full.substr(0, full.rfind(':') + 1);
+      const auto tagged = request.records.list(image_records + prefix);
+      if (!tagged) return tagged.error();
+      for (const hosting::Record& one : tagged->records) {
+        const std::string tag = one.key.substr((image_records + prefix).size());
+        if (tag.find('/') == tag.npos)
+          names.push_back(prefix + tag);  // Else it is a registry's port.
+      }
+    }
+    if (names.size() == before) names.push_back(name);
+  }
+  if (names.empty()) return Error{Errc::invalid_argument, "name the images to save"};
+  return names;
+}
+
 Result<Reply> save_images(Request& request) {
   if (auto allowed = request.exchange.require(Right::exec); !allowed) return allowed.error();
   ImageSpool spool;
   std::vector<SpooledImage> images;
   std::map<std::string, std::size_t> places;
-  for (const std::string& name :
-       request.name.empty() ? query_values(request, "names") : std::vector{request.name}) {
+  const auto names = names_to_save(request);
+  if (!names) return names.error();
+  for (const std::string& name : *names) {
     const auto image = find_image(request, name);
     if (!image) return image.error();
     const auto [place, is_new] = places.emplace(text_at(*image, "digest"), images.size());

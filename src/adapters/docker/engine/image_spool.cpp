@@ -135,6 +135,7 @@ Result<std::vector<SpooledImage>> ImageSpool::read_archive(agentlib::TarReader& 
   if (!file) return file.error();
   const auto manifest = read_json(*file);
   if (!manifest || manifest->empty()) return bad_image_archive("lists no images in manifest.json");
+  if (manifest->size() > archive_entries_max) return bad_image_archive("has too many images");
   std::vector<SpooledImage> images;
   for (const Json& entry : *manifest) {
     const auto config = index->find(text_at(entry, "Config"));
@@ -194,6 +195,10 @@ Result<void> ImageSpool::write_entry(const std::string& name, const SpooledBlob&
 Result<Json> ImageSpool::store(const Scope& scope, const SpooledImage& image) {
   const auto config = read_json(image.config);
   if (!config) return config;
+  // Without a record, nobody could release the stored image.
+  if (marathon::printed(json_at(*config, "config")).size() > hosting::record_size_max / 2)
+    return Error{Errc::too_large,
+                 "the image's configuration is too large; shorten its labels and variables"};
   Json manifest = {{"schemaVersion", 2},
                    {"mediaType", "application/vnd.oci.image.manifest.v1+json"},
                    {"config", blob_descriptor("config.v1+json", image.config)}};

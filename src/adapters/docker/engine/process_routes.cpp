@@ -3,32 +3,15 @@
 
 #include <chrono>
 
-#include "adapters/docker/engine/container_store.hpp"
+#include "adapters/docker/engine/container_runs.hpp"
 #include "adapters/docker/engine/routes.hpp"
 
 namespace cluster::docker {
 namespace {
 
 template <bool pauses>
-Result<Reply> set_container_paused(Request& request, const Container& container) {
-  if (auto allowed = request.exchange.require(Right::run); !allowed) return allowed.error();
-  const Client client = lasting_client(request);
-  const auto done =
-      change_container(request, container, [&](Container& now, Writes& writes) -> Result<void> {
-        if (now.phase != ContainerPhase::running)
-          return Error{Errc::conflict, "container " + now.id + " is not running"};
-        // This comes first, because an interrupted request may have left the record behind.
-        if (auto set =
-                (pauses ? client.pause_task(now.task()) : client.resume_task(now.task())).get();
-            !set)
-          return set;
-        if (now.is_paused == pauses)
-          return Error{Errc::conflict,
-                       "container " + now.id + (pauses ? " is already paused" : " is not paused")};
-        now.is_paused = pauses;
-        writes.push_back(container_event(now, pauses ? "pause" : "unpause"));
-        return {};
-      });
+Result<Reply> post_container_pause(Request& request, const Container& container) {
+  const auto done = set_container_paused(request, container, pauses);
   if (!done) return done.error();
   return empty_reply();
 }
@@ -56,9 +39,28 @@ Result<Reply> get_container_processes(Request& request) {
 
 }  // namespace
 
+Result<Container> set_container_paused(Request& request, const Container& container, bool pauses) {
+  if (auto allowed = request.exchange.require(Right::run); !allowed) return allowed.error();
+  const Client client = lasting_client(request);
+  return change_container(request, container, [&](Container& now, Writes& writes) -> Result<void> {
+    if (now.phase != ContainerPhase::running)
+      return Error{Errc::conflict, "container " + now.id + " is not running"};
+    // This comes first, because an interrupted request may have left the record behind.
+    if (auto set = (pauses ? client.pause_task(now.task()) : client.resume_task(now.task())).get();
+        !set)
+      return set;
+    if (now.is_paused == pauses)
+      return Error{Errc::conflict,
+                   "container " + now.id + (pauses ? " is already paused" : " is not paused")};
+    now.is_paused = pauses;
+    writes.push_back(container_event(now, pauses ? "pause" : "unpause"));
+    return {};
+  });
+}
+
 Routes process_routes() {
-  return {{"POST", "/containers/*/pause", on_container<set_container_paused<true>>},
-          {"POST", "/containers/*/unpause", on_container<set_container_paused<false>>},
+  return {{"POST", "/containers/*/pause", on_container<post_container_pause<true>>},
+          {"POST", "/containers/*/unpause", on_container<post_container_pause<false>>},
           {"GET", "/containers/*/top", get_container_processes}};
 }
 
