@@ -17,6 +17,7 @@
 #include "operator/migration/permissions.hpp"
 #include "registry/client/remote_keys.hpp"
 #include "registry/keys/keys_command.hpp"
+#include "wire/image_messages.hpp"
 #include "wire/member_messages.hpp"
 
 namespace cluster::calls {
@@ -178,6 +179,21 @@ Result<std::vector<MigrationEvent>> describe_api_records(
   return lines;
 }
 
+Result<std::set<std::string>> held_images_of(MigrationSite& site, const ProjectRecord& project) {
+  constexpr std::string_view field = R"("source":")";
+  const auto records = read_api_records(site, records_namespace("docker", project), {"images"});
+  if (!records) return records.error();
+  std::set<std::string> images;
+  for (const auto& [key, value] : records->value_or(RecordValues())) {
+    std::string_view text = value.view();
+    const std::size_t at = text.rfind(field);  // The keys are sorted, so labels come earlier.
+    if (at == text.npos || text.find(R"("held":true)") == text.npos) continue;
+    text.remove_prefix(at + field.size());
+    images.emplace(text.substr(0, text.find('"')));
+  }
+  return images;
+}
+
 Result<void> copy_api_records(MigrationSite* source, MigrationSite& target,
                               const ProjectRecord& project,
                               const std::function<Result<void>()>& is_wanted) {
@@ -189,6 +205,13 @@ Result<void> copy_api_records(MigrationSite* source, MigrationSite& target,
     if (auto allowed = is_wanted(); !allowed) return allowed;
     return Error{copied.error().code,
                  "the records of the API " + api + ": " + copied.error().context};
+  }
+  if (source == nullptr) return {};
+  const auto images = held_images_of(*source, project);
+  if (!images) return images.error();
+  for (const std::string& image : *images) {
+    if (auto held = target.ask(wire::HoldImage{project.name, image, true}, false); !held)
+      return Error{held.error().code, "cannot keep " + image + ": " + held.error().context};
   }
   return {};
 }

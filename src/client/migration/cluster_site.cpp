@@ -9,6 +9,7 @@
 
 #include "base/task/task_needs.hpp"
 #include "client/images/build.hpp"
+#include "client/migration/api_records.hpp"
 #include "client/volumes/volume_work.hpp"
 #include "model/built_images.hpp"
 #include "model/job.hpp"
@@ -128,14 +129,19 @@ std::vector<MigrationEvent> ClusterSite::describe_volumes(
 Result<void> ClusterSite::send_inputs(const wire::ProjectContents& contents) {
   const auto workloads = operators::decode_workloads(own_.project(), contents);
   if (!workloads) return workloads.error();
+  auto images = held_images_of(*this, workloads->project);
+  if (!images) return images.error();
   for (const operators::Workload& one : workloads->all) {
-    for (const std::string& image : operators::images_of_job(one.job)) {
-      const auto built = parse_built_image(image);
-      if (!built || sent_inputs_.contains(image)) continue;
-      if (const auto copied = copy_built_image(own_, other_, *built); !copied)
-        return Error{copied.error().code, "cannot copy " + image + ": " + copied.error().context};
-      sent_inputs_.insert(image);
-    }
+    for (const std::string& image : operators::images_of_job(one.job)) images->insert(image);
+  }
+  for (const std::string& image : *images) {
+    const auto built = parse_built_image(image);
+    if (!built || sent_inputs_.contains(image)) continue;
+    if (const auto copied = copy_built_image(own_, other_, *built); !copied)
+      return Error{copied.error().code, "cannot copy " + image + ": " + copied.error().context};
+    sent_inputs_.insert(image);
+  }
+  for (const operators::Workload& one : workloads->all) {
     for (const StageSpec& stage : one.job.stages) {
       for (const Upload& upload : stage.settings.uploads) {
         if (auto sent = send_upload(one.job, upload); !sent) return sent;

@@ -81,7 +81,8 @@ class ProjectReader {
         completed += effective_state(job->spec, task) == JobTask::State::succeeded ? 1U : 0U;
       const ServiceRecord portable{
           .name = service.name,
-          .instances = completed == job->tasks.front().size() ? 0 : service.instances,
+          .instances =
+              completed > 0 && completed == job->tasks.front().size() ? 0 : service.instances,
           .versions = {{.settings = version->settings, .images = version->images}}};
       wire::MigratedService& added = report_.contents.services.emplace_back();
       added.record = to_json(portable);
