@@ -415,7 +415,7 @@ void Connection::check(Time now) {
     if (active_ + parting_max <= now) finish();
   } else if (is_blocked_ && progress_ + context_.limits.stalled_max <= now) {
     context_.slow.add();
-    finish();
+    abort_stream();
   } else if (reader_.is_within_request() && active_ + context_.limits.request_time_max <= now) {
     refuse({.status = 408,
             .content_type = "text/plain",

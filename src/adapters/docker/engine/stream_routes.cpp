@@ -182,7 +182,7 @@ Result<Reply> resize_container(Request& request) {
 // restart in place does not change the job, so it has to be polled.
 void await_container_change(const Scope& scope, const Container& known, bool restarts) {
   for (;;) {
-    if (restarts && !pause_for(scope, std::chrono::milliseconds(50))) return;
+    if (restarts && !pause_for(scope, RestartPolicy().delay / 5)) return;
     if (!restarts) static_cast<void>(scope.client.wait(JobHandle{known.job()}).get());
     const auto now = find_container(scope, known.id);
     if (!restarts || !now || now->revision != known.revision) return;
