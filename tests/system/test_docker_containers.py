@@ -62,6 +62,15 @@ class ContainerTest(DockerApiTest):
         self.call("POST", f"{secret}/update?version={version}", {"Name": "s", "version": version, "labels": {"a": ""}})
         self.assertEqual(self.call("GET", secret)["Spec"]["Labels"], {"a": ""})
 
+    def test_commands_inside_a_container_reach_its_first_process_and_leave_children(self):
+        path = self.start(self.create("trap 'touch /got' HUP; touch /ready; while :; do sleep 0.1; done"))
+        self.execute(path, "until test -e /ready; do sleep 0.1; done; kill -HUP 1; sleep 777 >/dev/null 2>&1 &")
+        until(lambda: self.execute(path, "ls /got"), 20, "the signal arrives")
+        self.assertIn("sleep 777", self.execute(path, "echo >>/etc/resolv.conf && ps"))
+        stats = until(lambda: self.call("GET", path + "/stats?stream=0&one-shot=1")["memory_stats"]["limit"], 20,
+                      "it shows a limit")
+        self.assertEqual(stats, self.call("GET", "/info")["MemTotal"])
+
     def test_pause_stops_all_processes_even_through_a_snapshot(self):
         path = self.start(self.create("sleep 600 & exec sleep 601", {"Binds": ["paused:/data"]}))
         until(lambda: [row[-1] for row in self.call("GET", path + "/top")["Processes"]] == ["sleep 601", "sleep 600"],

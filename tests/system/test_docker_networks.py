@@ -39,6 +39,7 @@ class NetworkTest(DockerApiTest):
         self.assertFalse(accepts("127.0.0.2", 8080))
         self.assertFalse(self.reaches(self.server("closed")[0], address))
         self.network("other", 400, Options={BRIDGE + "enable_ip_masquerade": "false"})
+        self.network("other", 400, Options={BRIDGE + "host_binding_ipv4": "localhost"})
         self.network("other", 400, EnableIPv6=True)
         body = {"Image": self.registry.image, "HostConfig": {"NetworkMode": "host", "DnsSearch": ["test"]}}
         self.assertIn("search domains", self.call("POST", "/containers/create", body, 400)["message"])

@@ -90,9 +90,10 @@ class Registry(http.server.ThreadingHTTPServer):
     def push(self, tag: str, version: str, **settings: object) -> str:
         """Returns the name of a new image. Every repository has it, unless `tag` is REPOSITORY:TAG."""
         layer = self.put("layer.v1.tar", busybox_layer(version))
+        defaults: dict[str, object] = {"Cmd": ["sh"], "Env": ["PATH=/bin"]}
         config = self.put("config.v1+json", {
             "os": "linux", "architecture": "arm64" if platform.machine() == "aarch64" else "amd64",
-            "config": {"Cmd": ["sh"], "Env": ["PATH=/bin"], **settings},
+            "config": defaults | settings,
             "rootfs": {"type": "layers", "diff_ids": [layer["digest"]]}})
         manifest = self.put("manifest.v1+json", {"schemaVersion": 2, "config": config, "layers": [layer]})
         self.contents[tag] = self.contents[str(manifest["digest"])]

@@ -58,6 +58,7 @@ Result<Reply> get_engine_info(Request& request) {
       {"Labels", Json::array()},
       {"SecurityOptions", Json::array()},
       {"Debug", false},
+      {"ExperimentalBuild", false},
       {"IPv4Forwarding", true},
       {"DefaultRuntime", "runc"},
       {"Swarm", *swarm}};

@@ -1,5 +1,4 @@
 // The routes below /networks.
-#include <arpa/inet.h>
 #include <algorithm>
 #include <utility>
 
@@ -8,6 +7,7 @@
 #include "base/bytes/sha256.hpp"
 #include "base/text/lower_case.hpp"
 #include "base/text/text_pattern.hpp"
+#include "model/agent_network.hpp"
 
 namespace cluster::docker {
 namespace {
@@ -24,8 +24,7 @@ void check_network_options(ObjectReader& in) {
   for (const auto& [name, value] : in.map("Options")) {
     if (name == "encrypted")
       in.fatal("Options", "has encrypted; remove it, and start the agents with --wireguard-port");
-    if (in_addr address{};
-        name == binding_option && ::inet_pton(AF_INET, value.c_str(), &address) != 1)
+    if (name == binding_option && !parse_subnet_address(value + "/24"))
       in.fatal("Options", "has " + name + "=" + value + "; write an IPv4 address");
     if (!name.starts_with("com.docker.network.")) continue;
     if ((name.ends_with(".enable_ip_masquerade") && !is_true_option(value)) ||
