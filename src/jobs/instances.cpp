@@ -4,6 +4,7 @@
 
 #include "base/check.hpp"
 #include "jobs/gangs.hpp"
+#include "jobs/kept_files.hpp"
 #include "model/lost_outputs.hpp"
 #include "model/restart_policy.hpp"
 
@@ -47,18 +48,6 @@ bool is_wanted_of(const JobRecord& job, std::size_t stage, const JobTask& task) 
   const bool is_open =
       job.stages.empty() || job.stages[stage].outcome == StageRecord::Outcome::open;
   return is_open && is_wanted(task);
-}
-
-// An agent that could not start the task is not preferred.
-AgentId agent_with_files(const ClusterState& state, const JobTask& task) {
-  const TaskKey key{jobs_framework(), task.task};
-  const TaskRecord* last = state.find(key);
-  for (auto at = state.history().rbegin(); last == nullptr && at != state.history().rend(); ++at) {
-    if (at->key == key) last = &*at;
-  }
-  const bool has_run = last != nullptr && last->status.state != TaskState::dropped &&
-                       last->status.reason != "launch_failed";
-  return has_run ? last->agent : AgentId();
 }
 
 // True if all tasks of the job are launched, and none is to be stopped.
@@ -371,9 +360,8 @@ void JobInstances::place(const InstanceRef& ref, JobProgress& book, const JobRec
       }
       // A instance that was stopped on purpose does not pause.
       const TaskSettings& settings = record.spec.stages[ref.stage].settings;
-      instance.with_files = has_run && was_wanted && settings.keep_files
-                                ? agent_with_files(registry_, task)
-                                : AgentId();
+      if (settings.keep_files && record.spec.kind == JobKind::service)
+        instance.with_files = agent_with_files(registry_, record, ref.index, was_wanted);
       const auto pause =
           has_run && was_wanted ? rest_after(instance, task, settings, loading) : Duration::zero();
       const auto past = std::chrono::duration_cast<Duration>(wall - task.ended_at);

@@ -11,10 +11,10 @@
 #include "jobs/core.hpp"
 #include "jobs/gangs.hpp"
 #include "jobs/group_rooms.hpp"
+#include "jobs/kept_files.hpp"
 #include "jobs/streak.hpp"
 #include "jobs/task.hpp"
 #include "jobs/volume_locations.hpp"
-#include "model/job_task_ids.hpp"
 #include "registry/state/task_secrets.hpp"
 
 namespace cluster::jobs {
@@ -420,9 +420,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     images_.apply(registry_, record.spec, rooms_.features_of(agent->id), task);
     drop_optional_settings(task, rooms_.features_of(agent->id));
     task.resources = std::move(need);
-    if (task.settings.keep_files)
-      task.labels[job_instance_label] =
-          std::to_string(record.submitted_at.time_since_epoch().count());
+    if (task.settings.keep_files) label_kept_files(registry_, record, task);
     task.labels.erase(task_address_label);
     if (address) give_address(task, *address, stage, index);
     if (!without_address.empty()) refused_.erase(stage);

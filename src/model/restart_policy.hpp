@@ -9,6 +9,11 @@
 
 namespace cluster {
 
+// With `keep_files`, these labels have the task that ran before, possibly in another version of the
+// service, and its `job_instance_label`.
+inline constexpr const char* files_task_label = "files_of_task";
+inline constexpr const char* files_job_label = "files_of_job";
+
 // Returns the instance's state, or `succeeded` or `failed` if its policy allows no further run.
 JobTask::State effective_state(const JobSpec&, const JobTask&);
 // True if the instance is wanted and has to be launched.

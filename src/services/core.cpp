@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/metrics/metrics.hpp"
+#include "jobs/kept_files.hpp"
 #include "model/image_volumes.hpp"
 #include "registry/state/project_gate.hpp"
 #include "services/departures.hpp"
@@ -219,7 +220,11 @@ void ServiceCore::examine(Round& round) {
   if (add_image_mounts(round) || follow_agents(round)) return;
   const bool is_active = is_deploying(round.service);
   if (is_active && (postpone_deployment(round) || check_deployment(round))) return;
-  if (round.is_ordered ? adjust_in_order(round) : adjust(round)) return;
+  // An instance can take over the files of another only after that one has ended.
+  const bool is_in_order =
+      round.is_ordered || (is_active && !round.is_alone && round.goals.size() == 1 &&
+                           jobs::passes_files_on(state_, round.service));
+  if (is_in_order ? adjust_in_order(round) : adjust(round)) return;
   if (is_active && advance(round)) return;
   if (!is_active && (adopt(round) || plan_moves(round))) return;
   if (!prune(round)) record_homes(round);

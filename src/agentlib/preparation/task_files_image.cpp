@@ -8,6 +8,7 @@
 #include "agentlib/preparation/task_files.hpp"
 #include "model/image_volumes.hpp"
 #include "model/job_task_ids.hpp"
+#include "model/restart_policy.hpp"
 
 namespace cluster::agentlib {
 
@@ -43,10 +44,14 @@ Result<void> TaskFiles::apply_image(const PrepareRequest& request, Images& image
 Result<std::string> TaskFiles::open_kept_layer(const TaskSpec& spec, const std::string& run,
                                                const Image& image) {
   const std::string layer = std::filesystem::path(run).replace_filename("layer").string();
-  const auto job = spec.labels.find(job_instance_label);
-  const std::string origin = image.digest + " " + (job == spec.labels.end() ? "" : job->second);
-  if (read_file(layer + "/origin") == origin) return layer;
-  remove_tree(layer);
+  const auto origin_by = [&](const char* label) {
+    const auto job = spec.labels.find(label);
+    return image.digest + " " + (job == spec.labels.end() ? "" : job->second);
+  };
+  const std::string origin = origin_by(job_instance_label);
+  const auto stored = read_file(layer + "/origin");
+  if (stored == origin) return layer;
+  if (stored != origin_by(files_job_label)) remove_tree(layer);
   std::error_code error;
   std::filesystem::create_directory(layer, error);
   const int code = error ? error.value() : write_file(layer, "origin", origin, {});

@@ -19,6 +19,7 @@
 #include "base/check.hpp"
 #include "base/task/registry_secret.hpp"
 #include "model/job_task_ids.hpp"
+#include "model/restart_policy.hpp"
 #include "wire/spec_codec.hpp"
 
 namespace cluster::agentlib {
@@ -97,7 +98,7 @@ void ProcessLauncher::begin(const TaskKey& key, Run& run, const Request& request
   if (auto closed = close_task_directory(task_directory(options_.directory, key)); !closed) {
     return fail(key, run, "disk", closed.error().context);
   }
-  if (spec->settings.keep_files && spec->job) take_over_layer(key);
+  if (spec->settings.keep_files && spec->job) take_over_layer(key, *spec);
   store_job_role(options_.directory, key, spec->job_role);
   if (const int code = write_host_file(*spec, sandbox); code != 0) {
     return fail(key, run, "disk",
@@ -122,17 +123,21 @@ void ProcessLauncher::begin(const TaskKey& key, Run& run, const Request& request
            .key = key});
 }
 
-void ProcessLauncher::take_over_layer(const TaskKey& key) {
+void ProcessLauncher::take_over_layer(const TaskKey& key, const TaskSpec& spec) {
   constexpr int attempts_max = 20;  // Agents may have dropped the attempts in between.
-  TaskKey earlier = key;
-  for (int i = 0; i < attempts_max; ++i) {
-    earlier.task = previous_attempt(earlier.task);
-    const auto run = runs_.find(earlier);
-    if (earlier.task.empty() || (run != runs_.end() && run->second.phase != Phase::ended)) return;
-    std::error_code error;
-    fs::rename(layer_directory(options_.directory, earlier),
-               layer_directory(options_.directory, key), error);
-    if (error != std::errc::no_such_file_or_directory) return;
+  const auto named = spec.labels.find(files_task_label);
+  for (const TaskId& last : {previous_attempt(key.task),
+                             named == spec.labels.end() ? TaskId() : TaskId(named->second)}) {
+    TaskKey earlier{key.framework, last};
+    for (int i = 0; i < attempts_max && is_safe(earlier); ++i) {
+      const auto run = runs_.find(earlier);
+      if (run != runs_.end() && run->second.phase != Phase::ended) return;
+      std::error_code error;
+      fs::rename(layer_directory(options_.directory, earlier),
+                 layer_directory(options_.directory, key), error);
+      if (error != std::errc::no_such_file_or_directory) return;
+      earlier.task = previous_attempt(earlier.task);
+    }
   }
 }
 

@@ -164,7 +164,7 @@ class ProcessLauncher final : public Launcher {
   void look_at_results(const TaskKey& key, const Run& run, TaskEnd& end) const;
   void blame_volumes(const Run& run, TaskEnd& end) const;
   void tell_stages(const TaskKey& key, Run& run);
-  void take_over_layer(const TaskKey& key);
+  void take_over_layer(const TaskKey&, const TaskSpec&);
   void tell_start(const TaskKey& key, Run& run);
   bool has_started(const TaskKey& key, const Run& run) const;
   void look_at_starts();
