@@ -15,6 +15,7 @@
 #include "jobs/streak.hpp"
 #include "jobs/task.hpp"
 #include "jobs/volume_locations.hpp"
+#include "registry/state/quota_rules.hpp"
 #include "registry/state/task_secrets.hpp"
 
 namespace cluster::jobs {
@@ -420,6 +421,8 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     images_.apply(registry_, record.spec, rooms_.features_of(agent->id), task);
     drop_optional_settings(task, rooms_.features_of(agent->id));
     task.resources = std::move(need);
+    if (task.settings.mem_burst)
+      task.settings.mem_burst = !registry::has_memory_limit(registry_, task.job_role);
     if (task.settings.keep_files) label_kept_files(registry_, record, task);
     task.labels.erase(task_address_label);
     if (address) give_address(task, *address, stage, index);

@@ -432,6 +432,9 @@ bool Offers::admit(Timestamp at, const FrameworkId& framework, const AgentId& ag
     problem =
         registry::problem_of_quota(parts_.state, frameworks.role_of(framework), spec.resources);
   }
+  if (problem.empty() && !spec.job && spec.settings.mem_burst &&
+      registry::has_memory_limit(parts_.state, frameworks.role_of(framework)))
+    problem = "its role has a limit for mem; leave out mem_burst";
   // An executor that this call launched is known already.
   const TaskId executor(spec.settings.executor);
   if (problem.empty() && executor && parts_.tasks.agent_of({framework, executor}) != agent) {

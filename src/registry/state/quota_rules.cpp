@@ -36,4 +36,10 @@ std::string problem_of_quota(const ClusterState& state, const JobSpec& job) {
   return {};
 }
 
+bool has_memory_limit(const ClusterState& state, std::string_view role) {
+  Resources without_memory;
+  without_memory.set("cpus", Scalar::whole(1));
+  return !problem_of_quota(state, role, without_memory).empty();
+}
+
 }  // namespace cluster::registry

@@ -12,4 +12,7 @@ namespace cluster::registry {
 std::string problem_of_quota(const ClusterState&, std::string_view role, const Resources&);
 std::string problem_of_quota(const ClusterState&, const JobSpec&);
 
+// True if the role or one around it has a limit for memory, which `mem_burst` would bypass.
+bool has_memory_limit(const ClusterState&, std::string_view role);
+
 }  // namespace cluster::registry
