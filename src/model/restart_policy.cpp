@@ -19,8 +19,11 @@ JobTask::State effective_state(const JobSpec& job, const JobTask& task) {
   const TaskSettings& settings = job.stages.front().settings;
   const bool is_success = task.exit == TaskExit{};
   const bool is_always = settings.restart_when == RestartCondition::always;
-  const std::uint32_t exits =
-      is_always ? task.attempt - std::min(task.attempt, task.losses) : task.failures;
+  // Successes show only in the number of attempts, of which restored masters skip this many.
+  constexpr std::uint32_t counted_attempts_max = 1000;
+  const std::uint32_t exits = is_always && task.attempt <= counted_attempts_max
+                                  ? task.attempt - std::min(task.attempt, task.losses)
+                                  : task.failures;
   const bool is_over = settings.restart_when == RestartCondition::never ||
                        (is_success && !is_always) ||
                        (settings.restart_limit > 0 && exits > settings.restart_limit);

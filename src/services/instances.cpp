@@ -111,11 +111,15 @@ SetInstances start(const Instances& now, std::uint32_t count, WallTime at) {
   const std::size_t commands = now.job->spec.stages.front().commands.size();
   const std::uint32_t end =
       commands > 0 ? static_cast<std::uint32_t>(commands) : rules::instances_max;
+  const JobTasks& tasks = now.job->tasks.front();
   auto taken = now.all.begin();
   for (std::uint32_t i = 0; chosen.size() < count && i < end; ++i) {
     while (taken != now.all.end() && taken->index < i) ++taken;
     const bool is_free = taken == now.all.end() || taken->index != i;
-    if (is_free) chosen.push_back(i);
+    // A number that has ended for good cannot replace a running instance.
+    const bool has_ended =
+        i < tasks.size() && effective_state(now.job->spec, tasks[i]) != tasks[i].state;
+    if (is_free && !(has_ended && now.leaving > 0)) chosen.push_back(i);
   }
   return want(now, std::move(chosen), true, at);
 }
