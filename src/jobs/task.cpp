@@ -116,7 +116,8 @@ TaskSpec task_of(const JobSpec& job, const JobRef& ref) {
   task.kill_grace = stage.kill_grace;
   task.settings = without_job_settings(stage.settings);
   task.settings.volumes = mounts_of(stage.settings, job.service, ref.index);
-  if (job.service.empty()) task.settings.image_volumes = task.settings.keep_files = false;
+  // An earlier leader may have accepted this in a batch.
+  if (job.kind != JobKind::service) task.settings.keep_files = false;
   task.labels = {{"job", job.id.value()}, {"stage", stage.name}};
   task.job = ref;
   task.job_role = role_of(job);

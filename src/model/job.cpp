@@ -182,6 +182,14 @@ std::string_view only_for_batches(const TaskSettings& settings) {
   return settings.outputs.empty() ? "" : "outputs";
 }
 
+// Returns the first setting that a batch cannot have.
+std::string_view only_for_services(const TaskSettings& settings) {
+  if (settings.image_volumes) return "image_volumes";
+  if (settings.keep_files) return "keep_files";
+  if (settings.restart_when != RestartCondition::always) return "restart_when";
+  return settings.restart_limit > 0 ? "restart_limit" : "";
+}
+
 std::string problem_of_run_if(const StagesByName& stages, const StageSpec& stage) {
   for (const auto& [name, result] : stage.settings.run_if) {
     const auto before = stages.find(name);
@@ -215,6 +223,8 @@ std::string problem_of_batch_stage(const JobSpec& job, const StagesByName& stage
     const std::string_view name = only_for_batches(settings);
     return name.empty() ? "" : std::string(name) + " is only for kind = \"batch\"";
   }
+  if (const std::string_view name = only_for_services(settings); !name.empty())
+    return std::string(name) + " is only for kind = \"service\"";
   if (settings.at_most_once &&
       (stage.attempts_max > 1 || settings.gang || !settings.outputs.empty()))
     return "at_most_once excludes attempts, gang and outputs, with which tasks run again";

@@ -64,6 +64,8 @@ void submit_job(const Call& call, const wire::SubmitJobRequest& submit) {
     return call.fail(Errc::invalid_argument,
                      "an ordered service has versions; use `cluster deploy`");
   }
+  if (spec.stages.front().settings.image_volumes)
+    return call.fail(Errc::invalid_argument, "image_volumes needs versions; use `cluster deploy`");
   if (const std::string taken = services::problem_of_job_claims(call.state, spec); !taken.empty())
     return call.fail(Errc::already_exists, taken);
   if (auto stored = registry::check_uploads(call.state, spec); !stored) {
