@@ -50,7 +50,8 @@ std::set<AgentId> holders_of_volume(const VolumeSearch& search, const std::strin
       holders.insert(agent);
   }
   const bool have_all_reported = reports.all().size() >= search.state.agents().size();
-  if (holders.size() < 2 && have_all_reported) return holders;
+  if (holders.size() == 1 && have_all_reported) return holders;
+  // The record also has volumes that their first task has yet to create.
   const std::set<AgentId> homes = service_homes_of(search, volume);
   return homes.empty() ? holders : homes;
 }
@@ -76,6 +77,12 @@ std::string why_reports_are_missing(const VolumeSearch& search, const std::strin
   return {};
 }
 
+// An instance returns to its own volumes, which need not be on the agent of a shared one.
+bool is_missing_at_home(const VolumeSearch& search, const std::string& volume) {
+  const master::VolumeReports& reports = *search.market.volumes;
+  return reports.of(search.home) != nullptr && reports.find(search.home, volume) == nullptr;
+}
+
 }  // namespace
 
 VolumeLocations locate_volumes(const VolumeSearch& search) {
@@ -84,10 +91,18 @@ VolumeLocations locate_volumes(const VolumeSearch& search) {
   if (settings.colocate.empty() || search.market.volumes == nullptr) return result;
   for (const VolumeMount& mount : settings.volumes) {
     const std::string& volume = mount.source;
-    if (!is_on_agent_disk(mount) || !find_volume_agent(search.state, volume).empty()) continue;
+    if (!is_on_agent_disk(mount)) continue;
+    const AgentId recorded = find_volume_agent(search.state, volume);
+    if (recorded && (recorded == search.home || !is_missing_at_home(search, volume))) continue;
     // A service's own record decides, also if its volume was given up.
     const ServiceVolumes own = registry::find_service_volumes(search.state, search.job.service);
     if (is_lone(mount) && std::ranges::count(own.homes, volume, &VolumeHome::volume) > 0) continue;
+    if (recorded) {
+      result.problem = "its own volumes are on agent " + search.home.value() + ", but " + volume +
+                       " is on agent " + recorded.value() +
+                       "; restore a backup of one into a volume with a new name";
+      continue;
+    }
     const std::set<AgentId> holders = holders_of_volume(search, volume);
     if (holders.empty()) {
       if (result.problem.empty()) result.problem = why_reports_are_missing(search, volume);

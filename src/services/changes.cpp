@@ -11,6 +11,7 @@
 #include "jobs/placement_rules.hpp"
 #include "model/restart_policy.hpp"
 #include "model/service_volumes.hpp"
+#include "registry/state/task_volumes.hpp"
 #include "services/image_mounts.hpp"
 #include "services/route_claims.hpp"
 #include "services/version_images.hpp"
@@ -91,6 +92,19 @@ std::string problem_of_volumes(const ClusterState& state, const ServiceRecord& s
     }
   }
   return {};
+}
+
+Result<JobSpec> job_with_volumes(const ClusterState& state, const ServiceRecord* known,
+                                 const wire::DeployRequest& request) {
+  const TaskSettings& tasks = request.job.stages.front().settings;
+  if (!tasks.image_volumes) return request.job;
+  const TaskSettings* latest = known == nullptr ? nullptr : latest_tasks(state, *known);
+  const ServiceVolumes recorded = registry::find_service_volumes(state, request.job.name);
+  auto job = with_image_mounts(request, recorded, latest);
+  if (!job || tasks.colocate.empty() || tasks.ordered) return job;
+  if (auto checked = check_common_agent(state, *job, recorded, latest); !checked)
+    return checked.error();
+  return job;
 }
 
 // Instances that the service has given up count until they have ended.
@@ -403,8 +417,7 @@ Result<ChangedService> deploy(const ClusterState& state, const ServiceRecord* kn
   if (std::string problem = problem_of_request(state, request); !problem.empty()) {
     return wrong(std::move(problem));
   }
-  auto mounted =
-      with_image_mounts(state, request, known == nullptr ? nullptr : latest_tasks(state, *known));
+  auto mounted = job_with_volumes(state, known, request);
   if (!mounted) return std::move(mounted).error();
   JobSpec job = *std::move(mounted);
   if (request.settings.every_agent) {

@@ -4,9 +4,9 @@
 #include <set>
 #include <utility>
 
+#include "jobs/colocations.hpp"
 #include "model/colocation.hpp"
 #include "model/image_volumes.hpp"
-#include "registry/state/task_volumes.hpp"
 #include "services/round.hpp"
 
 namespace cluster::services {
@@ -52,32 +52,13 @@ std::set<std::string> image_mount_targets(const wire::DeployRequest& request,
   return targets;
 }
 
-// Instances that return to different agents would each get their own copy of a shared volume.
-Result<void> check_common_agent(const JobSpec& job, const ServiceVolumes& recorded) {
-  const VolumeHome* first = nullptr;
-  for (const VolumeHome& home : recorded.homes) {
-    if (home.instance >= job.stages.front().instances || home.agent.empty() ||
-        find_mount(job, home) == nullptr)
-      continue;
-    if (first == nullptr) first = &home;
-    if (first->agent == home.agent) continue;
-    return Error{Errc::invalid_argument,
-                 "the instances of " + job.name + " must share an agent, but the volume " +
-                     first->volume + " is on agent " + first->agent + " and " + home.volume +
-                     " on agent " + home.agent +
-                     "; scale the service down, and remove the volumes of the stopped instances"};
-  }
-  return {};
-}
-
 }  // namespace
 
-Result<JobSpec> with_image_mounts(const ClusterState& state, const wire::DeployRequest& request,
-                                  const TaskSettings* latest) {
+Result<JobSpec> with_image_mounts(const wire::DeployRequest& request,
+                                  const ServiceVolumes& recorded, const TaskSettings* latest) {
   JobSpec job = request.job;
   TaskSettings& tasks = job.stages.front().settings;
   if (!tasks.image_volumes || tasks.image.empty()) return job;
-  const ServiceVolumes recorded = registry::find_service_volumes(state, job.name);
   const std::vector<std::string> before = anonymous_targets(job, latest);
   const std::set<std::string> targets = image_mount_targets(request, before, recorded);
   if (targets.empty()) return job;
@@ -102,12 +83,39 @@ Result<JobSpec> with_image_mounts(const ClusterState& state, const wire::DeployR
   const bool joins_group = latest == nullptr || before.empty()
                                ? job.stages.front().instances <= 1 && !tasks.project.empty()
                                : latest->colocate == application_group;
-  if (!tasks.colocate.empty()) {
-    if (auto checked = check_common_agent(job, recorded); !checked) return checked.error();
-  } else if (joins_group && tasks.placement.empty()) {
+  if (joins_group && tasks.colocate.empty() && tasks.placement.empty())
     tasks.colocate = application_group;
-  }
   return job;
+}
+
+Result<void> check_common_agent(const ClusterState& state, const JobSpec& job,
+                                const ServiceVolumes& recorded, const TaskSettings* latest) {
+  const VolumeHome* first = nullptr;
+  for (const VolumeHome& home : recorded.homes) {
+    if (home.instance >= job.stages.front().instances || home.agent.empty() ||
+        find_mount(job, home) == nullptr)
+      continue;
+    if (first == nullptr) first = &home;
+    if (first->agent == home.agent) continue;
+    return Error{Errc::invalid_argument,
+                 "the instances of " + job.name + " must share an agent, but the volume " +
+                     first->volume + " is on agent " + first->agent + " and " + home.volume +
+                     " on agent " + home.agent +
+                     "; scale the service down, and remove the volumes of the stopped instances"};
+  }
+  if (first == nullptr || latest == nullptr) return {};
+  for (const VolumeMount& mount : job.stages.front().settings.volumes) {
+    if (!jobs::is_on_agent_disk(mount) || find_home(recorded, 0, mount.source) != nullptr ||
+        std::ranges::count(latest->volumes, mount.source, &VolumeMount::source) > 0)
+      continue;
+    const AgentId agent = jobs::find_volume_agent(state, mount.source);
+    if (agent.empty() || agent.value() == first->agent) continue;
+    return Error{Errc::invalid_argument,
+                 job.name + " cannot mount " + mount.source + ", which is on agent " +
+                     agent.value() + ", because its volume " + first->volume + " is on agent " +
+                     first->agent + "; restore a backup of one into a volume with a new name"};
+  }
+  return {};
 }
 
 // Replaces a version whose task an agent has refused because it lacks volumes of its image.

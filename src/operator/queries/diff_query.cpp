@@ -8,6 +8,7 @@
 #include "operator/request.hpp"
 #include "registry/state/access_objects.hpp"
 #include "schedules/changes.hpp"
+#include "services/image_mounts.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -101,6 +102,8 @@ std::vector<SpecChange> planned_changes(const ClusterView& view, const wire::Dep
   if (!service) return {};
   const auto stored = spec_of_version(view, *service, intended_version(*service), rights);
   if (!stored) return {};
+  if (auto job = services::with_image_mounts(request, {}, &stored->job.stages.front().settings))
+    next.job = *std::move(job);
   if (const ScalingSettings& scaling = request.settings.scaling; !scaling.rules.empty()) {
     next.job.stages.front().instances =
         std::min(std::max(service->instances, scaling.instances_min), scaling.instances_max);
