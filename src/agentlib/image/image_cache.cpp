@@ -26,6 +26,11 @@ namespace {
 constexpr std::size_t downloads_at_once = 3;  // For one image.
 constexpr std::uint64_t progress_step = 1 << 20;
 
+// Reading the check takes a request that registries count, so the build's history is asked first.
+bool may_have_health_check(std::string_view config) {
+  return config.find("HEALTHCHECK") != config.npos || config.find("\"created_by\"") == config.npos;
+}
+
 }  // namespace
 
 // Adds up what the downloads of a pull have received. They may outlive the pull, if another image
@@ -264,6 +269,11 @@ Result<Image> ImageCache::pull(const ImageName& name, const std::string& shown,
   }
   progress->end();
   if (!fetched) return std::move(fetched).error();
+  // A later task may need the check while the source is unavailable.
+  if (may_have_health_check(source->config()) && !records_.load_config(source->digest())) {
+    if (exact.is_remote()) exact.digest = source->digest();
+    static_cast<void>(fetch_config(exact, login, source->digest(), call.cancel));
+  }
   auto saved = records_.save(name, {.digest = source->digest(),
                                     .manifest = source->manifest(),
                                     .config = source->config(),

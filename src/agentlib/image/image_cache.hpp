@@ -65,7 +65,7 @@ class ImageCache final : public ImageStore {
   // Returns the configuration of the image that the name means now, without pulling its layers.
   Result<ImageConfig> inspect(const std::string& name, const std::stop_token& cancel,
                               std::string_view secret);
-  // Completes a result of `get`. The first call for a digest reads the image's source; if that
+  // Completes a result of `get`. Unless the pull has stored the check, it reads the source; if that
   // fails, it logs a warning, so that a cached image still starts.
   void add_health_check(const std::string& name, Image& image, const std::stop_token& cancel,
                         std::string_view secret);
@@ -90,6 +90,8 @@ class ImageCache final : public ImageStore {
                             std::string_view secret);
   Result<ImageConfig> published_config(const std::string& text, const std::string& digest,
                                        const std::stop_token& cancel, std::string_view secret);
+  Result<ImageConfig> fetch_config(const ImageName& name, const RegistryLogin& login,
+                                   const std::string& digest, const std::stop_token& cancel);
   Result<ImageName> source_of(const std::string& text, const std::string& digest,
                               const std::stop_token& cancel);
   Result<Image> get_built(const std::string& text, const PrepareCall& call);

@@ -36,9 +36,15 @@ Result<ImageConfig> ImageCache::published_config(const std::string& text, const 
   if (!name) return name.error();
   const auto login = registry_login_for(*name, secret, options_.auth_file);
   if (!login) return login.error();
-  const RegistryWait wait{.host = name->host, .silence_max = 3 * options_.cached_silence_max};
+  return fetch_config(*name, *login, digest, cancel);
+}
+
+Result<ImageConfig> ImageCache::fetch_config(const ImageName& name, const RegistryLogin& login,
+                                             const std::string& digest,
+                                             const std::stop_token& cancel) {
+  const RegistryWait wait{.host = name.host, .silence_max = 3 * options_.cached_silence_max};
   const auto json = watch_.run(wait, cancel, [&](const std::stop_token& stop) {
-    return inspect_config(skopeo_options(*name, *login), *name, stop);
+    return inspect_config(skopeo_options(name, login), name, stop);
   });
   if (!json) return json.error();
   records_.save_config(digest, *json);
