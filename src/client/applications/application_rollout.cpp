@@ -13,9 +13,7 @@
 #include "client/applications/application_run.hpp"
 #include "client/services/deployment_progress.hpp"
 #include "cluster/text.hpp"
-#include "jobfile/job_id.hpp"
 #include "model/image_volumes.hpp"
-#include "transfers/uploads.hpp"
 #include "wire/service_messages.hpp"
 
 namespace cluster::calls {
@@ -83,13 +81,15 @@ class ApplicationRollout {
     Time explain_at{};
     std::set<std::string> reasons{};
     bool has_crashed = false;
+    bool was_unhealthy = false;
+    bool is_batch = false;
   };
 
   void advance(const ApplicationJob& job) {
     const std::string& name = job.spec.name;
-    const Result<void> done = phases_[name] == JobPhase::waiting  ? start_when_possible(job)
-                              : job.spec.kind == JobKind::service ? follow_service(job)
-                                                                  : follow_batch(name);
+    const Result<void> done = phases_[name] == JobPhase::waiting ? start_when_possible(job)
+                              : !progress_[name].is_batch        ? follow_service(job)
+                                                                 : follow_batch(name);
     if (done || run_.call.ended()) return;
     // Every step can be repeated.
     if (done.error().code == Errc::no_leader || done.error().code == Errc::overloaded) return;
@@ -108,7 +108,13 @@ class ApplicationRollout {
     progress.explain_at = now() + rollout_explain_interval;
     const JobSpec spec = stamped(job);
     if (!spec.schedule.times.empty()) return start_schedule(spec);
-    if (spec.kind == JobKind::batch) return start_batch(spec);
+    const auto batch = start_batch(run_, spec);
+    if (!batch) return batch.error();
+    progress.job = batch->job;
+    progress.is_batch = batch->state != BatchStart::State::none;
+    if (batch->state == BatchStart::State::unchanged) finish(name, Kind::unchanged, "unchanged");
+    if (batch->state == BatchStart::State::submitted) phases_[name] = JobPhase::launching;
+    if (progress.is_batch) return {};
     const auto deployment =
         client_.deploy(with_group_sizes(run_.spec, spec), {.force = run_.options.force}).get();
     if (!deployment) return deployment.error();
@@ -148,48 +154,6 @@ class ApplicationRollout {
     return {};
   }
 
-  // The id is noted before the job is submitted, so an interrupted call never starts two.
-  Result<void> start_batch(JobSpec spec) {
-    JobSpec packed = spec;
-    if (auto chunks = transfers::pack_uploads(packed, spec.upload_directory); !chunks)
-      return chunks.error();
-    for (StageSpec& stage : packed.stages) {
-      for (Upload& upload : stage.settings.uploads) upload.source = upload.digest;
-    }
-    const std::string prefix = fmt::format("batch {:.16} ", sha256_hex(packed.to_toml()));
-    const std::string key = std::string(job_note_prefix) + spec.name;
-    const std::string note = run_.notes[key];
-    if (note.starts_with(prefix + "succeeded ")) {
-      progress_[spec.name].job = run_.key(note.substr(note.rfind(' ') + 1));
-      finish(spec.name, Kind::unchanged, "unchanged");
-      return {};
-    }
-    if (const std::size_t space = note.rfind(' '); space != note.npos) {
-      const auto earlier = client_.job(note.substr(space + 1)).get();
-      if (!earlier && earlier.error().code != Errc::not_found) return earlier.error();
-      const bool is_same = note.starts_with(prefix);
-      if (earlier && is_same &&
-          (earlier->state == JobState::succeeded || earlier->state == JobState::active)) {
-        progress_[spec.name].job = earlier->id;
-        phases_[spec.name] = JobPhase::launching;
-        return {};
-      }
-      if (earlier && !is_terminal(earlier->state)) {
-        const auto stopped = client_.stop_job(earlier->id).get();
-        return stopped ? Result<void>() : stopped.error();  // A later round finds it ended.
-      }
-      if (!earlier && is_same) spec.id = JobId(note.substr(space + 1));
-    }
-    if (spec.id.empty()) spec.id = jobfile::new_job_id(spec.name);
-    if (auto noted = run_.set_notes({{key, prefix + spec.id.value()}}); !noted) return noted;
-    const auto job = client_.submit(with_group_sizes(run_.spec, spec)).get();
-    if (!job) return job.error();
-    progress_[spec.name].job = job->id;
-    phases_[spec.name] = JobPhase::launching;
-    run_.report({.name = spec.name, .text = "started as job " + job->id});
-    return {};
-  }
-
   Result<void> follow_service(const ApplicationJob& job) {
     const std::string& name = job.spec.name;
     Progress& progress = progress_[name];
@@ -205,9 +169,15 @@ class ApplicationRollout {
     if (step.outcome == DeploymentOutcome::reached)
       return finish_service(job.spec, found->rows.front());
     const std::vector<TaskInfo> tasks = observe(name);
-    if (is_awaited(name, DependencyCondition::healthy)) {
-      const auto sick = std::ranges::find_if(tasks, is_unhealthy_task);
-      if (sick != tasks.end()) return Error{Errc::failed, "is unhealthy: " + sick->message};
+    if (const auto sick = std::ranges::find_if(tasks, is_unhealthy_task); sick != tasks.end()) {
+      const std::string text = "is unhealthy: " + sick->message;
+      if (is_awaited(name, DependencyCondition::healthy)) return Error{Errc::failed, text};
+      if (job.spec.stages.front().settings.image_check.enabled &&
+          !std::exchange(progress.was_unhealthy, true))
+        run_.report(
+            {.kind = Kind::warning,
+             .name = name,
+             .text = text + "; if the image's HEALTHCHECK does not suit this command, disable it"});
     }
     const TaskInfo* ended = last_ended(tasks);
     if (job.may_exit && is_deploying && ended != nullptr && ended->state == TaskState::finished) {

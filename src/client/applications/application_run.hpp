@@ -36,6 +36,24 @@ Result<void> prepare_application(ApplicationRun&);
 // Deploys all jobs, each as soon as its dependencies allow, and reports their addresses.
 Result<void> roll_out_application(ApplicationRun&);
 
+// application_batches.cpp
+
+struct BatchStart {
+  // `stopping`: an earlier batch has to end before the next call. `none`: deploy the service.
+  enum class State { none, stopping, submitted, unchanged } state;
+  std::string job{};
+};
+// Submits a batch unless it runs or has succeeded. For a service, it only deals with the batch that
+// has had its name.
+Result<BatchStart> start_batch(ApplicationRun&, JobSpec);
+
+// earlier_conversions.cpp
+
+// True if an earlier version has made the batch of the same files, so it does the job's work.
+Result<bool> is_served_by_batch(const ApplicationRun&, const JobSpec& packed, const JobInfo& batch);
+// Fails if a service of an earlier version has data in a VOLUME of its image, but in no volume.
+Result<void> check_unsaved_files(ApplicationRun&);
+
 // application_fit.cpp
 
 // Fails if a job suits no agent, and there is no node pool that could add one.

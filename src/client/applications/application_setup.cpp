@@ -211,8 +211,10 @@ Result<void> reconcile_job_notes(ApplicationRun& run) {
     if (!key.starts_with(job_note_prefix)) continue;
     const std::string name = key.substr(job_note_prefix.size());
     const bool is_orphan = !changed.contains(key);
+    // `start_batch` decides whether a service replaces a batch.
     if (is_orphan ? std::ranges::count(run.spec.inactive, name) > 0
-                  : note.starts_with(changed[key])) {
+                  : note.starts_with(changed[key]) ||
+                        (note.starts_with("batch") && changed[key] == "service")) {
       changed.erase(key);
       continue;
     }
@@ -254,7 +256,7 @@ Result<void> prepare_application(ApplicationRun& run) {
   for (const auto step :
        {open_application_project, select_due_jobs, keep_separate_volumes, check_external_secrets,
         check_host_users, provide_application_mounts, check_agents_suit, build_application_images,
-        store_application_secrets, store_kept_volumes, reconcile_job_notes}) {
+        check_unsaved_files, store_application_secrets, store_kept_volumes, reconcile_job_notes}) {
     if (auto done = step(run); !done) return done;
   }
   return {};

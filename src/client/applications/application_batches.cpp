@@ -1,0 +1,70 @@
+// Runs each batch of an application once. The project's notes say which have been submitted.
+#include <fmt/format.h>
+
+#include "base/bytes/sha256.hpp"
+#include "client/applications/application_run.hpp"
+#include "jobfile/job_id.hpp"
+#include "transfers/uploads.hpp"
+
+namespace cluster::calls {
+namespace {
+
+// Returns the spec with the digests of its uploads in the place of their paths.
+Result<JobSpec> with_upload_digests(JobSpec spec) {
+  if (auto chunks = transfers::pack_uploads(spec, std::string(spec.upload_directory)); !chunks)
+    return chunks.error();
+  for (StageSpec& stage : spec.stages) {
+    for (Upload& upload : stage.settings.uploads) upload.source = upload.digest;
+  }
+  return spec;
+}
+
+}  // namespace
+
+// The id is noted before the job is submitted, so an interrupted call never starts two.
+Result<BatchStart> start_batch(ApplicationRun& run, JobSpec spec) {
+  using State = BatchStart::State;
+  const std::string key = std::string(job_note_prefix) + spec.name;
+  const std::string note = run.notes[key];
+  const bool is_service = spec.kind == JobKind::service;
+  if (is_service && !note.starts_with("batch")) return BatchStart{State::none};
+  const auto packed = with_upload_digests(spec);
+  if (!packed) return packed.error();
+  const std::string prefix = fmt::format("batch {:.16} ", sha256_hex(packed->to_toml()));
+  const auto noted = [&](const std::string& text, BatchStart start) -> Result<BatchStart> {
+    if (auto done = run.set_notes({{key, text}}); !done) return done.error();
+    return start;
+  };
+  if (const std::size_t space = note.rfind(' '); space != note.npos) {
+    const std::string id = note.substr(space + 1);
+    if (note.starts_with(prefix + "succeeded ")) return BatchStart{State::unchanged, run.key(id)};
+    const auto earlier = run.client.job(id).get();
+    if (!earlier && earlier.error().code != Errc::not_found) return earlier.error();
+    const bool is_same = note.starts_with(prefix) && !is_service;
+    if (earlier) {
+      const bool is_good =
+          earlier->state == JobState::succeeded || earlier->state == JobState::active;
+      const auto serves =
+          is_same ? Result<bool>(is_good) : is_served_by_batch(run, *packed, *earlier);
+      if (!serves) return serves.error();
+      if (*serves && note.find(" succeeded ") != note.npos)
+        return noted(prefix + "succeeded " + id, {State::unchanged, earlier->id});
+      if (*serves) return noted(prefix + id, {State::submitted, earlier->id});
+      if (!is_terminal(earlier->state)) {
+        if (auto stopped = run.client.stop_job(earlier->id).get(); !stopped) return stopped.error();
+        return BatchStart{State::stopping};
+      }
+    } else if (is_same) {
+      spec.id = JobId(id);
+    }
+  }
+  if (is_service) return noted(deployed_kind(spec), {State::none});
+  if (spec.id.empty()) spec.id = jobfile::new_job_id(spec.name);
+  if (auto done = run.set_notes({{key, prefix + spec.id.value()}}); !done) return done.error();
+  const auto job = run.client.submit(with_group_sizes(run.spec, spec)).get();
+  if (!job) return job.error();
+  run.report({.name = spec.name, .text = "started as job " + job->id});
+  return BatchStart{State::submitted, job->id};
+}
+
+}  // namespace cluster::calls

@@ -1,0 +1,144 @@
+// Earlier versions have converted the same files into other specs. Deploying such files again must
+// neither repeat a batch nor discard data.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <vector>
+
+#include "client/applications/application_run.hpp"
+#include "model/image_volumes.hpp"
+
+namespace cluster::calls {
+namespace {
+
+// Keeps what decides the result of a task, and what all versions convert alike.
+StageSpec work_of(const StageSpec& stage) {
+  const TaskSettings& all = stage.settings;
+  StageSpec work;
+  work.command = stage.command;
+  work.commands = stage.commands;
+  work.instances = stage.instances;
+  TaskSettings& some = work.settings;
+  some.image = all.image;
+  some.image_entrypoint = all.image_entrypoint;
+  some.user = all.user;
+  some.directory = all.directory;
+  some.downloads = all.downloads;
+  some.array = all.array;
+  some.inputs = all.inputs;
+  for (const Upload& one : all.uploads) some.uploads.push_back({.digest = one.digest});
+  for (const VolumeMount& one : all.volumes) {
+    if (one.kind == VolumeKind::host || one.kind == VolumeKind::persistent)
+      some.volumes.push_back({.source = one.source, .target = one.target});
+  }
+  for (const SecretUse& one : all.secrets)
+    some.secrets.push_back({one.name, one.variable, one.file});
+  for (const ConfigTemplate& one : all.templates) some.templates.push_back({one.path, one.text});
+  for (const TaskContainer& one : all.containers)
+    some.containers.push_back(
+        {.image = one.image, .command = one.command, .environment = one.environment});
+  return work;
+}
+
+// Of all converted containers, only those of earlier versions lack `own_system_files`.
+bool is_earlier_conversion(const JobSpec& earlier, const JobSpec& job) {
+  const auto is_current = [](const JobSpec& one) {
+    return std::ranges::any_of(one.stages, &TaskSettings::own_system_files, &StageSpec::settings);
+  };
+  return !is_current(earlier) && is_current(job);
+}
+
+// A running batch that nobody has to reach stays, unless its data is safe in a volume.
+bool may_stay_a_batch(const ApplicationSpec& application, const JobSpec& service) {
+  bool has_clients = false;
+  for (const ApplicationJob& other : application.jobs) {
+    const auto found = std::ranges::find(other.after, service.name, &ApplicationDependency::name);
+    if (found == other.after.end()) continue;
+    if (found->condition == DependencyCondition::completed) return true;
+    has_clients = true;
+  }
+  const TaskSettings& tasks = service.stages.front().settings;
+  return !has_clients && tasks.network.publish.empty() &&
+         std::ranges::count(tasks.volumes, VolumeKind::persistent, &VolumeMount::kind) == 0;
+}
+
+// Returns the paths at which a deployment would add volumes of the image.
+Result<std::set<std::string>> added_image_volumes(const Client& client, const JobSpec& job) {
+  const auto plan = client.plan(job).get();
+  if (!plan) return plan.error();
+  std::vector<std::string> paths;
+  for (const SpecChange& change : plan->changes) {
+    const std::string_view first = "volumes[/";
+    if (!change.before.empty() || !change.field.starts_with(first) ||
+        !change.field.ends_with("].target"))
+      continue;
+    paths.push_back(change.field.substr(first.size(), change.field.rfind(']') - first.size()));
+  }
+  return unmounted_volumes(paths, job.stages.front().settings);
+}
+
+// Returns "TASK:PATH" for such a path below which a running task has written; empty if none has.
+Result<std::string> find_unsaved_files(const Client& client, const JobSpec& job) {
+  const auto paths = added_image_volumes(client, job);
+  if (!paths) return paths.error();
+  if (paths->empty()) return std::string();
+  const auto tasks = client.tasks({.job = job.name}).get();
+  if (!tasks) return tasks.error();
+  for (const TaskInfo& task : *tasks) {
+    if (task.state != TaskState::running) continue;
+    const auto changes = client.file_changes(task.id).get();
+    if (!changes) return changes.error();
+    for (const std::string& path : *paths) {
+      const auto is_inside = [&](const FileChange& one) {
+        return one.path.view().starts_with(path + "/");
+      };
+      if (std::ranges::any_of(*changes, is_inside)) return task.id + ":" + path;
+    }
+  }
+  return std::string();
+}
+
+}  // namespace
+
+Result<bool> is_served_by_batch(const ApplicationRun& run, const JobSpec& packed,
+                                const JobInfo& batch) {
+  if (batch.state != JobState::succeeded && batch.state != JobState::active) return false;
+  if (packed.kind == JobKind::service) {
+    if (packed.stages.front().settings.restart_when == RestartCondition::always) return false;
+    if (batch.state == JobState::active && !may_stay_a_batch(run.spec, packed)) return false;
+  }
+  const auto earlier = run.client.job_spec(batch.id).get();
+  if (!earlier) return earlier.error();
+  return is_earlier_conversion(*earlier, packed) &&
+         std::ranges::equal(earlier->stages, packed.stages, {}, work_of, work_of);
+}
+
+Result<void> check_unsaved_files(ApplicationRun& run) {
+  for (const ApplicationJob& job : run.spec.jobs) {
+    const std::string& name = job.spec.name;
+    const TaskSettings& tasks = job.spec.stages.front().settings;
+    if (run.options.force || !tasks.image_volumes ||
+        !run.notes.contains(std::string(job_note_prefix) + name))
+      continue;
+    const auto earlier = run.client.service_spec(name).get();
+    if (!earlier && earlier.error().code != Errc::not_found) return earlier.error();
+    if (!earlier || !is_earlier_conversion(*earlier, job.spec)) continue;
+    const auto found = find_unsaved_files(run.client, job.spec);
+    if (!found) {
+      run.report(
+          {.kind = ApplicationEventKind::warning,
+           .name = name,
+           .text = "could not check for data outside its volumes: " + found.error().context});
+    } else if (!found->empty()) {
+      return Error{
+          Errc::conflict,
+          fmt::format("{0} has data in {1}, where its next version gets a new volume; save "
+                      "what you need (`cluster cp {1} .`), and deploy with --force",
+                      name, *found)};
+    }
+  }
+  return {};
+}
+
+}  // namespace cluster::calls
