@@ -116,7 +116,11 @@ func fillValue(to reflect.Value, from any) (err error) {
 	case json.Number:
 		return fillNumber(to.Addr().Interface(), from)
 	case map[string]any:
-		return fillObject(to, from)
+		err = fillObject(to, from)
+		if use, is := to.Addr().Interface().(*SecretUse); is && use.Containers != nil && len(*use.Containers) == 0 {
+			use.Containers = nil // Equal records stay equal under ==.
+		}
+		return err
 	case []any:
 		if len(from) > 0 {
 			to.Set(reflect.MakeSlice(to.Type(), len(from), len(from)))

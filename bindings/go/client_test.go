@@ -47,6 +47,18 @@ func TestClientSpecsTellZeroFromTheDefault(t *testing.T) {
 	}
 }
 
+func TestClientSecretsAndTemplatesAreComparable(t *testing.T) {
+	var _ map[ConfigTemplate]bool
+	secret := SecretUse{Name: "password", Variable: "PASSWORD"}
+	spec := shellJob("true")
+	spec.Stages[0].Settings.Secrets = []SecretUse{secret}
+	spec, err := NormalizeJobSpec(spec)
+	check(t, err)
+	if read := spec.Stages[0].Settings.Secrets[0]; read != secret {
+		t.Fatalf("%+v", read)
+	}
+}
+
 func TestClientRunsAJobAndReadsItsBinaryOutput(t *testing.T) {
 	t.Parallel()
 	ctx, node := patient(t), openAgent(t, newRuntime(t))

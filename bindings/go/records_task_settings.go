@@ -276,7 +276,7 @@ type SecretUse struct {
 	// The file's permissions, in octal: "0444". Empty: "0400".
 	Mode string `json:"mode"`
 	// As in `VolumeMount`.
-	Containers []string `json:"containers"`
+	Containers *[]string `json:"containers"`
 }
 
 // A configuration file that the agent makes from a template, and makes again when the instances of
@@ -291,7 +291,7 @@ type ConfigTemplate struct {
 	// Follows a change of the file: "nothing", "restart" or "signal HUP". Nil: "nothing".
 	OnChange *string `json:"on_change"`
 	// As in `VolumeMount`.
-	Containers []string `json:"containers"`
+	Containers *[]string `json:"containers"`
 }
 
 type ContainerKind string

@@ -15,6 +15,7 @@ IMPORTS = {"context.Context": "context", "time.": "time"}
 RENAMED = {"NodeStatus": "NodeInfo", "Leadership": "LeadershipInfo", "EventBatch": "StateChanges",
            "RowChange": "StateRow", "Error": "ErrorInfo"}
 NUMBERED = ("TaskState", "NodeState")  # The package defines these enums, with the numbers of C++.
+COMPARABLE = ("SecretUse", "ConfigTemplate")  # Programs may compare these with ==, which a slice would forbid.
 
 
 def exported(name: str) -> str:
@@ -47,7 +48,7 @@ def aligned(rows: list[tuple[str, list[str]]]) -> list[str]:
     return lines
 
 
-def field_row(member: Member, is_input: bool) -> tuple[str, list[str]]:
+def field_row(owner: str, member: Member, is_input: bool) -> tuple[str, list[str]]:
     """A zero value selects the default, so a field with another default needs a pointer."""
     comment, text = member.comment, type_text(member.type)
     is_input = is_input and text not in NUMBERED
@@ -55,6 +56,8 @@ def field_row(member: Member, is_input: bool) -> tuple[str, list[str]]:
         comment += f' Empty: "{member.default}".'
     elif is_input and member.default is not None:
         comment += f" Nil: {json.dumps(member.default)}{' s' if member.type.kind == 'duration' else ''}."
+        text = "*" + text
+    elif owner in COMPARABLE and member.type.kind in ("list", "map"):
         text = "*" + text
     return comment.strip(), [exported(member.name), text, f'`json:"{member.name}"`']
 
@@ -68,7 +71,8 @@ def definition(one: Type, is_input: bool) -> list[str]:
         rows = [(value.comment, [one.name + exported(value.name), one.name, f'= "{value.word}"'])
                 for value in one.values]
         return [*lines, f"type {one.name} string", "", "const (", *aligned(rows), ")"]
-    return [*lines, f"type {type_text(one)} struct {{", *aligned([field_row(each, is_input) for each in one.members]), "}"]
+    rows = [field_row(one.name, each, is_input) for each in one.members]
+    return [*lines, f"type {type_text(one)} struct {{", *aligned(rows), "}"]
 
 
 def option_type(method: Method) -> str:
