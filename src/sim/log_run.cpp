@@ -492,6 +492,7 @@ LogRunResult run_log(const LogRunOptions& options) {
     case WorkloadKind::keys: return LogRun(options).run();
     case WorkloadKind::tasks: return run_tasks(options);
     case WorkloadKind::volumes:
+    case WorkloadKind::applications:
     case WorkloadKind::services: return run_services(options);
     case WorkloadKind::schedules: return run_schedules(options);
   }
@@ -506,6 +507,7 @@ std::string_view to_string(WorkloadKind kind) {
     case WorkloadKind::services: return "services";
     case WorkloadKind::schedules: return "schedules";
     case WorkloadKind::volumes: return "volumes";
+    case WorkloadKind::applications: return "applications";
   }
   return "";
 }

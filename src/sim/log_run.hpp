@@ -21,9 +21,10 @@ enum class WorkloadKind : std::uint8_t {
   // A whole cluster: masters, agents and frameworks with their tasks. Its results count ends of
   // tasks as appends.
   tasks,
-  services,   // Masters and agents with services that operators change.
-  schedules,  // Masters and agents with schedules, for some days.
-  volumes,    // Masters and agents with an ordered service, whose volumes move.
+  services,      // Masters and agents with services that operators change.
+  schedules,     // Masters and agents with schedules, for some days.
+  volumes,       // Masters and agents with an ordered service, whose volumes move.
+  applications,  // Services with restart policies and image volumes.
 };
 
 // Histories from this seed on may have more kinds of faults: wall clocks that are wrong and jump,
@@ -60,9 +61,10 @@ struct LogRunResult {
 
 LogRunResult run_log(const LogRunOptions&);
 
-inline constexpr WorkloadKind all_workloads[] = {WorkloadKind::log,       WorkloadKind::keys,
-                                                 WorkloadKind::tasks,     WorkloadKind::services,
-                                                 WorkloadKind::schedules, WorkloadKind::volumes};
+inline constexpr WorkloadKind all_workloads[] = {WorkloadKind::log,         WorkloadKind::keys,
+                                                 WorkloadKind::tasks,       WorkloadKind::services,
+                                                 WorkloadKind::schedules,   WorkloadKind::volumes,
+                                                 WorkloadKind::applications};
 
 // Returns "log", "keys", "tasks", "services" and so on, and the workload with such a name.
 std::string_view to_string(WorkloadKind);

@@ -113,6 +113,14 @@ Paths rare_paths(WorkloadKind workload) {
               "an agent was drained",
               "an instance began anew after its agent was gone",
               "an instance returned to its data"};
+    case WorkloadKind::applications:
+      return {"a leading master crashed",
+              "a new group found a volume",
+              "a one-time command was interrupted",
+              "a restart replaced an instance",
+              "a task lacked the volumes of its image",
+              "an instance completed",
+              "an instance failed for good"};
   }
   return {};
 }
@@ -136,6 +144,7 @@ Paths harder_paths(WorkloadKind workload) {
               "the leader lost all agents",
               "the masters were restored from an old backup"};
     case WorkloadKind::services:
+    case WorkloadKind::applications:
     case WorkloadKind::volumes: return {"a disk failed during a snapshot", "a wall clock jumped"};
     case WorkloadKind::schedules: break;
   }

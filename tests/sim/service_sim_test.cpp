@@ -46,3 +46,9 @@ TEST_CASE("a volume has one writer, and an instance returns to its data, in 100 
   const Coverage paths = run_service_seeds(WorkloadKind::volumes, 100);
   CHECK(paths.missing(rare_paths(WorkloadKind::volumes)) == Paths());
 }
+
+TEST_CASE("restart policies hold, and a volume's name leads to one agent, in 30 seeds",
+          "[sim][applications]") {
+  const Coverage paths = run_service_seeds(WorkloadKind::applications, 30);
+  CHECK(paths.missing(rare_paths(WorkloadKind::applications)) == Paths());
+}

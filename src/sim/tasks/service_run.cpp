@@ -2,6 +2,7 @@
 #include <optional>
 
 #include "sim/process_logs.hpp"
+#include "sim/tasks/applications.hpp"
 #include "sim/tasks/faults.hpp"
 #include "sim/tasks/history.hpp"
 #include "sim/tasks/run.hpp"
@@ -53,6 +54,7 @@ ServiceRunPlan plan_of_services(std::uint64_t seed, WorkloadKind workload) {
   faults.problem = milliseconds(one_of(random, {0, 0, 2000}));
   faults.gone = milliseconds(one_of(random, {0, 0, 0, 5000}));
   faults.drain = milliseconds(one_of(random, {0, 2000, 4000}));
+  if (workload == WorkloadKind::applications) faults.gone = {};  // It would take volumes along.
   if (seed < harder_seeds) return plan;
   add_harder_faults(faults, seed);
   Random of_mistakes(seed ^ 0x3157);
@@ -98,9 +100,11 @@ class ServiceRun {
 
  private:
   bool is_of_volumes() const { return options_.workload == WorkloadKind::volumes; }
+  bool is_of_applications() const { return options_.workload == WorkloadKind::applications; }
 
   ServiceWorkload& make_users() {
     if (is_of_volumes()) return volumes_.emplace(world_, network_, cluster_, coverage_);
+    if (is_of_applications()) return applications_.emplace(world_, network_, cluster_, coverage_);
     return services_.emplace(world_, cluster_, coverage_, plan_.has_volumes);
   }
 
@@ -132,6 +136,7 @@ class ServiceRun {
         volumes_->disks().ask(from, request, std::move(done));
       };
     }
+    if (is_of_applications()) options.features = ApplicationUsers::features();
     options.http = [this](const services::HttpRequest& question, auto done) {
       world_.after(milliseconds(world_.random().below(50)),
                    [this, question, done = std::move(done)] { done(services_->answer(question)); });
@@ -162,7 +167,8 @@ class ServiceRun {
   TaskCluster cluster_;
   std::optional<ServiceUsers> services_;
   std::optional<VolumeUsers> volumes_;
-  ServiceWorkload& users_;  // One of the two.
+  std::optional<ApplicationUsers> applications_;
+  ServiceWorkload& users_;  // One of the three.
   TaskFaults faults_;
   ClusterHistory history_{world_, network_, cluster_, faults_};
 };
