@@ -38,6 +38,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const dns::TaskScope scope = dns::parse_resolver_options(message).scope;
   const auto query = dns::parse_query(message);
   if (!query) return 0;
+  dns::TaskScope changed{.task = "t"};
+  bool forwards = true;
+  dns::update_scope("~t " + std::string(message), changed, forwards);
+  static_cast<void>(dns::answer_task(*query, changed, message));
   // The message also serves as a damaged record table.
   for (const ByteView table :
        {ByteView("a 10.0.0.1 80:a 81:b..c\nd~a 10.0.0.2 80:d~a\n"), message}) {

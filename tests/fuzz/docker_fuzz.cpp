@@ -29,6 +29,8 @@ void convert(const Json& body) {
   const Json complete =
       with_image_defaults(canonical_body("/containers/create", body), {{"Cmd", {"sh"}}}, id);
   const auto config = convert_container(complete, id);
+  // The configuration of a loaded image is input too.
+  static_cast<void>(convert_container(with_image_defaults(Json::object(), body, id), id));
   if (!config) return;
   static_cast<void>(config->job.normalized());
   container_details({.mounts = config->job.stages.front().settings.volumes}, complete);
@@ -52,8 +54,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto body = marathon::parse_json(text); body && body->is_object()) convert(*body);
   constexpr std::array own{"Cmd",          "Entrypoint",  "Env",         "Volumes",
                            "ExposedPorts", "Healthcheck", "StopTimeout", "NetworkingConfig"};
-  constexpr std::array host{"Binds",   "Mounts",        "PortBindings", "Memory",
-                            "Ulimits", "RestartPolicy", "ExtraHosts",   "Devices"};
+  constexpr std::array host{"Binds",         "Mounts",     "PortBindings", "Memory", "Ulimits",
+                            "RestartPolicy", "ExtraHosts", "Devices",      "Tmpfs",  "Sysctls",
+                            "GroupAdd",      "LogConfig",  "SecurityOpt"};
   const Json object = {{text, text}};
   const Json values = {
       nullptr, true, -1, 1e300, text, Json::array({text}), object, Json::array({object})};

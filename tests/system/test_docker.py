@@ -251,7 +251,22 @@ class DockerTest(ClusterTest):
         self.assertIn(b"run-as --project b", self.send("POST", other + "/start", None, 403, tokens["bob"]).read())
         self.send("POST", "/images/create?fromSrc=-&repo=mine", busybox_layer("a"), token=tokens["bob"])
         self.send("POST", "/images/create?fromSrc=-&repo=mine", busybox_layer("a"), 403, tokens["eve"])
+        closed = {"Name": "closed", "Options": {"com.docker.network.bridge.enable_icc": "false"}}
+        self.send("POST", "/networks/create", closed, 201, tokens["ann"])
         self.start(path, tokens["ann"])
+        name = path.split("/")[2]
+        for method, route, body, status in (
+                ("POST", path + "/pause", None, 204), ("POST", path + "/unpause", None, 204),
+                ("GET", path + "/top", None, 200), ("GET", path + "/changes", None, 200),
+                ("POST", path + "/update", {"CpuShares": 2}, 200),
+                ("POST", "/networks/closed/connect", {"Container": name}, 200),
+                ("POST", f"/commit?container={name}&repo=copy", None, 201), ("GET", "/images/copy/get", None, 200),
+                ("DELETE", "/images/copy", None, 200)):
+            for user, expected in ("bob", 403 if route.endswith("/get") else 404), ("eve", 403), ("ann", status):
+                with self.subTest(route, user=user):
+                    self.send(method, route, body, expected, tokens[user]).read()
+        self.send("POST", "/containers/create", {"Image": image, "HostConfig": {"VolumesFrom": [name]}}, 400,
+                  tokens["bob"])
         self.get(path + "/json", status=404, token=tokens["bob"])
         self.assertEqual(self.get(path + "/json", token=tokens["eve"])["Config"]["Env"], [])
         for method, rest in (("POST", "/kill"), ("POST", "/exec"), ("GET", "/logs?stdout=1"), ("DELETE", "?force=1"),

@@ -1,10 +1,12 @@
 """Two clusters with different CAs, as the contexts eu and us: migrations, exports, and commands for both."""
 import concurrent.futures
+import io
 import json
 import os
 import pathlib
 import re
 import signal
+import tarfile
 import unittest
 
 from harness import HAS_ADAPTERS, Cluster, program, until
@@ -215,6 +217,9 @@ class MigrationTest(TwoClusters):
         ecs("eu", "TagResource", resourceArn=arn, tags=tags)
         docker("eu", "POST", "/volumes/create", {"Name": "spare"})
         docker("eu", "POST", "/networks/create", {"Name": "back", "Driver": "overlay"})
+        with tarfile.open(fileobj=(layer := io.BytesIO()), mode="w") as archive:
+            archive.addfile(tarfile.TarInfo("only-here"))
+        docker("eu", "POST", "/images/create?fromSrc=-&repo=own", layer.getvalue())
         secret = docker("eu", "POST", "/secrets/create", {"Name": "key", "Data": "eA=="})["ID"]
         container = {"Image": "oci:/missing:1",
                      "Secrets": [{"SecretID": secret, "SecretName": "key", "File": {"Name": "key", "Mode": 256}}]}
@@ -225,6 +230,7 @@ class MigrationTest(TwoClusters):
 
         self.assertIn('task-definition/app:1" is outside the project', ok("eu", "migrate", "stack", "--to", "us"))
         self.assertEqual(ecs("us", "ListTagsForResource", resourceArn=arn)["tags"], tags)
+        self.assertIn(b"only-here", docker("us", "GET", "/images/own/get"))
         web = docker("us", "GET", "/services/web")
         docker("us", "POST", f"/services/web/update?version={web['Version']['Index']}", web["Spec"])
         late = apis["eu", "docker"].request("POST", "/projects/stack/volumes/create", {"Name": "late"})
