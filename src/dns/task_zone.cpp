@@ -67,7 +67,8 @@ std::optional<std::string_view> find_name(std::string_view name, std::string_vie
     const auto found = find_in_segments(link->second, scope, table);
     return found ? found : find(own, link->second);
   }
-  if (domain.empty() || is_searched) {
+  // BusyBox's nslookup fails unless a name exists with each search domain.
+  if (domain.empty() || is_searched || name.find('.') == name.npos) {
     if (const auto found = find_in_segments(short_name, scope, table)) return found;
   }
   // Neither the default project, which all roles share, nor the name of another project may shadow

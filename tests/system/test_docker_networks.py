@@ -55,6 +55,7 @@ class NetworkTest(DockerApiTest):
         self.call("POST", server + "/rename?name=renamed", status=204)
         for host in address, "db", "database", "renamed", "linked":
             until(lambda one=host: self.reaches(client, one), 20, "it reaches " + host)
+        self.assertIn("Name:", self.execute(client, "nslookup db.svc.cluster.local"))
         self.change("disconnect", client)
         until(lambda: not self.reaches(client, address), 20, "it is cut off")
 
