@@ -117,7 +117,7 @@ class RootlessNetworkTest(unittest.TestCase):
         places = ("127.0.0.1:7200", "127.0.0.1:7200:udp", f"{cache['address']}:{cache['ports'][0]['port']}")
         until(lambda: self.user.run("/usr/bin/python3", "-Sc", CLIENT, *places).stdout.split() ==
               ["shop~web", "shop~web", "shop~cache"], 15, "the ports answer")
-        self.await_answers("blog~web", {"machine:7200": "shop~web"})
+        self.await_answers("blog~web", {"machine:7200": "shop~web", "machine:7200:udp": "shop~web"})
 
     def test_only_internal_tasks_cannot_connect_to_the_outside(self):
         self.await_answers("shop~cache", {f"{OUTSIDE}:7200": "shop~web"})

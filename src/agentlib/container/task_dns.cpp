@@ -62,8 +62,7 @@ std::string resolver_configuration(const TaskSpec& task) {
 }
 
 std::string host_gateway_of(const TaskSpec& task, bool is_root) {
-  // Without root, loopback addresses outside 127.0.0.0/16 are those of the machine.
-  if (!is_root) return "127.1.0.1";
+  if (!is_root) return rootless_host_gateway;
   if (const auto label = task.labels.find(task_address_label); label != task.labels.end()) {
     std::istringstream text(label->second);  // "10.112.7.5/24"
     std::uint32_t address = 0;

@@ -20,6 +20,9 @@ std::string task_resolv_conf(const TaskSpec&, std::string_view of_machine);
 // Returns the lines of `resolver_file` that describe the task: see dns/resolver.hpp.
 std::string resolver_configuration(const TaskSpec&);
 
+// For tasks without root, loopback addresses outside 127.0.0.0/16 are those of the machine.
+inline constexpr const char* rootless_host_gateway = "127.1.0.1";
+
 // Returns the address that "host-gateway" stands for: the task reaches its machine there.
 std::string host_gateway_of(const TaskSpec&, bool is_root);
 

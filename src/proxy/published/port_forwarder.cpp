@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "agentlib/container/run_tool.hpp"
+#include "agentlib/container/task_dns.hpp"
 #include "agentlib/files/subprocess.hpp"
 #include "base/random.hpp"
 #include "base/task/task_ports.hpp"
@@ -27,10 +28,10 @@ namespace {
 
 constexpr const char* any_ipv4 = "0.0.0.0";
 
-std::vector<std::string> interface_addresses() {
-  std::set<std::string> addresses;
+std::vector<std::string> rootless_listen_addresses() {
+  std::set<std::string> addresses{agentlib::rootless_host_gateway};
   ifaddrs* all = nullptr;
-  if (::getifaddrs(&all) != 0) return {"127.0.0.1"};
+  if (::getifaddrs(&all) != 0) return {"127.0.0.1", agentlib::rootless_host_gateway};
   for (const ifaddrs* one = all; one != nullptr; one = one->ifa_next) {
     if (one->ifa_addr == nullptr || one->ifa_addr->sa_family != AF_INET) continue;
     const auto* place = reinterpret_cast<const sockaddr_in*>(one->ifa_addr);
@@ -88,7 +89,8 @@ std::vector<std::string> PortForwarder::apply(const std::vector<PublishedRoute>&
   close_others(routes);
   const std::vector<PublishedRoute> held = std::exchange(open_, {});
   // Without root, the virtual addresses of services have listeners on the same ports.
-  const auto addresses = is_root_ ? std::vector<std::string>{any_ipv4} : interface_addresses();
+  const auto addresses =
+      is_root_ ? std::vector<std::string>{any_ipv4} : rootless_listen_addresses();
   std::optional<std::set<std::string>> mapped;
   std::vector<std::string> problems;
   std::vector<Listener> listeners;

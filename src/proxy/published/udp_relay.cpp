@@ -11,6 +11,7 @@
 #include <iterator>
 #include <utility>
 
+#include "agentlib/container/task_dns.hpp"
 #include "agentlib/files/worker.hpp"
 
 namespace cluster::proxy {
@@ -94,7 +95,7 @@ void UdpRelay::from_client(const Port& port) {
     const int file = socket.get();
     // slirp4netns keeps the source of a datagram, and a task would take 127.0.0.1 for itself.
     if (target.address.starts_with("127.") && ::geteuid() != 0) {
-      const auto source = net::numeric_address({"127.1.0.1", 0});
+      const auto source = net::numeric_address({agentlib::rootless_host_gateway, 0});
       if (!source || ::bind(file, source->data(), source->size) != 0) return;
     }
     if (!socket || ::connect(file, address->data(), address->size) != 0) return;
