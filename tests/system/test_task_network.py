@@ -143,7 +143,10 @@ class TaskNetworkTest(unittest.TestCase):
         self.assertEqual(self.ask("shop~web", self.db, "db", "web"), [self.web, self.web, self.gateway(self.web)])
         self.assertEqual(self.ask("shop~db", self.web), [self.db])
         subnets = {agent["hostname"]: agent["subnet"] for agent in json.loads(self.run_cluster("agents", "--json"))}
-        self.assertEqual((subnets["m2"], subnets["m3"]), (self.db.rpartition(".")[0] + ".0/24", ""))
+        self.assertEqual(subnets["m2"], self.db.rpartition(".")[0] + ".0/24")
+        # The subnet of the rootless agent exists only behind its router.
+        routes = subprocess.check_output([*on(1), "ip", "route"], text=True)
+        self.assertEqual((subnets["m2"] in routes, subnets["m3"] in routes), (True, False), routes)
 
     def test_a_new_job_connects_at_once(self):
         answer = self.run_cluster("run", "--project", "shop", "--set", 'placement=[{value="m1"}]', "--", "sh", "-c",
