@@ -340,7 +340,7 @@ Result<LayerStore::Hold> ImageCache::fetch_layer(const std::shared_ptr<SkopeoIma
   auto job = [this, image, layer, progress](const PrepareCall& call) -> Result<LayerStore::Hold> {
     if (auto held = layers_.hold(layer.digest)) return held;
     auto source = watch_.run(progress->wait, call.cancel, [&](const std::stop_token& stop) {
-      return image->read_layer(layer, stop);
+      return image->read_layer(layer, options_.silence_max, stop);
     });
     if (!source) return std::move(source).error();
     auto count = [this, progress, read = *std::move(source)](

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstdlib>
 #include <cstring>
 
@@ -77,6 +78,15 @@ Result<std::string> read_image_document(int pipe, const std::stop_token& cancel)
       return Error{Errc::corrupt, "the image's manifest or configuration is larger than 8 MB"};
     }
   }
+}
+
+bool stays_silent(int pipe, Duration time, const std::stop_token& cancel) {
+  constexpr int interval_ms = 100;
+  pollfd ready{.fd = pipe, .events = POLLIN, .revents = 0};
+  for (; time > Duration(); time -= std::chrono::milliseconds(interval_ms)) {
+    if (cancel.stop_requested() || ::poll(&ready, 1, interval_ms) > 0) return false;
+  }
+  return true;
 }
 
 Result<std::string> skopeo_output(const SkopeoOptions& options,
@@ -181,18 +191,20 @@ Result<std::string> SkopeoImage::read_text(const char* method, std::string* valu
   return text;
 }
 
-Result<ByteSource> SkopeoImage::read_layer(const LayerBlob& layer, const std::stop_token& cancel) {
+Result<ByteSource> SkopeoImage::read_layer(const LayerBlob& layer, Duration silence_max,
+                                           const std::stop_token& cancel) {
   auto answer = call("GetBlob", {image_, layer.digest, layer.size}, cancel);
   if (!answer) return std::move(answer).error();
-  // Skopeo leaves the pipe open after a short file, and only registries have a timeout.
-  if (!name_.is_remote() && answer->reply.number < layer.size) {
-    return Error{Errc::corrupt, "its layer " + layer.digest + " has only " +
-                                    std::to_string(answer->reply.number) + " of " +
-                                    std::to_string(layer.size) + " bytes; copy the image again"};
+  // Skopeo leaves the pipe open after a short blob or a failed read. A registry need not announce
+  // the size, which is then 0.
+  const std::uint64_t found = answer->reply.number;
+  if (found < layer.size && (found > 0 || !name_.is_remote())) {
+    return explain("the layer " + layer.digest + " has only " + std::to_string(found) + " of " +
+                   std::to_string(layer.size) + " bytes; copy the image again");
   }
   auto pipe = std::make_shared<OwnedFile>(std::move(answer->pipe));
   return ByteSource(
-      [this, pipe, id = std::uint64_t{answer->reply.pipe}, rest = layer.size](
+      [this, pipe, silence_max, id = std::uint64_t{answer->reply.pipe}, rest = layer.size](
           char* to, std::size_t size, const std::stop_token& stop) mutable -> Result<std::size_t> {
         if (rest == 0) {
           if (!*pipe) return std::size_t{0};
@@ -201,6 +213,9 @@ Result<ByteSource> SkopeoImage::read_layer(const LayerBlob& layer, const std::st
           if (!finished) return std::move(finished).error();
           return std::size_t{0};
         }
+        if (!name_.is_remote() && stays_silent(pipe->get(), silence_max, stop))
+          return explain(
+              "a layer cannot be read to its end; check the disk, and copy the image again");
         auto count = read_from(pipe->get())(
             to, static_cast<std::size_t>(std::min<std::uint64_t>(size, rest)), stop);
         if (!count) return count;

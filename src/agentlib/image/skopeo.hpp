@@ -15,6 +15,7 @@
 #include "agentlib/files/subprocess.hpp"
 #include "agentlib/image/image_codec.hpp"
 #include "agentlib/image/image_name.hpp"
+#include "cluster/types.hpp"
 
 namespace cluster::agentlib {
 
@@ -47,8 +48,10 @@ class SkopeoImage {
   const std::string& config() const { return config_; }
 
   // Returns the layer's bytes as the registry has them. Reading fails at the end if they do not
-  // have the digest. The image must outlive the source.
-  Result<ByteSource> read_layer(const LayerBlob& layer, const std::stop_token& cancel);
+  // have the digest. The image must outlive the source. A local image counts as damaged if it
+  // delivers nothing for `silence_max`; the caller watches registries.
+  Result<ByteSource> read_layer(const LayerBlob& layer, Duration silence_max,
+                                const std::stop_token& cancel);
 
  private:
   struct Answer {

@@ -482,3 +482,33 @@ TEST_CASE("a layer may end without padding if its digest matches and its files a
   CHECK_FALSE(get(make_image({gzip(whole.substr(0, 516))}, ""), "/incomplete"));
   CHECK_FALSE(get(truncated, "/truncated"));
 }
+
+TEST_CASE("a pull fails if a layer has another size than announced or is unreadable",
+          "[images][cache]") {
+  if (!has_skopeo()) return;
+  TestDirectory directory;
+  auto options = cache_options(directory);
+  const auto problem_with = [&](const std::string& name) {
+    const auto pulled = ImageCache(options, {}).get(name, {});
+    CHECK(layers_in(directory) == 0);
+    return pulled ? std::string() : pulled.error().context;
+  };
+  const std::string layout = directory.path() + "/layout";
+  TestImage image = small_image();
+  std::string& blob = image.blobs[image.layers[0]];
+
+  blob += std::string(1 << 20, 'x');
+  CHECK(problem_with(write_layout(image, layout)) != "");
+
+  blob.resize(20);
+  const std::string name = write_layout(image, layout);
+  CHECK(problem_with(name).find("has only 20 of") != std::string::npos);
+  CHECK(problem_with(PlayedRegistry(image).name()).find("has only 20 of") != std::string::npos);
+
+  // A directory has a size, and reading it fails as on a damaged disk.
+  const std::string path = layout + "/blobs/sha256/" + image.layers[0].substr(7);
+  fs::remove(path);
+  for (char c = 'a'; c <= 'z'; ++c) fs::create_directories(path + "/" + std::string(40, c));
+  options.silence_max = 300ms;
+  CHECK(problem_with(name).find("copy the image again") != std::string::npos);
+}
