@@ -192,6 +192,18 @@ class SubordinateIdsTest(RootlessTest):
         self.ok("volumes", "remove", "db.0.data.early")
         self.assertFalse(path.with_name("db.0.data.early").exists())
 
+    def test_an_empty_private_directory_does_not_pass_for_the_volume(self):
+        self.deploy("lost", 'ordered = true\nvolumes = ["data:/data"]', shell=ENTRYPOINT)
+        self.inside("lost", "touch /data/rows")
+        self.ok("restart", "--wait", "lost")  # The agent notes which directory has the files.
+        [path] = Path(self.cluster.directory).glob("*/volumes/lost.0.data")
+        away = path.rename(self.home / "unmounted")
+        path.mkdir(0o700)
+        os.chown(path, self.user.first_subuid + 998, self.user.first_subgid + 998)
+        self.ok("kill", self.cluster.json("instances", "lost")[0]["task"])
+        until(lambda: "is not the directory that had its files" in self.cluster("why", "lost").stdout, 15, "it waits")
+        away.rename(path)
+
     def test_a_volume_migrates_to_other_ranges_and_down_removes_it(self):
         other = UserCluster(OrdinaryUser(), "--masters", "1", "--agents", "1")
         self.addCleanup(other.remove)

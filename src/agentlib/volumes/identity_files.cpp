@@ -11,6 +11,7 @@
 #include <functional>
 #include <utility>
 
+#include "agentlib/files/file_access.hpp"
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/whole_file.hpp"
 #include "agentlib/preparation/volume_health.hpp"
@@ -87,11 +88,14 @@ Result<void> pin_inherited_roles(const std::string& directory, const std::string
 
 bool is_blank_directory(const std::string& path) {
   std::error_code error;
-  for (std::filesystem::directory_iterator at(path, error), last; !error && at != last;
-       at.increment(error)) {
-    if (at->path().filename() != "lost+found") return false;
-  }
-  return !error;
+  const auto is_blank = [&] {
+    for (std::filesystem::directory_iterator at(path, error), last; !error && at != last;
+         at.increment(error)) {
+      if (at->path().filename() != "lost+found") return false;
+    }
+    return !error;
+  };
+  return is_blank() || (error == std::errc::permission_denied && with_file_access(is_blank));
 }
 
 // Returns an empty text unless the path leads to a directory. File systems reuse inode numbers, so
