@@ -397,8 +397,10 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     Resources need =
         network.ports.empty() ? spec.resources : *with_mapped_ports(spec.resources, network, free);
     if (is_batch_gang(record, stage.second)) need = with_gang_port(spec, need, free);
+    // Tasks behind one router need no mappings for each other, but published ports do.
     if (maps_ports && record.spec.kind == JobKind::service)
-      need = with_spare_ports(spec.settings, spec.resources, free);
+      need = with_spare_ports(spec.settings, spec.resources, free,
+                              address ? count_ports(agent->total) / 10 : 0);
     // No framework comes first on an agent that is kept from offers.
     if (is_reserved) round.market.allocator.set_kept(agent->id, true);
     const bool is_refused =

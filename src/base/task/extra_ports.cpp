@@ -10,13 +10,14 @@
 namespace cluster {
 
 Resources with_spare_ports(const TaskSettings& settings, const Resources& need,
-                           const Resources& free) {
-  constexpr std::size_t exposed_ports_max = 8;
-  const std::uint64_t wanted = settings.network.ports.size() +
-                               extra_ports(settings.network, {}).size() +
-                               (settings.image.empty() ? 0 : exposed_ports_max);
+                           const Resources& free, std::uint64_t reserve) {
+  constexpr std::uint64_t exposed_ports_max = 8;
+  const std::uint64_t available = count_ports(free);
+  std::uint64_t wanted = settings.network.ports.size() + extra_ports(settings.network, {}).size();
+  if (!settings.image.empty() && available > wanted + reserve)
+    wanted += std::min(exposed_ports_max, available - wanted - reserve);
   NetworkSettings all;
-  all.ports.resize(std::min(wanted, count_ports(free)));
+  all.ports.resize(std::min(wanted, available));
   // The highest ports are the least likely to be published by a service that is deployed later.
   const std::vector<std::uint64_t> ports = first_ports(free, UINT16_MAX);
   Resources highest = free;

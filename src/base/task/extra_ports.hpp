@@ -6,6 +6,7 @@
 // and the agent reports in the data of the task's status what it has mapped them to.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,7 +17,9 @@
 namespace cluster {
 
 // Returns `need` with ports for `network.ports` and spare ones, as far as `free` has them.
-Resources with_spare_ports(const TaskSettings&, const Resources& need, const Resources& free);
+// Those for EXPOSE leave `reserve` ports free.
+Resources with_spare_ports(const TaskSettings&, const Resources& need, const Resources& free,
+                           std::uint64_t reserve);
 
 // Returns the mappings that follow `network.ports`. `exposed` has the form of `extra_ports_text`.
 std::vector<PortMapping> extra_ports(const NetworkSettings&, std::string_view exposed);
