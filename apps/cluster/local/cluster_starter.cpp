@@ -226,7 +226,8 @@ Result<void> ClusterStarter::wait_for_agents(CliClient& client) {
       const bool is_usable = std::ranges::all_of(*rows, has_address);
       // Masters of an earlier version do not store addresses.
       if (is_usable || ++looks_without_address > looks_without_address_max) {
-        for (const std::string& note : machine_notes(*rows)) say("note: " + note);
+        for (const std::string& note : machine_notes(*rows, cluster_.directory))
+          say("note: " + note);
         return {};
       }
     }

@@ -7,6 +7,9 @@
 #include <string_view>
 #include <utility>
 
+#include "cluster/text.hpp"
+#include "local_cluster.hpp"
+
 namespace cluster::app {
 namespace {
 
@@ -30,7 +33,8 @@ void add_named_packages(std::string_view reason, std::set<std::string>& packages
 
 }  // namespace
 
-std::vector<std::string> machine_notes(const std::vector<AgentInfo>& agents) {
+std::vector<std::string> machine_notes(const std::vector<AgentInfo>& agents,
+                                       const std::string& directory) {
   const auto agent = std::ranges::find_if(agents, &AgentInfo::is_connected);
   if (agent == agents.end()) return {};
   std::vector<std::string> notes;
@@ -49,8 +53,10 @@ std::vector<std::string> machine_notes(const std::vector<AgentInfo>& agents) {
     notes.emplace_back("on Debian and Ubuntu: sudo apt install");
     for (const std::string& package : packages) notes.back() += " " + package;
   }
-  if (!reasons.empty())
-    notes.emplace_back("once that is corrected, run `cluster down --keep` and `cluster up`");
+  if (reasons.empty()) return notes;
+  notes.push_back(
+      fmt::format("once that is corrected, run `cluster down --keep{0}` and `cluster up{0}`",
+                  directory == chosen_directory("") ? "" : " --dir " + shell_word(directory)));
   return notes;
 }
 

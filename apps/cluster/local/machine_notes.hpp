@@ -8,7 +8,7 @@
 
 namespace cluster::app {
 
-// Returns no lines if nothing is missing.
-std::vector<std::string> machine_notes(const std::vector<AgentInfo>&);
+// Returns no lines if nothing is missing. `directory` is that of the cluster.
+std::vector<std::string> machine_notes(const std::vector<AgentInfo>&, const std::string& directory);
 
 }  // namespace cluster::app

@@ -49,19 +49,49 @@ std::string why_no_agent_suits(const JobSpec& job, std::size_t stage,
   return example;
 }
 
-void warn_about_image_users(const ApplicationRun& run, const std::vector<wire::AgentRow>& agents) {
-  const bool has_images = std::ranges::any_of(run.spec.jobs, [](const ApplicationJob& job) {
-    return job.build || !job.spec.stages.front().settings.image.empty();
-  });
-  if (!has_images) return;
-  for (const wire::AgentRow& agent : agents) {
-    const auto feature = std::ranges::find(agent.features, "image.users", &AgentFeature::name);
-    if (feature == agent.features.end() || feature->missing.empty()) continue;
-    return run.report(
-        {.kind = ApplicationEventKind::warning,
-         .text = fmt::format("images that switch users or change owners fail on agent {}: {}",
-                             agent.record.hostname, feature->missing)});
+// Tasks start without these features, but do not work as their authors expect.
+void warn_about_features(const ApplicationRun& run, const std::vector<wire::AgentRow>& agents) {
+  const auto warn = [&](const char* need, const char* name, const char* effect) {
+    for (const wire::AgentRow& agent : agents) {
+      const auto feature = std::ranges::find(agent.features, name, &AgentFeature::name);
+      if (feature == agent.features.end() || feature->missing.empty()) continue;
+      if (!unmet_need({need}, agent.features).empty()) continue;  // It gets no such task.
+      return run.report({.kind = ApplicationEventKind::warning,
+                         .text = fmt::format("{} on agent {}: {}", effect, agent.record.hostname,
+                                             feature->missing)});
+    }
+  };
+  bool has_images = false;
+  bool has_network = false;
+  for (const ApplicationJob& job : run.spec.jobs) {
+    for (const StageSpec& stage : job.spec.stages) {
+      has_images |= job.build || !stage.settings.image.empty();
+      has_network |= stage.settings.network.mode == NetworkMode::cluster;
+    }
   }
+  if (has_images) warn("image", "image.users", "images that switch users or change owners fail");
+  if (!has_network) return;
+  warn("network.cluster", "network.names", "service names and published ports do not work");
+  warn("network.cluster", need_of_internal_network,
+       "undeclared ports are closed and projects are not isolated");
+}
+
+// This is no error, because services may end and agents may join.
+void warn_about_memory(const ApplicationRun& run, const std::vector<wire::AgentRow>& agents) {
+  double needed = 0;
+  double total = 0;
+  for (const wire::AgentRow& agent : agents) total += agent.record.total.mem().to_double();
+  for (const ApplicationJob& job : run.spec.jobs) {
+    if (job.spec.kind != JobKind::service) continue;
+    for (const StageSpec& stage : job.spec.stages)
+      needed += stage.resources.mem().to_double() * stage.instances;
+  }
+  if (agents.empty() || needed <= total) return;
+  run.report(
+      {.kind = ApplicationEventKind::warning,
+       .text = fmt::format("the services reserve {:.0f} MiB of memory, but the agents have {:.0f} "
+                           "MiB, so some will wait; lower or remove their memory limits",
+                           needed, total)});
 }
 
 }  // namespace
@@ -92,7 +122,8 @@ Result<void> check_agents_suit(ApplicationRun& run) {
   std::erase_if(agents->rows, [](const wire::AgentRow& one) {
     return one.record.state == AgentRecord::State::gone;
   });
-  warn_about_image_users(run, agents->rows);
+  warn_about_features(run, agents->rows);
+  warn_about_memory(run, agents->rows);
   if (run.options.force) return {};
   for (const ApplicationJob& job : run.spec.jobs) {
     // A group of an earlier deployment may run on several agents.
