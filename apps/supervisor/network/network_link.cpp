@@ -1,8 +1,6 @@
 #include "network/network_link.hpp"
 
 #include <fcntl.h>
-#include <unistd.h>
-
 #include <linux/nsfs.h>
 #include <net/if.h>
 #include <net/if_arp.h>
@@ -10,6 +8,8 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
+#include <unistd.h>
+
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <string_view>
+
 #include "agentlib/files/file_access.hpp"
 
 namespace cluster::agentlib {

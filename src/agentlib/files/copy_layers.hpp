@@ -1,11 +1,11 @@
 // Makes one directory from the layers of an image, for machines without overlayfs.
 #pragma once
 
+#include <functional>
 #include <stop_token>
 #include <string>
 #include <vector>
 
-#include <functional>
 #include "agentlib/files/confined_directory.hpp"
 #include "cluster/result.hpp"
 

@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <map>
 #include <vector>
 
-#include <map>
 #include "agentlib/container/ids.hpp"
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/container/rootless_ids.hpp"
