@@ -17,7 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static_cast<void>(parse_tar_listing(text));
   const auto available = parse_subordinate_ids(text, {.name = "ann", .user = 1000, .own_id = 1000});
   if (available.size() == 1) return 0;
-  for (const std::uint32_t kept : {0u, 1u, 999u, 65536u, 1000650000u}) {
+  for (const std::uint32_t kept : {0u, 1u, 999u, 65520u, 65536u, 1000650000u}) {
     const auto map = map_rootless_ids(available, kept, {});
     CLUSTER_CHECK(outside_id(map, kept) == 1000, "the kept id is the agent's");
     CLUSTER_CHECK(count_ids(map) == count_ids(available), "all ids are mapped");

@@ -160,6 +160,12 @@ class SubordinateIdsTest(RootlessTest):
                 command = ["sh", "-ec", "mkdir -m 700 /data/a /data/b; chown app /data/a"]''')
             self.assertEqual(self.inside(name, "touch /data/a/x; stat -c %u /data/* /app/note").split(),
                              ["999", "0", "999"])
+        # The manual gives this command for copying a kept cluster.
+        for number, path in enumerate(Path(self.cluster.directory).glob("*/volumes/*data/b")):
+            copy = self.home / f"copy{number}"
+            self.user.run("unshare", "--map-auto", "--map-root-user", "cp", "-a", path, copy, check=True)
+            self.assertEqual((copy.stat().st_uid, copy.stat().st_gid), (path.stat().st_uid, path.stat().st_gid))
+        self.assertTrue((self.home / "copy0").exists())
 
     def test_a_task_without_an_image_has_a_container_with_users(self):
         self.finish(f'''shell = "test $(id -u) = {self.user.uid}"\n{SMALL}

@@ -20,7 +20,8 @@ namespace {
 std::vector<IdRange> keeping_permutation(const IdRange& all, std::uint32_t kept) {
   if (kept == 0) return {all};
   const std::uint32_t place = outside_id(all, kept);
-  const std::uint32_t spare = std::min(all.count - 1, 65536u);
+  // `unshare --map-auto`, with which users reach these files, omits the last id of a range.
+  const std::uint32_t spare = std::min(all.count - 1, 65520u);
   std::map<std::uint32_t, std::uint32_t> moved{{0, spare}, {spare, place}};
   moved[place] = 0;
   std::vector<IdRange> ranges;
