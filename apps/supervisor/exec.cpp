@@ -32,6 +32,7 @@
 #include "exec_identity.hpp"
 #include "exec_secrets.hpp"
 #include "network/network_check.hpp"
+#include "own_program.hpp"
 #include "task_archive.hpp"
 #include "task_inspection.hpp"
 #include "task_namespaces.hpp"
@@ -415,7 +416,7 @@ bool parse(int count, char** arguments, Request& request) {
 int run_in_task(int count, char** arguments) {
   Request request;
   struct stat info {};
-  if (!parse(count, arguments, request) || ::fstat(exec_link_file, &info) != 0 ||
+  if (!parse(count - 2, arguments + 2, request) || ::fstat(exec_link_file, &info) != 0 ||
       !S_ISSOCK(info.st_mode)) {
     std::fprintf(stderr, "cluster-supervisor exec is for cluster agents; use `cluster exec`\n");
     return 64;
@@ -438,7 +439,9 @@ int run_in_task(int count, char** arguments) {
   if (request.way == exec_signal)
     return signal_command(*order, task->pid, std::atoi(request.arguments[0].c_str())), 0;
   if (request.way == exec_pause)
-    return report_exit(suspend_task(request.run, task->pid, request.arguments[0] == "pause"));
+    return report_exit(suspend_task(request.run, request.arguments[0] == "pause"));
+  if (order->container && has_host_users(*order->container) && !request.is_check())
+    protect_own_program(arguments);
   // Like the task itself, this should be killed before the agent when memory runs out.
   if (const int file = ::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC); file >= 0) {
     [[maybe_unused]] const ssize_t n = ::write(file, "300", 3);

@@ -3,5 +3,5 @@
 // agent starts it (src/agentlib/access/exec_link.hpp).
 #pragma once
 
-// `arguments` begins with RUN_DIRECTORY. Returns the process's exit code.
+// Takes the arguments of `main`. Returns the process's exit code.
 int run_in_task(int count, char** arguments);

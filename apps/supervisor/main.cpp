@@ -20,6 +20,7 @@
 #include <string>
 #include <string_view>
 
+#include "container/init_process.hpp"
 #include "exec.hpp"
 #include "network/router_command.hpp"
 #include "network/task_resolver.hpp"
@@ -49,7 +50,7 @@ int wait_for_answer(int pipe) {
 int main(int argc, char** argv) {
   reset_dispositions();
   if (argc > 2 && std::string_view(argv[1]) == "exec") {
-    const int code = run_in_task(argc - 2, argv + 2);
+    const int code = run_in_task(argc, argv);
     // This skips LeakSanitizer's check, which hangs once children start in another PID namespace.
     std::fflush(nullptr);
     std::_Exit(code);
@@ -60,6 +61,8 @@ int main(int argc, char** argv) {
   ::sigfillset(&all);
   ::sigprocmask(SIG_SETMASK, &all, nullptr);
   if (argc > 2 && std::string_view(argv[1]) == "serve") return serve(argc, argv);
+  if (argc == 4 && std::string_view(argv[1]) == "init")
+    run_init(std::atoi(argv[2]), std::atoi(argv[3]));
   if (argc == 3 && std::string_view(argv[1]) == "hold") return hold_scope(argv[2]);
   if (argc == 4 && std::string_view(argv[1]) == "resolve")
     return resolve_for_task(argv[2], argv[3]);

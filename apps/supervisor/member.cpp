@@ -18,6 +18,7 @@ using namespace cluster::agentlib;
 namespace {
 
 constexpr std::size_t shown_name_max = 1000;
+constexpr int pieces_of_full_pipe = 16;
 constexpr std::int64_t restart_pause_min_ms = 1'000;
 constexpr std::int64_t restart_pause_max_ms = 60'000;
 
@@ -60,6 +61,12 @@ std::int64_t now_ms() {
   return std::int64_t{now.tv_sec} * 1000 + now.tv_nsec / 1'000'000;
 }
 
+void Member::withhold_others(const SecretTexts& secrets) {
+  hides_memory_ = std::ranges::any_of(secrets, [&](const auto& secret) {
+    return std::ranges::count(order_.secrets, secret.first, &SecretPlace::name) == 0;
+  });
+}
+
 std::optional<ExitRecord> Member::start(SharedSpaces& shared) {
   restart_at_ = 0;
   started_at_ = now_ms();
@@ -92,6 +99,9 @@ std::optional<ExitRecord> Member::start(SharedSpaces& shared) {
 std::optional<ExitRecord> Member::open_outputs() {
   const std::string begin = name_.empty() ? "" : name_ + ".";
   for (auto [output, name] : {std::pair{&output_, "stdout"}, std::pair{&error_, "stderr"}}) {
+    // A slow reader may have kept the last output of the previous run in its pipe.
+    for (int i = 0; *output && i < pieces_of_full_pipe && (*output)->copy(); ++i) {
+    }
     output->emplace();
     if (const int error = (*output)->open(order_.sandbox, begin + name, order_.output)) {
       return failed_launch(
@@ -106,7 +116,7 @@ pid_t Member::start_process(int report, SharedSpaces& shared, std::string& probl
   const StandardFiles files{
       .output = output_->task_end(), .error = error_->task_end(), .input = input_};
   if (order_.container) {
-    container_.emplace(order_, run_, shared);
+    container_.emplace(order_, run_, shared, hides_memory_);
     return container_->start(files, report, problem);
   }
   return start_plain_task(order_, files, LaunchReport(report));
@@ -144,14 +154,14 @@ void Member::fill(pollfd* files) const {
 }
 
 void Member::copy_output(const pollfd* files) {
-  // Several pieces at once, so that a fast writer costs fewer system calls.
-  constexpr int pieces_max = 16;
   for (auto* output : {&output_, &error_}) {
     const bool is_readable = (files++)->revents != 0;
     if (!*output) continue;
     OutputCopier& copier = **output;
     if (copier.is_held()) copier.trim();
-    for (int i = 0; i < pieces_max && is_readable && !copier.is_held() && copier.copy(); ++i) {
+    // Several pieces at once, so that a fast writer costs fewer system calls.
+    for (int i = 0; i < pieces_of_full_pipe && is_readable && !copier.is_held() && copier.copy();
+         ++i) {
     }
   }
 }

@@ -37,6 +37,8 @@ class Member {
   // "" for the task's own command, otherwise "the container proxy ", to begin a sentence.
   std::string title() const { return name_.empty() ? "" : "the container " + name_ + " "; }
 
+  // Call it before `start` with all secrets of the task. The program can read only its own.
+  void withhold_others(const cluster::agentlib::SecretTexts& secrets);
   // Sets the program's input. Call it before `start`; by default it reads nothing.
   void set_input(const InputFiles& input) { input_ = input; }
   // Returns none once the program runs, and otherwise why it does not.
@@ -71,6 +73,7 @@ class Member {
   const std::string run_;
   const cluster::agentlib::LaunchOrder order_;
   InputFiles input_;
+  bool hides_memory_ = false;
   std::optional<Container> container_;
   std::optional<OutputCopier> output_;
   std::optional<OutputCopier> error_;

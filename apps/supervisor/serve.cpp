@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "agentlib/process/run_files.hpp"
+#include "own_program.hpp"
 #include "scope.hpp"
 #include "supervisor.hpp"
 
@@ -74,6 +75,7 @@ std::optional<SupervisorRequest> next_request(int shutdown) {
 }  // namespace
 
 int serve(int count, char** arguments) {
+  protect_own_program(arguments);
   const std::vector<std::string> cgroups(arguments + 2, arguments + count - 1);
   Title title(count, arguments);
   ::setsid();

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "agentlib/volumes/task_pause.hpp"
 #include "exec_secrets.hpp"
 #include "task_process.hpp"
 #include "task_totals.hpp"
@@ -101,6 +102,7 @@ Supervisor::Supervisor(std::string run, LaunchOrder order, const SecretTexts& se
                          .agent_problem = "agent"};
   }
   next_ = members_.begin();
+  for (Member& member : members_) member.withhold_others(secrets);
   keep_secrets_for_exec(secrets);
 }
 
@@ -321,6 +323,7 @@ void Supervisor::on_signal(int number) {
 void Supervisor::on_stop() {
   stop_at_ = 0;
   if (std::exchange(is_stopping_, true) && destroy_at_ != 0) return;
+  set_suspended(run_, false);  // A clean shutdown needs all processes, not only the first.
   if (command().process() > 0) return command().ask_to_end();
   end({.kind = ExitRecord::Kind::signaled, .number = SIGTERM});
 }

@@ -2,7 +2,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -111,12 +110,6 @@ struct ChangeLister {
   }
 };
 
-ino_t pid_namespace_of(pid_t pid) {
-  struct stat info {};
-  ::stat(("/proc/" + std::to_string(pid) + "/ns/pid").c_str(), &info);
-  return info.st_ino;
-}
-
 }  // namespace
 
 int list_processes(const LaunchOrder& order) {
@@ -157,6 +150,7 @@ int list_file_changes(const LaunchOrder& order) {
   if (plan.has_own_system_files) lister.mount_points = {"/.dockerenv/", "/etc/mtab/"};
   for (const MountPlan& mount : plan.mounts) lister.mount_points.insert(mount.target + "/");
   for (const LinkPlan& link : plan.links) lister.mount_points.insert(link.target + "/");
+  for (const SecretPlace& secret : order.secrets) lister.mount_points.insert(secret.file + "/");
   LowerDirectories lower;
   for (const std::string& layer : plan.layers)
     lower.insert(lower.begin(), open_layer_directory(AT_FDCWD, layer + "/."));
@@ -168,15 +162,7 @@ int list_file_changes(const LaunchOrder& order) {
   return write_all(1, lister.output) == 0 ? 0 : 1;
 }
 
-int suspend_task(const std::string& run, pid_t task, bool is_wanted) {
-  if (const std::string problem = set_suspended(run, is_wanted); !problem.empty())
-    return fail_inspection(problem);
-  // The commands of `exec` are no descendants of the task's supervisor.
-  const ino_t space = pid_namespace_of(task);
-  const ino_t own = pid_namespace_of(::getpid());
-  if (space == 0 || own == 0 || space == own) return 0;
-  for (const pid_t pid : all_processes()) {
-    if (pid_namespace_of(pid) == space) ::kill(pid, is_wanted ? SIGSTOP : SIGCONT);
-  }
-  return 0;
+int suspend_task(const std::string& run, bool is_wanted) {
+  const std::string problem = set_suspended(run, is_wanted);
+  return problem.empty() ? 0 : fail_inspection(problem);
 }

@@ -2,8 +2,6 @@
 // exit code, and prints problems to standard error. Each field of their output ends with a NUL.
 #pragma once
 
-#include <sys/types.h>
-
 #include <string>
 
 #include "agentlib/process/run_files.hpp"
@@ -12,5 +10,5 @@
 int list_processes(const cluster::agentlib::LaunchOrder&);
 // Needs the machine's mounts. Prints the path and the kind of each change.
 int list_file_changes(const cluster::agentlib::LaunchOrder&);
-// Runs outside the task, whose first process is `task`.
-int suspend_task(const std::string& run, pid_t task, bool is_wanted);
+// Runs outside the task.
+int suspend_task(const std::string& run, bool is_wanted);

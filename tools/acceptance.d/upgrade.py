@@ -61,8 +61,8 @@ class Upgrade:
 
     def expect_supervisors_of(self, version: Operator) -> None:
         for task in self.workload.tasks(version):
-            expect({program_of(pid) for pid in task_processes(self.cluster, task).values()},
-                   {version.cluster.program + "-supervisor"}, f"the supervisor of {task}")
+            expect({os.stat(f"/proc/{pid}/exe").st_ino for pid in task_processes(self.cluster, task).values()},
+                   {os.stat(version.cluster.program + "-supervisor").st_ino}, f"the supervisor of {task}")
 
     def replace(self, name: str) -> None:
         pid = self.cluster.process_of(name)

@@ -5,7 +5,6 @@
 #include <sched.h>
 #include <signal.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -15,6 +14,7 @@
 
 #include "agentlib/container/hosts_file.hpp"
 #include "container/container_root.hpp"
+#include "container/init_process.hpp"
 #include "container/kernel_settings.hpp"
 #include "container/new_namespaces.hpp"
 #include "task_user.hpp"
@@ -23,9 +23,6 @@
 using namespace cluster::agentlib;
 
 namespace {
-
-// Tells the task that process 1 has closed its descriptors, so that the command may start.
-constexpr int init_ready_signal = SIGUSR1;
 
 // With host users, `chown /dev/stdin` would otherwise change the machine's /dev/null.
 void reopen_empty_input() {
@@ -145,7 +142,7 @@ void Container::run_first_process(const MappedMounts& mapped, const StandardFile
 }
 
 void Container::run_below_init(const InputFiles& input, const LaunchReport& report) const {
-  ::prctl(PR_SET_DUMPABLE, 1, 0, 0, 0);
+  ::prctl(PR_SET_DUMPABLE, hides_memory_ ? 0 : 1, 0, 0, 0);
   // Both processes get the terminal, so that /proc/1/fd/1 leads to it.
   const bool has_terminal = input.terminal_link >= 0 && !order_.is_builtin;
   if (const char* failed =
@@ -159,39 +156,15 @@ void Container::run_below_init(const InputFiles& input, const LaunchReport& repo
   ::sigprocmask(SIG_BLOCK, &ready, nullptr);
   const pid_t task = ::fork();
   if (task < 0) report.fail(LaunchStep::container, "fork");
-  if (task > 0) run_init(task);
+  if (task > 0) {
+    keep_files_of_init(status_[1]);
+    if (hides_memory_) execute_init(task, order_.stop_signal);
+    run_init(task, order_.stop_signal);
+  }
   ::setsid();
   if (has_terminal && ::ioctl(0, TIOCSCTTY, 0) != 0)
     report.fail(LaunchStep::setting, "take its terminal");
   while (::sigwaitinfo(&ready, nullptr) < 0 && errno == EINTR) {
   }
   run_command(order_, {}, report);
-}
-
-// Runs as process 1 of the pid namespace. The supervisor signals this process, whose number outside
-// it knows. When this process ends, the kernel kills everything else in the namespace.
-void Container::run_init(pid_t task) const {
-  // The task could otherwise reach the machine's files through this process.
-  if (status_[1] != 3) ::dup2(status_[1], 3);
-  ::syscall(SYS_close_range, 4u, ~0u, 0u);
-  ::close(0);  // The output stays open, because programs log to /proc/1/fd/1.
-  ::kill(task, init_ready_signal);
-  sigset_t all;
-  ::sigfillset(&all);
-  for (;;) {
-    int status = 0;
-    for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;) {
-      if (ended != task) continue;
-      [[maybe_unused]] ssize_t n = ::write(3, &status, sizeof status);
-      ::_exit(0);
-    }
-    if (const int number = ::sigwaitinfo(&all, nullptr); number != terminate_signal) {
-      if (number > 0 && number != SIGCHLD) ::kill(task, number);
-      continue;
-    }
-    const bool is_for_all = order_.stop_signal == 0;
-    const pid_t to = is_for_all ? -task : task;
-    ::kill(to, is_for_all ? SIGTERM : order_.stop_signal);
-    ::kill(to, SIGCONT);  // A stopped task can't handle the signal.
-  }
 }

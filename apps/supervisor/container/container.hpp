@@ -20,10 +20,15 @@
 class Container {
  public:
   // `order` has a container. If `shared` is not empty, the container uses its namespaces. Otherwise
-  // it writes the result of the network's plugins to the run directory.
+  // it writes the result of the network's plugins to the run directory. `hides_memory`: the
+  // supervisor has secrets that are not for this container.
   Container(const cluster::agentlib::LaunchOrder& order, const std::string& run_directory,
-            SharedSpaces& shared)
-      : order_(order), run_directory_(run_directory), shared_(shared), network_(*order.container) {}
+            SharedSpaces& shared, bool hides_memory)
+      : order_(order),
+        run_directory_(run_directory),
+        shared_(shared),
+        hides_memory_(hides_memory),
+        network_(*order.container) {}
   Container(const Container&) = delete;
   ~Container();
 
@@ -42,13 +47,13 @@ class Container {
   [[noreturn]] void run_first_process(const MappedMounts& mapped, const StandardFiles& files,
                                       const LaunchReport& report);
   [[noreturn]] void run_below_init(const InputFiles& input, const LaunchReport& report) const;
-  [[noreturn]] void run_init(pid_t task) const;
   void die_with_supervisor() const;
   bool name_address() const;
 
   const cluster::agentlib::LaunchOrder& order_;
   const std::string& run_directory_;
   SharedSpaces& shared_;
+  const bool hides_memory_;
   NetworkLink network_;
   int go_[2] = {-1, -1};      // The first process waits here until its namespaces are ready.
   int status_[2] = {-1, -1};  // The first process writes the command's status here.

@@ -14,7 +14,8 @@ std::string pause_tasks(const std::vector<std::string>& runs);
 bool are_paused(const std::vector<std::string>& runs);
 // Leaves tasks alone that `pause_tasks` has not paused.
 void resume_tasks(std::vector<std::string> runs);
-// Begins or ends a user's pause, which `resume_tasks` does not end. Returns the problem, if any.
+// Begins or ends a user's pause. The task runs when both this pause and that of `pause_tasks` have
+// ended. Returns the problem, if any.
 std::string set_suspended(const std::string& run, bool is_wanted);
 
 }  // namespace cluster::agentlib
