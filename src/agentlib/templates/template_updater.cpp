@@ -20,6 +20,7 @@
 #include "agentlib/process/task_directory.hpp"
 #include "agentlib/process/task_process.hpp"
 #include "agentlib/templates/template_files.hpp"
+#include "base/task/container_selection.hpp"
 #include "base/task/task_template.hpp"
 
 namespace cluster::agentlib {
@@ -150,7 +151,12 @@ void TemplateUpdater::update(const std::string& run) {
                  "then", one.on_change);
     if (one.on_change == "restart") restarts_because = one.path + " has changed";
     if (const auto number = signal_of_change(one.on_change)) {
-      signals_.insert({.run = run, .number = *number});
+      if (selects_container(one.containers, main_container))
+        signals_.insert({.run = run, .number = *number});
+      for (const std::string& name : one.containers) {
+        if (name != main_container)
+          signals_.insert({.run = container_directory(run, name), .number = *number});
+      }
     }
   }
   if (!restarts_because.empty()) restart(run, *order, restarts_because);
