@@ -54,7 +54,9 @@ std::optional<std::uint64_t> held_output_offset(const std::string& sandbox, cons
     const bool is_whole = ::pread(in, &stored, sizeof stored, 0) == sizeof stored;
     ::close(in);
     if (!is_whole) continue;  // The agent is just creating it.
-    if (stored.expires_at > hold_stamp(now)) {
+    // The clock starts again after a reboot, so an earlier hold may seem to last for weeks.
+    if (stored.expires_at > hold_stamp(now) &&
+        stored.expires_at < hold_stamp(now + 2 * output_hold_time)) {
       lowest = std::min(stored.offset, lowest.value_or(UINT64_MAX));
     } else {
       ::unlinkat(::dirfd(entries), entry->d_name, 0);

@@ -54,6 +54,17 @@ TEST_CASE("a task waits for its reader until the reader's hold expires", "[agent
   CHECK(list_output_parts(sandbox, "stdout").size() == 3);
 }
 
+TEST_CASE("a hold from before a reboot has expired", "[agentlib][process]") {
+  const TestDirectory directory;
+  const std::string sandbox = directory.path() + "/sandbox";
+  const HoldTime before_reboot(std::chrono::hours(100));
+
+  hold_output(sandbox, "stdout", {.reader = 1, .offset = 7}, before_reboot);
+
+  CHECK(held_output_offset(sandbox, "stdout", before_reboot) == 7u);
+  CHECK_FALSE(held_output_offset(sandbox, "stdout", HoldTime(std::chrono::minutes(1))));
+}
+
 TEST_CASE("the last output of a task is there when its end is told", "[agentlib][process]") {
   LauncherWorld world;
   world.open();
