@@ -345,7 +345,7 @@ TaskLimits limits_of(const TaskSpec& spec) {
   }
   limits.cpuset = spec.settings.cpuset;
   limits.cpus_max = Scalar::from_double(spec.settings.cpus_max);
-  if (spec.settings.image.empty()) return limits;
+  if (!has_images(spec.settings)) return limits;
   for (const std::string& setting : spec.settings.devices) {
     const auto devices = find_devices({setting});
     if (!devices) continue;  // Then it cannot be mounted either.

@@ -27,6 +27,7 @@
 #include "agentlib/process/task_process.hpp"
 #include "agentlib/templates/template_files.hpp"
 #include "base/task/external_volumes.hpp"
+#include "base/task/process_model.hpp"
 #include "base/task/task_disk.hpp"
 #include "model/job.hpp"
 #include "model/lost_outputs.hpp"
@@ -46,12 +47,6 @@ constexpr std::uint64_t archive_bytes_max = std::uint64_t{100} << 30;
 std::uint64_t archive_limit(const TaskSpec& spec) {
   const std::uint64_t limit = disk_limit_of(spec);
   return limit != 0 ? limit : archive_bytes_max;
-}
-
-bool has_images(const TaskSettings& settings) {
-  return !settings.image.empty() ||
-         std::any_of(settings.containers.begin(), settings.containers.end(),
-                     [](const TaskContainer& one) { return !one.image.empty(); });
 }
 
 // True if the task finds services by their names or through templates.

@@ -76,6 +76,12 @@ std::string problem_of_process_lists(const TaskSettings& settings) {
 
 }  // namespace
 
+bool has_images(const TaskSettings& settings) {
+  return !settings.image.empty() ||
+         std::any_of(settings.containers.begin(), settings.containers.end(),
+                     [](const TaskContainer& one) { return !one.image.empty(); });
+}
+
 bool needs_host_users(const TaskSettings& settings) {
   const auto adds_some = [](const auto& program) {
     return std::ranges::any_of(program.add_capabilities, is_machine_capability);

@@ -6,6 +6,7 @@
 
 #include "base/task/device_setting.hpp"
 #include "base/task/external_volumes.hpp"
+#include "base/task/process_model.hpp"
 #include "base/task/task_settings_fields.hpp"
 #include "base/task/task_settings_json.hpp"
 
@@ -71,10 +72,10 @@ bool renames_devices(const TaskSettings& settings) {
 }
 
 bool restricts_devices(const TaskSettings& settings) {
-  return !settings.image.empty() && std::ranges::any_of(settings.devices, [](const auto& text) {
-    const auto device = parse_device_setting(text);
-    return device && !(device->may_read && device->may_write);
-  });
+  return has_images(settings) && std::ranges::any_of(settings.devices, [](const auto& text) {
+           const auto device = parse_device_setting(text);
+           return device && !(device->may_read && device->may_write);
+         });
 }
 
 bool has_address_lists(const TaskSettings& settings) {
