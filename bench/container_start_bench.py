@@ -48,7 +48,8 @@ def compare(user: ordinary_user.OrdinaryUser | None, image: str, runs: int) -> N
             both = (functools.partial(cluster, "run", "--image", image, *settings, "--", "true", check=True),
                     functools.partial(reference, "run", "--rm", "--image-volume=ignore", option, pulled, "true"))
             rounds = [[milliseconds(run) for run in both] for _ in range(runs + 1)]
-            ours, theirs = map(statistics.median, zip(*rounds[1:]))  # The first round fills the caches.
+            # The first round fills the caches.
+            ours, theirs = (statistics.median(times[side] for times in rounds[1:]) for side in (0, 1))
             print(f"{'rootless' if user else 'root':9}{network:8}{ours:8.0f} ms{theirs:8.0f} ms{ours / theirs:7.2f}",
                   flush=True)
 

@@ -51,7 +51,7 @@ class Podman:
             user.give(self.directory)
 
     def __call__(self, *arguments, check=True):
-        storage = ("--root", self.directory + "/root", "--runroot", self.directory + "/run",
+        storage = ("--root", self.directory + "/storage", "--runroot", self.directory + "/run",
                    "--storage-driver", "overlay")
         done = subprocess.run(["podman", *storage, *arguments], capture_output=True, text=True, check=False,
                               stdin=subprocess.DEVNULL, timeout=60 * SLOWNESS, **self.options)
@@ -65,5 +65,5 @@ class Podman:
     def remove(self):
         self("rm", "--all", "--force", "--time", "0", check=False)
         self("system", "migrate", check=False)  # It ends the process that holds a user's namespaces.
-        subprocess.run(["umount", "--lazy", self.directory + "/root/overlay"], capture_output=True, check=False)
+        subprocess.run(["umount", "--lazy", self.directory + "/storage/overlay"], capture_output=True, check=False)
         shutil.rmtree(self.directory, ignore_errors=True)

@@ -4,11 +4,13 @@ import os
 import shutil
 import socket
 import stat
+import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from harness import HAS_ADAPTERS, Cluster, ClusterTest, alive, kill_all, program, until
-from namespaces import run_in_namespaces
+from namespaces import command, run_in_namespaces
 from ordinary_user import OrdinaryUser, UserCluster, prepare_machine
 from probe_image import write_probe_image
 
@@ -24,15 +26,24 @@ def setUpModule():
     os.mknod(DEVICE, stat.S_IFCHR | 0o600, os.makedev(1, 5))
 
 
-def processes_with(command):
+def processes_with(line):
     found = []
     for file in Path("/proc").glob("[0-9]*/cmdline"):
         try:
-            if file.read_bytes() == command.replace(" ", "\0").encode() + b"\0":
+            if file.read_bytes() == line.replace(" ", "\0").encode() + b"\0":
                 found.append(int(file.parent.name))
         except OSError:
             pass  # It has ended.
     return found
+
+
+def deploy_with_host_network(*options):
+    """Returns what the deployment printed."""
+    file = AnyAgent.files / "compose.yaml"
+    file.write_text(json.dumps({"services": {"web": {"image": AnyAgent.image, "network_mode": "host", "init": True,
+                                                     "restart": "always", "command": "sleep 999"}}}))
+    deployed = program("deploy", *options, "--project", "shop", str(file), check=True)
+    return deployed.stdout + deployed.stderr
 
 
 class AnyAgent:
@@ -127,6 +138,46 @@ class AnyAgent:
             self.assertEqual(self.words(shell, volumes=volumes, host_users=host_users),
                              ["1:7", "2:7", "3:7"][:run] * 3)
 
+    def test_a_tmpfs_has_its_owner_and_mode_and_can_forbid_programs(self):
+        volumes = [{"kind": "tmpfs", "target": "/locked", "owner": "70:71", "mode": "2750", "no_exec": True},
+                   {"kind": "tmpfs", "target": "/open"}]
+        shell = "for at in /locked /open; do stat -c %u:%g:%a $at; cp /bin/true $at; $at/true; echo $?; done"
+        for containers in ([], [{"name": "first", "kind": "init", "command": ["true"]}]):
+            self.assertEqual(self.words(shell, volumes=volumes, containers=containers),
+                             ["70:71:2750", "126", "0:0:1777", "0"])
+
+    def test_a_sub_path_cannot_leave_its_volume(self):
+        volume = {"kind": "persistent", "source": "links", "target": "/m"}
+        self.words("cd /m; mkdir real; touch real/file; ln -s real inner; ln -s .. outer", volumes=[volume])
+        self.assertEqual(self.words("ls /m", volumes=[volume | {"sub_path": "inner"}]), ["file"])
+        job = self.submit("true", volumes=[volume | {"sub_path": "outer"}])
+        self.addCleanup(self.cluster, "kill", job)
+        until(lambda: "leads out of its volume" in str(self.cluster.tasks(job)), 30, "the task is refused")
+
+    def test_a_template_and_its_signal_reach_only_the_chosen_container(self):
+        shell = ("trap 'echo $0 $(cat /peers) >>/sandbox/seen' HUP; echo ready; "
+                 "while :; do sleep 999 & wait; done")
+        task = self.start(shell, containers=[{"name": "side", "command": ["sh", "-c", shell, "side"]}],
+                          templates=[{"path": "/peers", "text": "{{#services.peer}}found{{/services.peer}}",
+                                      "on_change": "signal HUP", "containers": ["side"]}])
+        file = self.files / "peer.toml"
+        file.write_text('name = "peer"\nkind = "service"\nshell = "sleep 999"\ncpus = 0.1\n'
+                        'network.ports = [{ name = "any" }]')
+        self.addCleanup(self.cluster, "kill", "peer")
+        self.cluster("deploy", str(file), check=True)
+        seen = until(lambda: self.execute(task, "ls /peers; cat /sandbox/seen; true"), 30, "the signal arrives")
+        self.assertEqual(seen, ["side", "found"])
+
+    def test_the_init_process_lacks_the_secrets_of_other_containers(self):
+        self.cluster("secrets", "set", "private", input="withheld" * 20, check=True)
+        shell = ("awk -F '[- ]' '$3 == \"rw\" && /heap/ { print $1, $2 }' /proc/1/maps | while read from to; do "
+                 "dd if=/proc/1/mem bs=4096 skip=$((0x$from / 4096)) count=$(((0x$to - 0x$from) / 4096)); "
+                 "done | strings | grep -c 'withhel[d]'; echo ${KEY:-none}")
+        self.assertEqual(self.words(shell, add_capabilities=["SYS_PTRACE"],
+                                    secrets=[{"name": "private", "variable": "KEY", "containers": ["first"]}],
+                                    containers=[{"name": "first", "kind": "init",
+                                                 "command": ["sh", "-c", "[ $KEY ]"]}]), ["0", "none"])
+
 
 class RootlessAgentTest(AnyAgent, ClusterTest):
     @classmethod
@@ -151,6 +202,16 @@ class RootAgentTest(AnyAgent, ClusterTest):
         self.assertEqual(self.words(shell, devices=[DEVICE + ":/dev/x:w"], host_users=True), ["write"])
         self.assertEqual(stat.S_IMODE(os.stat(DEVICE).st_mode), 0o600)
 
+    def test_the_limit_of_a_device_applies_if_only_a_container_has_an_image(self):
+        first = {"name": "first", "kind": "init", "image": self.image,
+                 "command": ["sh", "-c", "(: </dev/full) && ! (: >/dev/full)"]}
+        self.assertEqual(self.words("echo limited", image="", devices=["/dev/full:r"], containers=[first]), ["limited"])
+
+    def test_host_users_does_not_expose_the_supervisor_or_the_machines_null_device(self):
+        own_null = "[ $(stat -L -c %d /dev/stdin) = $(stat -c %d /dev/null) ]"
+        task = self.start(own_null + " && echo ready; sleep 999", host_users=True)
+        self.assertIn("Read-only", self.execute(task, "chmod u+r /proc/1/exe 2>&1; true"))
+
     def test_host_users_is_not_root_on_a_host_volume_without_map_ids(self):
         private = self.files / "private"
         private.mkdir()
@@ -169,12 +230,22 @@ class RootAgentTest(AnyAgent, ClusterTest):
         refused = program("run", *alice, "--image", self.image, "--set", "host_users=true", "--", "true")
         self.assertIn('lacks the right "run-as"', refused.stderr)
 
-        file = self.files / "compose.yaml"
-        file.write_text(json.dumps({"services": {"web": {"image": self.image, "network_mode": "host", "init": True,
-                                                         "restart": "always", "command": "sleep 999"}}}))
-        deployed = program("deploy", *alice, "--project", "shop", str(file), check=True)
-        self.assertIn("runs in a user namespace", deployed.stdout + deployed.stderr)
+        self.assertIn("runs in a user namespace", deploy_with_host_network(*alice))
         self.assertNotEqual(self.execute("shop~web", "cat /proc/self/uid_map")[1], "0")
+
+
+@unittest.skipUnless(HAS_ADAPTERS, "needs the adapters")
+class UnmappableDirectoryTest(unittest.TestCase):
+    def test_an_application_runs_on_an_agent_without_host_users(self):
+        # overlayfs has no id-mapped mounts.
+        lower, upper, work, merged = (tempfile.mkdtemp(dir=AnyAgent.files, prefix="") for _ in range(4))
+        command("mount", "-t", "overlay", "-o", f"lowerdir={lower},upperdir={upper},workdir={work}", "overlay", merged)
+        self.addCleanup(command, "umount", "--lazy", merged)
+        with mock.patch("tempfile.tempdir", merged):
+            cluster = Cluster("--masters", "1", "--agents", "1")
+        self.addCleanup(cluster.remove)
+        self.assertIn("no agent supports host_users", deploy_with_host_network("--dir", cluster.directory))
+        self.assertTrue(cluster.running("shop~web"))
 
 
 if __name__ == "__main__":

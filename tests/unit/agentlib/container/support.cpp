@@ -45,7 +45,7 @@ std::optional<Image> make_busybox_image(const std::string& directory) {
 }
 
 ContainedTask::ContainedTask(const std::string& directory, TaskSpec spec, const Image* image,
-                             Cgroups* cgroups, OutputLimit output)
+                             Cgroups* cgroups, OutputLimit output, bool has_overlay)
     : place_(directory + "/" + spec.id.value()),
       sandbox_(place_ + "/sandbox"),
       run_(place_ + "/run") {
@@ -62,8 +62,9 @@ ContainedTask::ContainedTask(const std::string& directory, TaskSpec spec, const 
     order->cgroups = group->directories;
     order->oom_file = group->oom_file;
   }
-  auto added =
-      add_container(*order, {.spec = spec, .image = image, .sandbox = sandbox_, .run = run_});
+  auto added = add_container(
+      *order,
+      {.spec = spec, .image = image, .sandbox = sandbox_, .run = run_, .has_overlay = has_overlay});
   if (!added) {
     problem_ = added.error().context;
     return;

@@ -40,7 +40,7 @@ class ContainedTask {
  public:
   // Starts the task, or records why it could not be translated in `problem`.
   ContainedTask(const std::string& directory, TaskSpec spec, const Image* image = nullptr,
-                Cgroups* cgroups = nullptr, OutputLimit output = {});
+                Cgroups* cgroups = nullptr, OutputLimit output = {}, bool has_overlay = true);
   ContainedTask(const ContainedTask&) = delete;
   ~ContainedTask();  // Destroys the task if it still runs.
 
