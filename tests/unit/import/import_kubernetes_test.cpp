@@ -509,4 +509,15 @@ TEST_CASE("a job file that is imported again has the same volume for a subPath",
   CHECK(web.says(R"(write source = "data" and sub_path = "db")"));
 }
 
+TEST_CASE("runAsNonRoot is checked where the manifest names the user", "[import]") {
+  const auto with = [](const std::string& context) {
+    return convert(workload("Job", "", "securityContext: {runAsNonRoot: true}",
+                            "securityContext: {" + context + "}"));
+  };
+  CHECK_FALSE(with("runAsUser: 7").says("runAsNonRoot"));
+  CHECK_FALSE(with("runAsUser: 0, runAsNonRoot: false").says("runAsNonRoot"));
+  CHECK(std::ranges::any_of(with("runAsUser: 0").imported.remarks, &Remark::is_fatal));
+  CHECK(with("").losses().size() == 1);
+}
+
 }  // namespace cluster::importing

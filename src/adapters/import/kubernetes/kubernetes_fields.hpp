@@ -188,8 +188,9 @@ inline constexpr FieldTable pod_fields{
 inline constexpr FieldTable pod_security_fields{
     "securityContext of a Pod",
     {{{converted,
-       "runAsUser runAsGroup seccompProfile appArmorProfile fsGroup supplementalGroups sysctls"},
-      {without_effect, "runAsNonRoot", "the job file names the user"},
+       "runAsUser runAsGroup seccompProfile appArmorProfile fsGroup supplementalGroups sysctls "
+       "runAsNonRoot"},
+
       {without_effect, "fsGroupChangePolicy", "it is always OnRootMismatch"},
       {unsupported,
        "supplementalGroupsPolicy seLinuxOptions seLinuxChangePolicy windowsOptions"}}}};
@@ -262,8 +263,8 @@ inline constexpr FieldTable container_security_fields{
     "securityContext of a container",
     {{{converted,
        "runAsUser runAsGroup readOnlyRootFilesystem allowPrivilegeEscalation privileged "
-       "capabilities seccompProfile appArmorProfile"},
-      {without_effect, "runAsNonRoot", "the job file names the user"},
+       "capabilities seccompProfile appArmorProfile runAsNonRoot"},
+
       {unsupported, "procMount seLinuxOptions windowsOptions"}}}};
 inline constexpr FieldTable capabilities_fields{"capabilities", {{{converted, "add drop"}}}};
 inline constexpr FieldTable seccomp_fields{

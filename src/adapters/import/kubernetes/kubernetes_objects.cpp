@@ -97,6 +97,7 @@ void Objects::add_values(const Object& object) {
   } else if (object.kind == "Secret") {
     FieldReader<secret_fields> in(*object.value, object.place, *object.findings);
     for (const char* field : {"apiVersion", "kind", "metadata"}) in.ObjectReader::take(field);
+    accept_default(in, "type", "Opaque");
     Texts& values = secrets_[name];
     for (auto& [key, text] : in.map("data")) {
       std::erase_if(text, [](char c) { return c == '\n' || c == '\r'; });

@@ -101,7 +101,7 @@ class Objects {
 };
 
 // Marks an unsupported field as read if it has the value that the cluster implements.
-inline void accept_default(ObjectReader& in, std::string_view name, const char* value) {
+inline void accept_default(ObjectReader& in, std::string_view name, const Json& value) {
   const Json* given = ObjectReader(in).take(name);
   if (given != nullptr && *given == value) in.take(name);
 }

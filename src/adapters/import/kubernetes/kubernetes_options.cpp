@@ -8,6 +8,7 @@ template <const FieldTable& table>
 void PodOptions::read_identity(FieldReader<table>& context, Identity& identity) {
   identity.user = context.text("runAsUser", identity.user);
   identity.group = context.text("runAsGroup", identity.group);
+  identity.forbids_root = context.truth("runAsNonRoot", identity.forbids_root);
   const auto read_profile = [&](const char* name, FieldReader<seccomp_fields>&& profile) {
     const std::string type = profile.text("type");
     if (!type.empty()) identity.profiles[name] = type;
@@ -89,6 +90,10 @@ std::string PodOptions::read(FieldReader<container_fields>& in, bool is_main) {
   FieldReader<capabilities_fields> lists(context, "capabilities");
   options.cap_add = lists.texts("add");
   options.cap_drop = lists.texts("drop");
+  if (identity.forbids_root && identity.user == "0")
+    context.fatal("runAsUser", "is 0, which runAsNonRoot forbids; change one of them");
+  if (identity.forbids_root && identity.user.empty())
+    context.refuse("runAsNonRoot", "is not checked against the image's user; add runAsUser");
   if (identity.group.empty()) return identity.user;
   if (!identity.user.empty()) return identity.user + ":" + identity.group;
   context.refuse("runAsGroup", "is only converted together with runAsUser; add that");

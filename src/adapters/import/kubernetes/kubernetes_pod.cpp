@@ -51,6 +51,8 @@ class PodReader {
     pod_.workload.is_on_host = in.truth("hostNetwork", false);
     settings_.time_max = in.seconds("activeDeadlineSeconds", 0);
     in.take("restartPolicy");  // `restart_policy_of` has read it.
+    accept_default(in, "dnsPolicy", "ClusterFirst");
+    accept_default(in, "automountServiceAccountToken", false);
     collect_port_names(object, pod_);
     read_volumes(in, pod_);
     read_placement(in, pod_);

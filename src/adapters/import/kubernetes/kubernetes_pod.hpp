@@ -77,6 +77,7 @@ class PodOptions {
   struct Identity {
     std::string user{};
     std::string group{};
+    bool forbids_root = false;
     Texts profiles{};  // For "seccomp" and "apparmor".
   };
   struct OfContainer {

@@ -25,6 +25,7 @@ std::uint16_t port_of(ObjectReader& in, const PodContext& pod) {
 std::optional<HealthCheck> read_probe(FieldReader<probe_fields>& in, CheckPurpose purpose,
                                       PodContext& pod) {
   if (in.is_missing()) return std::nullopt;
+  accept_default(in, "successThreshold", 1);
   HealthCheck check{
       .purpose = purpose,
       .delay = in.seconds("initialDelaySeconds", 0),
