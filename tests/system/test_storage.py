@@ -11,6 +11,7 @@ from typing import Any
 
 from harness import PROGRAM, Cluster, kill_all, processes_of, program, until
 from namespaces import command, run_in_namespaces
+from probe_image import write_probe_image
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 PLUGIN_PYTHON = "/usr/bin/python3"  # Debian's, which has Debian's packages.
@@ -145,6 +146,29 @@ class ExternalVolumesTest(AgentsTest):
 
     def repair_call(self, method: str) -> None:
         os.remove(f"{self.storage}/fail-{method}")
+
+    @unittest.skipUnless(all(map(shutil.which, ("skopeo", "busybox"))), "needs skopeo and busybox")
+    def test_a_claims_sub_path_applies_unless_the_volume_was_created_without_it(self) -> None:
+        os.chmod(self.cluster.base, 0o755)
+        self.start_machine("a")
+        image = write_probe_image(self.cluster.base + "/image")
+
+        def stateful_set(name: str, sub_path: str) -> Row:
+            main = {"image": image, "command": ["sh", "-c", f"echo {name} >>/v/starts; exec sleep 999"],
+                    "volumeMounts": [{"name": "data", "mountPath": "/v", "subPath": sub_path}]}
+            pod = {"containers": [main], "terminationGracePeriodSeconds": 0, "hostNetwork": True, "hostUsers": False}
+            return {"kind": "StatefulSet", "metadata": {"name": name}, "spec": {
+                "template": {"spec": pod}, "minReadySeconds": 1,
+                "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": {"storageClassName": "disks"}}]}}
+
+        storage = {"kind": "StorageClass", "metadata": {"name": "disks"}, "provisioner": "disks.example.org"}
+        both = [stateful_set("old", "db"), stateful_set("new", "db")]
+        for sets in ([stateful_set("old", "")], both, both):
+            text = "".join(f"---\n{json.dumps(one)}\n" for one in [storage, *sets])
+            self.cluster("deploy", "--project", "shop", "-", input=text, check=True)
+            self.cluster("projects", "remove", "shop", check=True)
+        self.await_starts(["old"] * 3)
+        self.await_starts(["new"] * 2, "vol-2/db")
 
     def test_each_project_has_its_own_volume(self) -> None:
         self.start_machine("a")
