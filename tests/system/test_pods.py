@@ -115,6 +115,26 @@ class PodTest(ClusterTest):
         deploy("data", subPath="db")
         self.assertEqual(["kept"], self.inside("old~db.0", "cat /rows/f"))
 
+    def test_a_pod_keeps_the_machines_name_if_it_has_stored_data_under_it(self):
+        line = "echo row >>/v/$HOSTNAME; exec sleep 999"
+        self.cluster("projects", "create", "named", check=True)
+        self.cluster("deploy", "-", check=True, input=f"""
+            name = "queue"
+            project = "named"
+            kind = "service"
+            image = "{self.image}"
+            command = ["sh", "-c", "{line}"]
+            colocate = "data"
+            network.mode = "cluster"
+            deployment.healthy_for = "300ms"
+            volumes = [{{ kind = "persistent", source = "data", target = "/v" }}]""")
+        main = self.script("main", line, mount("claim", "/v"),
+                           env=[{"name": "POD", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}])
+        for rows in (2, 3):
+            self.deploy("named", workload("Deployment", "queue", main, {"minReadySeconds": 1}, volumes=[CLAIM]))
+            self.assertEqual(["row"] * rows, self.inside("named~queue", "cat /v/$POD"))
+            self.cluster("projects", "remove", "named", check=True)
+
     def test_the_separate_volumes_of_one_claim_stay_on_their_agents(self):
         def deployment(name, agent, claim, **fields):
             main = self.script("main", f"echo {name} >>/v/f; exec sleep 999", mount("v", "/v", **fields),

@@ -104,7 +104,7 @@ void set_stop_signal(const ProgramRequest& request, ProgramDecision& decision) {
 void set_environment(const ProgramRequest& request, ProgramDecision& decision) {
   decision.environment = request.environment;
   const TaskSettings& settings = request.spec.settings;
-  if (settings.hostname_suffix != HostnameSuffix::none) {
+  if (settings.hostname_suffix != HostnameSuffix::none || settings.own_system_files) {
     decision.environment.push_back("CLUSTER_HOSTNAME=" + decision.hostname);
   }
   if (request.image == nullptr) return;

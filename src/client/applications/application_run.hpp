@@ -70,6 +70,8 @@ void report_urls(const ApplicationRun&, const JobSpec& service, const std::strin
 
 // Replaces a `sub_path` by the separate volume in which an earlier version has stored its data.
 Result<void> keep_separate_volumes(ApplicationRun&);
+// Lets a single instance keep the host name under which it has stored its data.
+Result<void> keep_host_names(ApplicationRun&);
 // Applies `install_only` and `upgrade_only`.
 Result<void> select_due_jobs(ApplicationRun&);
 // Makes further deployments count as upgrades.

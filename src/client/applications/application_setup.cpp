@@ -254,9 +254,10 @@ std::string deployed_kind(const JobSpec& spec) {
 
 Result<void> prepare_application(ApplicationRun& run) {
   for (const auto step :
-       {open_application_project, select_due_jobs, keep_separate_volumes, check_external_secrets,
-        check_host_users, provide_application_mounts, check_agents_suit, build_application_images,
-        check_unsaved_files, store_application_secrets, store_kept_volumes, reconcile_job_notes}) {
+       {open_application_project, select_due_jobs, keep_separate_volumes, keep_host_names,
+        check_external_secrets, check_host_users, provide_application_mounts, check_agents_suit,
+        build_application_images, check_unsaved_files, store_application_secrets,
+        store_kept_volumes, reconcile_job_notes}) {
     if (auto done = step(run); !done) return done;
   }
   return {};

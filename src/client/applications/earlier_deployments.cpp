@@ -14,6 +14,9 @@ namespace {
 // The project has this note until its first deployment has succeeded.
 constexpr const char* installing_note = "application.installing";
 
+// With a job's name, it says that the job has stored data while it had its machine's host name.
+constexpr const char* machine_name_note = "application.machine_name.";
+
 // With "JOB/VOLUME", it says that this external volume was created with `sub_path`s.
 constexpr const char* sub_paths_note = "volume.sub_paths.";
 
@@ -89,6 +92,18 @@ class SubPathLayouts {
   std::optional<std::vector<VolumeInfo>> volumes_;
 };
 
+// Earlier versions gave pods the host name of their machine.
+Result<void> note_machine_name(ApplicationRun& run, const std::string& job) {
+  const auto service = run.client.service_spec(job).get();
+  if (!service) return service.error().code == Errc::not_found ? Result<void>() : service.error();
+  const TaskSettings& deployed = service->stages.front().settings;
+  const bool has_data = std::ranges::any_of(deployed.volumes, [](const VolumeMount& one) {
+    return !one.read_only && (one.kind == VolumeKind::persistent || one.kind == VolumeKind::host);
+  });
+  if (!has_data || deployed.own_system_files || !deployed.hostname.empty()) return {};
+  return run.set_notes({{machine_name_note + job, "true"}});
+}
+
 }  // namespace
 
 Result<void> keep_separate_volumes(ApplicationRun& run) {
@@ -98,6 +113,34 @@ Result<void> keep_separate_volumes(ApplicationRun& run) {
       if (mount.kind != VolumeKind::persistent || mount.sub_path.empty()) continue;
       if (auto adopted = layouts.adopt(job.spec, mount); !adopted) return adopted;
     }
+  }
+  return {};
+}
+
+Result<void> keep_host_names(ApplicationRun& run) {
+  for (ApplicationJob& job : run.spec.jobs) {
+    const std::string& name = job.spec.name;
+    TaskSettings& settings = job.spec.stages.front().settings;
+    const bool is_derived = settings.own_system_files && settings.hostname == name;
+    if (job.spec.kind != JobKind::service || !is_derived) continue;
+    if (auto noted = note_machine_name(run, name); !noted) return noted;
+    const std::string note = machine_name_note + name;
+    if (!run.notes.contains(note)) continue;
+    const bool is_single = job.spec.stages.front().instances == 1;
+    run.report(
+        {.kind = ApplicationEventKind::warning,
+         .name = name,
+         .text = is_single
+                     ? "keeps its machine's host name, because its data may be stored under that"
+                     : "gets a host name for each instance; programs such as RabbitMQ will not "
+                       "find data that they stored under the machine's name"});
+    if (!is_single) {
+      if (auto cleared = run.set_notes({{note, ""}}); !cleared) return cleared;
+      continue;
+    }
+    settings.hostname.clear();
+    settings.domainname.clear();
+    settings.hostname_suffix = HostnameSuffix::none;
   }
   return {};
 }

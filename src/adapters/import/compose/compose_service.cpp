@@ -168,9 +168,11 @@ class ServiceReader {
     if (in.text("hostname").empty() && network.mode != NetworkMode::host &&
         !settings().image.empty()) {
       // Servers such as Kafka listen on the address that their service's name resolves to.
+      // The number of a global instance may change, while its data stays on the machine.
+      const bool is_numbered = stage().instances > 1 || (!is_single && settings().volumes.empty());
       settings().hostname =
-          job_.job.name.substr(0, label_size_max - (is_single ? 0 : suffix_size_max));
-      if (!is_single) settings().hostname_suffix = HostnameSuffix::index;
+          job_.job.name.substr(0, label_size_max - (is_numbered ? suffix_size_max : 0));
+      if (is_numbered) settings().hostname_suffix = HostnameSuffix::index;
     }
     if (stage().instances > 1 && !std::exchange(network.mac_address, {}).empty())
       in.refuse("mac_address", "is not used, because replicas cannot share one");
