@@ -21,7 +21,7 @@ SICK = {"Test": ["CMD", "sh", "-c", "echo no database; exit 1"], "Interval": 200
 
 @unittest.skipUnless(HAS_ADAPTERS and all(map(shutil.which, ("skopeo", "busybox", "nft"))),
                      "needs the adapters, skopeo, busybox-static and nftables")
-class ImageServicesTest(ClusterTest):
+class ImageServicesCase(ClusterTest):
     @classmethod
     def setUpClass(cls):
         command("ip", "link", "set", "lo", "up")
@@ -33,7 +33,7 @@ class ImageServicesTest(ClusterTest):
         data = io.BytesIO()
         with tarfile.open(fileobj=data, mode="w", dereference=True) as archive:
             archive.add(shutil.which("busybox"), "bin/sh")
-            for name in ("cat", "sleep", "rm", "ping"):
+            for name in ("cat", "sleep", "rm", "mkdir", "ping"):
                 link = tarfile.TarInfo("bin/" + name)
                 link.type, link.linkname = tarfile.SYMTYPE, "sh"
                 archive.addfile(link)
@@ -69,6 +69,8 @@ class ImageServicesTest(ClusterTest):
     def await_successors(self, service, tasks):
         until(lambda: len(set(self.running(service)) - set(tasks)) == len(tasks), 30, f"{service} runs again")
 
+
+class ImageServicesTest(ImageServicesCase):
     def test_replicas_keep_their_volumes_always_and_other_files_until_a_change(self):
         db = {"image": self.image("first", "/store/"), "restart": "always", "scale": 2}
         self.deploy("store", {"db": db})
@@ -78,10 +80,31 @@ class ImageServicesTest(ClusterTest):
         self.shell("store~db", "echo 1 >/exit")
         self.await_successors("store~db", before)
         self.assertEqual(["row0+file0", "row1+file1"], self.shell("store~db", "cat /store/rows /file"))
+        self.cluster("restart", "--wait", "store~db", check=True)
+        self.assertEqual(["row0+file0", "row1+file1"], self.shell("store~db.2", "cat /store/rows /file"))
         self.assertIn("db: unchanged", self.deploy("store", {"db": db}).stderr)
 
         self.deploy("store", {"db": db | {"image": self.image("second", "/store", "/logs")}})
         self.assertEqual(["row0", "row1"], self.shell("store~db", "cat /store/rows /file"))
+
+    def test_a_restart_keeps_the_files_of_replicas_without_volumes(self):
+        self.deploy("site", {"web": {"image": self.image("plain"), "scale": 3}})
+        self.shell("site~web", "echo file$CLUSTER_INDEX >/file")
+        self.cluster("scale", "--wait", "site~web", "2", check=True)
+        until(lambda: len(self.running("site~web")) == 2, 20, "one replica has stopped")
+        files = self.shell("site~web", "cat /file")
+
+        for version in 2, 3:
+            self.cluster("restart", "--wait", "site~web", check=True)
+            self.assertEqual(files, sorted(self.shell(f"site~web.{version}", "cat /file")))
+
+    def test_a_plan_does_not_take_the_volumes_of_an_image_for_a_change(self):
+        job = {"name": "planned", "kind": "service", "image": self.image("first", "/store/"), "image_volumes": True,
+               "image_check": {"enabled": True}}
+        self.cluster("deploy", "--wait", "-", input=json.dumps(job), check=True)
+
+        self.assertNotIn("/store", self.cluster("plan", "-", input=json.dumps(job), check=True).stdout)
+        self.assertIn("image_volumes is only for", self.cluster("submit", "-", input=json.dumps(job | {"kind": "batch"})).stderr)
 
     def test_a_volume_that_the_deployment_could_not_look_up_is_added_before_the_first_start(self):
         image = self.image("late", "/store")
@@ -95,9 +118,10 @@ class ImageServicesTest(ClusterTest):
 
     def test_a_restart_of_the_cluster_repeats_only_what_it_has_interrupted(self):
         image = self.image("plain")
-        self.deploy("once", {"seed": {"image": image}, "db": {"image": image, "restart": "no"}})
+        self.deploy("once", {"seed": {"image": image}, "db": {"image": self.image("first", "/store/"), "restart": "no"}})
         self.assertEqual(["found"], self.shell("once~seed", "ping -c1 db >/dev/null && echo found"))
-        self.shell("once~db", "echo kept >/file")
+        self.assertEqual(["found"], self.shell("once~db", "ping -c1 seed >/dev/null && echo found"))
+        self.shell("once~db", "echo kept >/file; echo rows >/store/rows")
         self.shell("once~seed", "echo 0 >/exit")
         until(lambda: "1 completed" in self.cluster("services", "--project", "once").stdout, 20, "the seed has ended")
         before = self.running("once~db")
@@ -107,7 +131,7 @@ class ImageServicesTest(ClusterTest):
         self.await_successors("once~db", before)
         self.cluster("scale", "once~seed", "1", "--wait", check=True)
 
-        self.assertEqual(["kept"], self.shell("once~db", "cat /file"))
+        self.assertEqual(["kept\nrows"], self.shell("once~db", "cat /file /store/rows"))
         self.assertEqual(["finished"], [task["state"] for task in self.cluster.json("tasks", "once~seed")])
 
     def test_restarts_end_at_their_limit_until_the_next_deployment(self):

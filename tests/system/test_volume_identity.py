@@ -158,6 +158,7 @@ class DrainTest(VolumeTest):
     def test_an_imported_database_waits_for_its_data(self):
         text = program("import", self.write("db.yaml", DEPLOYMENT)).stdout
         text = re.sub(r"(?m)^image = .*", 'shell = "echo >> data/starts; exec sleep 100000"', text)
+        text = re.sub(r"(?m)^(host_users|own_system_files|init) = .*", "", text)  # These need an image.
         self.run_ok("deploy", self.write("imported.toml", text))
         self.addCleanup(self.remove, "imported")
         self.await_starts("imported", 1)

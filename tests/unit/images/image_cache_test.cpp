@@ -52,7 +52,10 @@ TEST_CASE("an image is read from a layout, with its configuration and digest", "
   auto image = cache.get(name, {});
   CHECK(text_of(image) == "high");
   CHECK(image->digest == source.digest);
-  CHECK(image->config == ImageConfig{.command = {"/run"}, .user = "app", .stop_signal = "SIGINT"});
+  CHECK(image->config == ImageConfig{.command = {"/run"},
+                                     .user = "app",
+                                     .stop_signal = "SIGINT",
+                                     .architecture = architecture});
   REQUIRE(image->layers.size() == 2);
   CHECK(contents_of(image->layers.front() + "/etc/text") == "low");
 
@@ -114,6 +117,21 @@ TEST_CASE("a registry is asked for the version of a tag, and counts a pull only 
   const std::string exact = registry.name().substr(0, registry.name().rfind(':'));
   CHECK(text_of(cache.get(exact + "@" + source.digest, {})) == "hello");
   CHECK(registry.requests == requests);
+}
+
+TEST_CASE("a cached image has its health check while its registry is down", "[images][cache]") {
+  if (!has_skopeo()) return;
+  TestDirectory directory;
+  PlayedRegistry registry(make_image({gzip(tar_of({{.path = "check"}}))},
+                                     R"("Healthcheck":{"Test":["CMD","/check"]})"));
+  ImageCache cache(cache_options(directory), {});
+  auto image = cache.get(registry.name(), {});
+  REQUIRE(image);
+
+  registry.is_broken = true;
+  cache.add_health_check(registry.name(), *image, {}, {});
+
+  CHECK(image->config.health_check.test == std::vector<std::string>{"CMD", "/check"});
 }
 
 TEST_CASE("layers that an earlier version has unpacked in another way are unpacked again",

@@ -1,4 +1,5 @@
 // Instances of services return to the agents with their persistent volumes.
+#include "master/volume_reports.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {
@@ -190,6 +191,43 @@ TEST_CASE("a task that changes its co-location group never starts without its da
   world.submit_member("d", "first", {"x", "y"});
   CHECK(world.place_members_on({"a1", "a2"}).empty());
   CHECK_THAT(world.why(), Contains("its volume x is on agent a1, but y is on agent a2"));
+}
+
+TEST_CASE_METHOD(HomeWorld, "a group finds a volume that no agent has reported yet", "[jobs]") {
+  apply(RaiseFormat{.format = 10, .by = "test"});
+  master::VolumeReports reports;
+  for (const char* agent : {"a1", "a2"}) reports.set(AgentId(agent), "{}");
+  volume_reports = &reports;
+  deploy(1, false);
+  REQUIRE(place_on({"a1"}).size() == 1);
+
+  submit_member("backup", "group", {"data"});
+
+  CHECK(place_members_on({"a2"}).empty());
+  CHECK(place_members_on({"a1", "a2"}) == Places{{"backup.main.0.1", "a1"}});
+}
+
+TEST_CASE_METHOD(HomeWorld, "an instance gets no second copy of a shared volume", "[jobs]") {
+  apply(RaiseFormat{.format = 10, .by = "test"});
+  master::VolumeReports reports;
+  for (const char* agent : {"a1", "a2"}) reports.set(AgentId(agent), "{}");
+  volume_reports = &reports;
+  deploy(1, false);
+  REQUIRE(place_on({"a1"}).size() == 1);
+  submit_member("writer", "group", {"logs"});
+  REQUIRE(place_members_on({"a2"}).size() == 1);
+  stop("db.1", "db.1.main.0.1");
+
+  JobSpec next = state.find(JobId("db.1"))->spec;
+  next.id = JobId("db.2");
+  next.version = 2;
+  next.stages[0].settings.colocate = "group";
+  next.stages[0].settings.volumes.push_back(
+      {.kind = VolumeKind::persistent, .source = "logs", .target = "/logs"});
+  submit(next);
+
+  CHECK(place_members_on({"a1", "a2"}).empty());
+  CHECK_THAT(why(), Contains("but logs is on agent a2"));
 }
 
 }  // namespace cluster::jobs

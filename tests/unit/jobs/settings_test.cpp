@@ -1,4 +1,5 @@
 // Tests stages whose settings need something else of the cluster: secrets and executors.
+#include "model/restart_policy.hpp"
 #include "tests/unit/jobs/world.hpp"
 
 namespace cluster::jobs {
@@ -57,6 +58,29 @@ TEST_CASE("a stage names its executor by a stage of the same job", "[jobs][execu
   CHECK(problem_of(job_of("j", JobKind::batch, {work, executor})).empty());
   work.after = {"runner"};
   CHECK_THAT(problem_of(job_of("j", JobKind::batch, {work, executor})), Contains("leave out"));
+}
+
+TEST_CASE_METHOD(JobWorld, "mem_burst does not bypass the memory limit of a role", "[jobs]") {
+  const bool is_limited = GENERATE(false, true);
+  apply(RaiseFormat{.format = 10, .by = "test"});
+  add_agent("a1", all_of_agent);
+  if (is_limited) apply(SetQuota{.role = "team", .limit = {{"mem", Scalar::whole(64)}}});
+  StageSpec stage = stage_of("main", 1, "cpus:1;mem:8");
+  stage.settings.role = "team/sub";
+  stage.settings.mem_burst = true;
+
+  submit(job_of("job", JobKind::batch, {stage}));
+  offer("a1", all_of_agent, {"mem_burst"});
+
+  CHECK(placed().at(0).settings.mem_burst == !is_limited);
+}
+
+TEST_CASE_METHOD(JobWorld, "attempts that a restore has skipped use up no restarts", "[jobs]") {
+  JobSpec job = job_of("web", JobKind::service, {stage_of("main", 1)});
+  job.stages[0].settings.restart_limit = 1;
+
+  CHECK(awaits_launch(job, {.attempt = 1001, .failures = 1, .exit = TaskExit{.code = 1}}));
+  CHECK_FALSE(awaits_launch(job, {.attempt = 1002, .failures = 2, .exit = TaskExit{.code = 1}}));
 }
 
 }  // namespace cluster::jobs

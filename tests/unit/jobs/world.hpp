@@ -87,7 +87,8 @@ struct JobWorld {
   void place() {
     const Market market{.allocator = *allocator,
                         .facts_of = [this](const AgentId& id) { return facts[id]; },
-                        .has_time = [this] { return has_time; }};
+                        .has_time = [this] { return has_time; },
+                        .volumes = volume_reports};
     core->place(now, market, effects);
   }
   // Says what is free on an agent, and which settings it supports.
@@ -180,6 +181,7 @@ struct JobWorld {
   JobEffects effects;
   std::optional<Allocator> allocator;
   std::map<AgentId, AgentFacts> facts;
+  const master::VolumeReports* volume_reports = nullptr;
   bool has_time = true;  // False: each round takes too long.
   Time now = Time{} + std::chrono::hours(1);
   WallTime wall{std::chrono::hours(24 * 365 * 50)};

@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "jobs/colocations.hpp"
 #include "model/image_volumes.hpp"
 #include "tests/unit/services/world.hpp"
 
@@ -85,6 +86,36 @@ TEST_CASE_METHOD(ImageWorld, "scaling down keeps the volumes of the lowest numbe
   CHECK(is_wanted(deployed().tasks[0][0]));
   CHECK_FALSE(is_wanted(deployed().tasks[0][1]));
   CHECK(volumes_of(deployed().spec, 0) != volumes_of(deployed().spec, 1));
+}
+
+TEST_CASE_METHOD(ImageWorld, "a version cannot add a volume of another agent", "[services]") {
+  deploy_image(image_volumes_text({"/store"}));
+  add_agent("other");
+  apply(*jobs::record_volume_agents(state, "", {{"logs", AgentId("other")}}));
+
+  tasks.colocate = "group";
+  tasks.volumes = {{.kind = VolumeKind::persistent, .source = "logs", .target = "/logs"}};
+
+  CHECK_THAT(deploy(spec), Catch::Contains("cannot mount logs, which is on agent other"));
+}
+
+TEST_CASE_METHOD(ImageWorld, "a drain does not replace an instance by a completed one",
+                 "[services]") {
+  tasks.restart_when = RestartCondition::on_failure;
+  spec.stages[0].instances = 2;
+  deploy_image(image_volumes_text({}));
+  const TaskKey ended{jobs_framework(), deployed().tasks[0][1].task};
+  apply(EndTask{
+      .key = ended,
+      .status = {.state = TaskState::finished, .sequence = 9, .exit = TaskExit{}, .at = wall}});
+  apply(scale_job(deployed(), 1, wall));
+  REQUIRE(change("db", wire::ServiceAction::scale, 1) == "");
+
+  drain(running.at(deployed().tasks[0][0].task).agent.value());
+  run(30);
+
+  CHECK_FALSE(is_wanted(deployed().tasks[0][1]));
+  CHECK(ready("db") == 1);
 }
 
 }  // namespace cluster::services
