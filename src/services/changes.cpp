@@ -136,9 +136,27 @@ std::string problem_of_majority(const ClusterState& state, const ServiceRecord& 
          ", or use " + scale + std::to_string(instances) + " --force`";
 }
 
+bool has_completed(const JobRecord& job, std::uint32_t instances) {
+  std::uint32_t completed = 0;
+  for (const JobTask& task : job.tasks.front()) {
+    if (!is_wanted(task)) continue;
+    if (effective_state(job.spec, task) != JobTask::State::succeeded) return false;
+    ++completed;
+  }
+  return completed > 0 && completed == instances;
+}
+
 // True if the tasks of both jobs are equal, except for their number.
-bool has_same_tasks(const JobSpec& a, const JobSpec& b, bool has_served) {
-  StageSpec one = a.stages.front();
+bool has_same_tasks(const JobRecord& a, const JobSpec& b, bool has_served) {
+  StageSpec one = a.spec.stages.front();
+  // These settings are no reason to repeat a command. In Compose they depend on who waits for it.
+  if (const TaskSettings& next = b.stages.front().settings;
+      next.restart_when != RestartCondition::always &&
+      has_completed(a, b.stages.front().instances)) {
+    one.settings.restart_when = next.restart_when;
+    one.settings.restart_limit = next.restart_limit;
+    one.settings.image_check = next.image_check;
+  }
   // Other members change the size of the group, which only matters before it has an agent.
   if (has_served) one.settings.colocate_resources = b.stages.front().settings.colocate_resources;
   one.instances = b.stages.front().instances;
@@ -446,7 +464,7 @@ Result<ChangedService> deploy(const ClusterState& state, const ServiceRecord* kn
   const JobRecord* running = active_job(state, service, target);
   const ServiceVersion* version = find_version(service, target);
   const bool is_unchanged =
-      running != nullptr && has_same_tasks(running->spec, job, service.current != 0);
+      running != nullptr && has_same_tasks(*running, job, service.current != 0);
   auto images = images_to_deploy(state, request, version, is_unchanged);
   if (!images) return std::move(images).error();
   if (!is_unchanged || images->pins != version->images || has_failed_instance(*running)) {
