@@ -162,7 +162,7 @@ class AnyAgent:
                                       "on_change": "signal HUP", "containers": ["side"]}])
         file = self.files / "peer.toml"
         file.write_text('name = "peer"\nkind = "service"\nshell = "sleep 999"\ncpus = 0.1\n'
-                        'network.ports = [{ name = "any" }]')
+                        'network.ports = [{ name = "any", service_port = 80 }]')
         self.addCleanup(self.cluster, "kill", "peer")
         self.cluster("deploy", str(file), check=True)
         seen = until(lambda: self.execute(task, "ls /peers; cat /sandbox/seen; true"), 30, "the signal arrives")
@@ -237,11 +237,10 @@ class RootAgentTest(AnyAgent, ClusterTest):
 @unittest.skipUnless(HAS_ADAPTERS, "needs the adapters")
 class UnmappableDirectoryTest(unittest.TestCase):
     def test_an_application_runs_on_an_agent_without_host_users(self):
-        # overlayfs has no id-mapped mounts.
-        lower, upper, work, merged = (tempfile.mkdtemp(dir=AnyAgent.files, prefix="") for _ in range(4))
-        command("mount", "-t", "overlay", "-o", f"lowerdir={lower},upperdir={upper},workdir={work}", "overlay", merged)
-        self.addCleanup(command, "umount", "--lazy", merged)
-        with mock.patch("tempfile.tempdir", merged):
+        place = tempfile.mkdtemp(dir=AnyAgent.files, prefix="")
+        command("mount", "-t", "ramfs", "ramfs", place)  # It has no id-mapped mounts.
+        self.addCleanup(command, "umount", "--lazy", place)
+        with mock.patch("tempfile.tempdir", place):
             cluster = Cluster("--masters", "1", "--agents", "1")
         self.addCleanup(cluster.remove)
         self.assertIn("no agent supports host_users", deploy_with_host_network("--dir", cluster.directory))
