@@ -85,6 +85,17 @@ class EcsTest(ClusterTest):
         self.register("d", runtimePlatform={"cpuArchitecture": other})
         self.assertEqual(self.call("RunTask", taskDefinition="d")["failures"][0]["reason"], "ATTRIBUTE")
 
+    def test_replicas_with_host_ports_are_not_tied_to_the_agent_of_their_volume(self):
+        self.call("RegisterTaskDefinition", family="f", networkMode="host", containerDefinitions=[{
+            "name": "app", "image": f"oci:{self.cluster.base}/missing:1", "memory": 32,
+            "portMappings": [{"containerPort": 80}], "mountPoints": [{"sourceVolume": "f", "containerPath": "/v"}]}],
+            volumes=[{"name": "f", "dockerVolumeConfiguration": {"scope": "shared"}}])
+        self.call("CreateService", serviceName="f", taskDefinition="f", desiredCount=1)
+        self.addCleanup(self.call, "DeleteService", service="f", force=True)
+        self.call("UpdateService", service="f", desiredCount=2)
+        self.assertEqual([True, False], ["colocate" in self.cluster("job", f"f.{version}", "--file", check=True).stdout
+                                         for version in (1, 2)])
+
     def test_a_service_that_fits_nowhere_has_an_event(self):
         self.register("e", memory="9999 GB")
         self.call("CreateService", serviceName="e", taskDefinition="e", desiredCount=1)
