@@ -118,7 +118,7 @@ class PodTest(ClusterTest):
     def test_a_pod_keeps_the_machines_name_if_it_has_stored_data_under_it(self):
         line = "echo row >>/v/$HOSTNAME; exec sleep 999"
         self.cluster("projects", "create", "named", check=True)
-        self.cluster("deploy", "-", check=True, input=f"""
+        self.cluster("deploy", "--wait", "-", check=True, input=f"""
             name = "queue"
             project = "named"
             kind = "service"
