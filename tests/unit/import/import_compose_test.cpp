@@ -236,4 +236,18 @@ TEST_CASE("a migration need not pass the health check of its image", "[import][c
   CHECK(shop.stage("web").settings.image_check.enabled);
 }
 
+TEST_CASE("a worker need not pass the health check of its image", "[import][compose]") {
+  const Converted shop = convert(R"(services:
+  worker: {image: x, command: work}
+  cron: {image: x, entrypoint: cron}
+  checked: {image: x, command: work, healthcheck: {retries: 2}}
+  db: {image: x, command: serve}
+  web: {image: x, command: serve, ports: ["80:80"], depends_on: {db: {condition: service_healthy}}}
+)");
+  for (const char* name : {"worker", "cron"})
+    CHECK_FALSE(shop.stage(name).settings.image_check.enabled);
+  for (const char* name : {"checked", "db", "web"})
+    CHECK(shop.stage(name).settings.image_check.enabled);
+}
+
 }  // namespace cluster::importing

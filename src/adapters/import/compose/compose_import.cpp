@@ -105,6 +105,8 @@ class ProjectReader {
     for (const auto& [name, dependency] : dependencies.items()) {
       if (field_of(dependency, "condition") == "service_completed_successfully")
         project_.references[name].must_complete = true;
+      if (field_of(dependency, "condition") == "service_healthy")
+        project_.references[name].must_be_healthy = true;
     }
     for (const Json& link : field_of(service, "links")) {
       const std::vector<std::string> names = split_at(scalar_text(link), ':');

@@ -31,6 +31,7 @@ std::string compose_project_name(std::string_view);
 // Says how the other services refer to a service.
 struct ServiceReferences {
   bool must_complete = false;
+  bool must_be_healthy = false;
   std::string replica{};  // The name of one of its containers: "shop-web-2".
   std::set<std::uint16_t> ports{};
   std::set<std::string> aliases{};

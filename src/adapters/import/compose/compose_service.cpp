@@ -46,14 +46,23 @@ class ServiceReader {
     read_deployment(in, name_, project_, job_);
     name_instances(in);
     read_options(in, std::move(tmpfs), stage());
-    // A migration often has the image of the server, whose check it never passes.
-    if (project_.references[name_].must_complete) settings().image_check = {};
+    if (!needs_image_check(in)) settings().image_check = {};
     return std::move(job_);
   }
 
  private:
   StageSpec& stage() { return job_.job.stages.front(); }
   TaskSettings& settings() { return stage().settings; }
+
+  // Migrations and workers often have the image of a server, whose check they never pass. Docker
+  // runs them nevertheless, whereas a failing check would stop their deployment here.
+  bool needs_image_check(const ServiceFields& in) {
+    const ServiceReferences& references = project_.references[name_];
+    if (references.must_complete) return false;
+    const bool is_worker =
+        (in.has("command") || in.has("entrypoint")) && !in.has("ports") && !in.has("expose");
+    return !is_worker || references.must_be_healthy || in.has("healthcheck");
+  }
 
   void read_program(ServiceFields& in) {
     settings().image = in.text("image");
