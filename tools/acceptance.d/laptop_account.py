@@ -11,7 +11,7 @@ import signal
 import subprocess
 import sys
 import tempfile
-from typing import Iterator
+from typing import Any, Iterator
 
 import compose_shop
 import installation
@@ -39,7 +39,7 @@ class Laptop:
         else:
             self.user.give(self.home)
             environment |= {name: self.user.environment[name] for name in ("USER", "XDG_RUNTIME_DIR")}
-        self.options = {**({} if is_root else self.user.options), "cwd": project, "env": environment}
+        self.options: dict[str, Any] = {**({} if is_root else self.user.options), "cwd": project, "env": environment}
 
     def install(self, build: str) -> None:
         for program in ("cluster", "cluster-supervisor"):
