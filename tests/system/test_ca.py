@@ -42,6 +42,21 @@ class Authority(unittest.TestCase):
         context.load_cert_chain(folder / "cert.pem", folder / "key.pem")
         return context
 
+    def test_an_invitation_to_a_project_does_not_grant_the_whole_cluster(self):
+        for project in ("shop", "blog"):
+            self.call("projects", "create", project)
+        invite = ("join-tokens", "create", "user", "carol", "--project", "shop")
+
+        refused = self.call(*invite, "--rights", "developer", check=False)
+
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertNotIn("carol", self.call("join-tokens").stdout)
+        self.call(*refused.stderr.split("`")[1].split()[1:])  # The advice.
+        self.call("login", self.call(*invite).stdout.strip(), "--context", "carol")
+        store = ("secrets", "set", "password", "--context", "carol", "--project")
+        self.call(*store, "shop", input="x")
+        self.assertIn("lacks the right", self.call(*store, "blog", input="x", check=False).stderr)
+
     def test_a_revoked_user_loses_https_connections_and_tokens(self):
         token = self.call("join-tokens", "create", "user", "bob", "--rights", "viewer").stdout.strip()
         self.call("login", token, "--context", "bob")

@@ -29,7 +29,17 @@ Response<wire::AuthorityAnswer> read_authority(const Call& call, wire::GetAuthor
   return Response<wire::AuthorityAnswer>(ask_authority(call, query, {}));
 }
 
+// A client with a project limits its grants to that project, which a token cannot record.
+Error unscoped_rights_error(const JoinTokenOptions& settings, const std::string& project) {
+  return {Errc::invalid_argument,
+          "the rights of a join token apply to the whole cluster, not only to project " + project +
+              "; create the token without rights, and run `cluster rights grant " + settings.user +
+              " " + settings.rights.front() + " --project " + project + "`"};
+}
+
 Op<NewJoinToken> create_join_token_call(Call call, JoinTokenOptions settings) {
+  if (!call.project().empty() && !settings.rights.empty())
+    co_return unscoped_rights_error(settings, call.project());
   const auto answer = co_await read_authority(call);
   if (!answer) co_return answer.error();
   if (settings.addresses.empty()) {
