@@ -255,9 +255,9 @@ Result<Reply> get_container_stats(Request& request, const Container& container) 
   const bool streams = !request.query.contains("stream") || query_flag(request.query, "stream");
   if (streams) request.exchange.begin_stream({.content_type = "application/json"});
   // A container without a limit may use all memory of its agent.
-  const auto agent = request.client.agent(container.agent).get();
+  const auto host = request.client.agent(container.agent).get();
   const auto memory =
-      static_cast<std::uint64_t>(agent ? agent->total.mem().in_thousandths() / 1000 : 0) << 20;
+      static_cast<std::uint64_t>(host ? host->total.mem().in_thousandths() / 1000 : 0) << 20;
   for (Json stats = Json::object();;) {
     const auto report = request.client.usage({.job = container.job()}).get();
     if (!report) return streams ? Result<Reply>(streamed_reply()) : report.error();

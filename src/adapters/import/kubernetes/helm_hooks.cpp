@@ -69,21 +69,22 @@ bool read_helm_hook(Object& object) {
 }
 
 void order_helm_hooks(std::vector<Workload>& workloads) {
-  std::vector<Workload*> all;
+  std::vector<Workload*> ordered;
   for (Workload& one : workloads) {
-    if (one.is_converted) all.push_back(&one);
+    if (one.is_converted) ordered.push_back(&one);
   }
-  std::ranges::stable_sort(all, {}, [](const Workload* one) {
+  std::ranges::stable_sort(ordered, {}, [](const Workload* one) {
     return std::tuple(hook_phase_of(*one), one->object->hook.weight, one->object->name);
   });
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    const HelmHook& hook = all[i]->object->hook;
+  for (std::size_t i = 0; i < ordered.size(); ++i) {
+    const HelmHook& hook = ordered[i]->object->hook;
     const bool is_hook = !hook.events.empty();
-    all[i]->job.install_only = is_hook && !is_hook_of(hook, "upgrade");
-    all[i]->job.upgrade_only = is_hook && !is_hook_of(hook, "install");
+    ordered[i]->job.install_only = is_hook && !is_hook_of(hook, "upgrade");
+    ordered[i]->job.upgrade_only = is_hook && !is_hook_of(hook, "install");
     // It names all earlier ones, because a deployment may leave some of them out.
-    for (std::size_t j = 0; j < i && (is_hook || hook_phase_of(*all[j]) == HookPhase::before); ++j)
-      start_after(*all[j], *all[i]);
+    for (std::size_t j = 0; j < i && (is_hook || hook_phase_of(*ordered[j]) == HookPhase::before);
+         ++j)
+      start_after(*ordered[j], *ordered[i]);
   }
 }
 
