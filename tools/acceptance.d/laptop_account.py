@@ -43,7 +43,8 @@ class Laptop:
 
     def install(self, build: str) -> None:
         for program in ("cluster", "cluster-supervisor"):
-            shutil.copy(f"{build}/apps/cluster/{program}", self.home / "bin")
+            copy = shutil.copy(f"{build}/apps/cluster/{program}", self.home / "bin")
+            shutil.chown(copy, self.home.stat().st_uid)
 
     def type(self, command: str) -> str:
         done = subprocess.run(shlex.split(command), timeout=300, stdin=subprocess.DEVNULL, capture_output=True,
