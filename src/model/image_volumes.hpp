@@ -1,4 +1,4 @@
-// What agents and masters must agree on about `TaskSettings::image_volumes` (ADR 0050).
+// Agents and masters share these rules for `TaskSettings::image_volumes` (ADR 0050).
 #pragma once
 
 #include <optional>

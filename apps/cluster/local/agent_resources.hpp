@@ -10,7 +10,7 @@ namespace cluster::app {
 // The options of `up` for its agents.
 struct AgentShares {
   std::optional<std::uint32_t> agents{};
-  double cpus = 0;  // Of each agent. 0: an equal share of the machine.
+  double cpus = 0;  // Each agent offers this many. 0: an equal share of the machine.
   double mem = 0;
 
   // Without any option, one agent has the whole machine. Sizes without a count apply to three.

@@ -24,7 +24,7 @@ class KeptIdsChoice {
   bool has_files_of(std::uint32_t owner) const;
 
   std::vector<std::string> binds_;
-  std::vector<std::string> volumes_;  // Those that existed before the task.
+  std::vector<std::string> volumes_;  // These existed before the task.
   bool uses_own_files_ = false;       // The task mounts files of the agent's user.
   bool is_first_ = true;
   KeptIds of_main_;

@@ -17,7 +17,7 @@
 namespace cluster {
 
 // Returns `need` with ports for `network.ports` and spare ones, as far as `free` has them.
-// Those for EXPOSE leave `reserve` ports free.
+// The ports for EXPOSE leave `reserve` ports free.
 Resources with_spare_ports(const TaskSettings&, const Resources& need, const Resources& free,
                            std::uint64_t reserve);
 

@@ -25,7 +25,7 @@ std::string lasting_obstacle(const JobSpec& job, std::size_t number, const wire:
   }
   const Resources& total = agent.record.total;
   const auto lack_of = [&](const Resources& need, const char* who) -> std::string {
-    // What an agent offers as revocable changes with its load.
+    // An agent's revocable resources change with its load.
     if (is_revocable(need) || total.contains(need)) return {};
     return fmt::format("{} {}, and it has {}", who, need.to_string(), total.to_string());
   };

@@ -41,7 +41,7 @@ StageSpec work_of(const StageSpec& stage) {
   return work;
 }
 
-// Of all converted containers, only those of earlier versions lack `own_system_files`.
+// Only earlier versions convert containers without `own_system_files`.
 bool is_earlier_conversion(const JobSpec& earlier, const JobSpec& job) {
   const auto is_current = [](const JobSpec& one) {
     return std::ranges::any_of(one.stages, &TaskSettings::own_system_files, &StageSpec::settings);

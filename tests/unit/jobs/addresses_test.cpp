@@ -48,7 +48,7 @@ struct AddressWorld : JobWorld {
     return task.command.environment.at("CLUSTER_ADDRESS");
   }
 
-  std::string site;  // Of the agents that join next.
+  std::string site;  // The agents that join next get this site.
   static constexpr std::string_view machine = "cpus:1000;ports:[31000-31099]";
 };
 

@@ -20,7 +20,7 @@ struct RegisteredService {
 using RegisteredServices = std::map<std::string, RegisteredService>;
 
 void rename_lists(std::string& text, const RegisteredServices& services) {
-  std::vector<std::string> ports{""};  // Those of the open sections.
+  std::vector<std::string> ports{""};  // Each open section adds its port.
   for (std::size_t at = text.find("{{"); at != text.npos; at = text.find("{{", at + 2)) {
     const std::string tag = text.substr(at + 2, text.find("}}", at) - at - 2);
     if (tag == "port" && !ports.back().empty())
