@@ -641,4 +641,7 @@ type TaskSettings struct {
 	AwaitReader bool `json:"await_reader"`
 	// The task's `mem` is reserved, but is no limit.
 	MemBurst bool `json:"mem_burst"`
+	// The agent isolates the task from its machine and from other projects, also without an image. The
+	// leader sets it for submitters who lack the permission `host` (docs/security.md).
+	Confined bool `json:"confined"`
 }

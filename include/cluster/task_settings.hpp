@@ -498,6 +498,9 @@ struct TaskSettings {
   // A reader will attach to the output from its start. The task is slowed rather than losing any.
   bool await_reader = false;
   bool mem_burst = false;  // The task's `mem` is reserved, but is no limit.
+  // The agent isolates the task from its machine and from other projects, also without an image.
+  // The leader sets it for submitters who lack the permission `host` (docs/security.md).
+  bool confined = false;
 
   friend bool operator==(const TaskSettings&, const TaskSettings&) = default;
 };

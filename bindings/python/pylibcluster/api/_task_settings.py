@@ -632,3 +632,6 @@ class TaskSettings:
     await_reader: bool = False
     #: The task's `mem` is reserved, but is no limit.
     mem_burst: bool = False
+    #: The agent isolates the task from its machine and from other projects, also without an image.
+    #: The leader sets it for submitters who lack the permission `host` (docs/security.md).
+    confined: bool = False

@@ -557,4 +557,8 @@ static void describe(Type& type, const TaskSettings& plain) {
       "A reader will attach to the output from its start. The task is slowed rather than "
       "losing any.");
   add(type, plain.mem_burst, "mem_burst", "The task's `mem` is reserved, but is no limit.");
+  add(type, plain.confined, "confined",
+      "The agent isolates the task from its machine and from other projects, also without an "
+      "image. The leader sets it for submitters who lack the permission `host` "
+      "(docs/security.md).");
 }
