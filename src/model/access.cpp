@@ -7,8 +7,8 @@ namespace cluster {
 namespace {
 
 constexpr std::array<std::string_view, right_count> right_names = {
-    "view",      "output", "run",     "run-as", "kill",    "exec",
-    "framework", "keys",   "secrets", "agents", "members", "permissions"};
+    "view", "output",  "run",    "run-as",  "kill",        "exec", "framework",
+    "keys", "secrets", "agents", "members", "permissions", "host"};
 
 constexpr std::size_t text_size_max = 200;
 constexpr std::size_t list_size_max = 100;
@@ -31,7 +31,9 @@ constexpr Rights everything = [] {
 }();
 constexpr Rights operator_rights = [] {
   Rights rights;
-  for (std::size_t i = 0; i + 1 < right_count; ++i) rights.add(static_cast<Right>(i));
+  for (std::size_t i = 0; i < right_count; ++i) {
+    if (static_cast<Right>(i) != Right::permissions) rights.add(static_cast<Right>(i));
+  }
   return rights;
 }();
 

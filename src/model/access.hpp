@@ -21,21 +21,22 @@ namespace cluster {
 
 // The names in `to_string` appear in grants, commands and errors.
 enum class Right : std::uint8_t {
-  view = 0,         // See the cluster, its jobs and its tasks.
-  output = 1,       // Read the output and the files of tasks.
-  run = 2,          // Submit, change and stop jobs.
-  run_as = 3,       // Run tasks as a named user of the agents.
-  kill = 4,         // Kill tasks.
-  exec = 5,         // Run commands in tasks, attach to them, and write their files.
-  framework = 6,    // Register, replace and remove frameworks.
-  keys = 7,         // Read and change the users' keys.
-  secrets = 8,      // Store secrets, and use them in tasks.
-  agents = 9,       // Drain agents, declare them gone, and set the weights and quotas of roles.
-  members = 10,     // Change the masters, and back them up.
-  permissions = 11  // Change grants and tokens.
+  view = 0,          // See the cluster, its jobs and its tasks.
+  output = 1,        // Read the output and the files of tasks.
+  run = 2,           // Submit, change and stop jobs.
+  run_as = 3,        // Run tasks as a named user of the agents.
+  kill = 4,          // Kill tasks.
+  exec = 5,          // Run commands in tasks, attach to them, and write their files.
+  framework = 6,     // Register, replace and remove frameworks.
+  keys = 7,          // Read and change the users' keys.
+  secrets = 8,       // Store secrets, and use them in tasks.
+  agents = 9,        // Drain agents, declare them gone, and set the weights and quotas of roles.
+  members = 10,      // Change the masters, and back them up.
+  permissions = 11,  // Change grants and tokens.
+  host = 12          // Run and enter tasks that have privileges on their machine.
 };
-inline constexpr std::size_t right_count = 12;
-constexpr Right last_value(Right) { return Right::permissions; }
+inline constexpr std::size_t right_count = 13;
+constexpr Right last_value(Right) { return Right::host; }
 
 std::string_view to_string(Right);
 

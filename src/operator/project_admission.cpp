@@ -33,6 +33,12 @@ void assign_role(JobSpec& job, const ClusterState& state) {
   }
 }
 
+// Every job that is submitted, deployed, scheduled or planned passes through here, possibly twice.
+void complete_job(JobSpec& job, [[maybe_unused]] const Request& request,
+                  const ClusterState& state) {
+  assign_role(job, state);
+}
+
 // A removed project returns with its role.
 std::string role_of_new_project(const std::string& name, const Caller& caller,
                                 const ClusterState& state) {
@@ -86,11 +92,11 @@ Result<void> check_job(const ClusterState& state, const JobSpec& job, const std:
 void assign_project_roles(Request& request, const ClusterState& state) {
   wire::AdminBody& body = request.body;
   if (auto* submit = body.get_if<wire::SubmitJobRequest>()) {
-    assign_role(submit->job, state);
+    complete_job(submit->job, request, state);
   } else if (auto* deploy = body.get_if<wire::DeployRequest>()) {
-    assign_role(deploy->job, state);
+    complete_job(deploy->job, request, state);
   } else if (auto* plan = body.get_if<wire::PlanRequest>()) {
-    if (plan->deploy) assign_role(plan->deploy->job, state);
+    if (plan->deploy) complete_job(plan->deploy->job, request, state);
   } else if (auto* put = body.get_if<wire::PutUploadChunk>()) {
     std::string role = role_of_project(state, project_of_name(put->job));
     if (put->role.empty() && role != "*") put->role = std::move(role);

@@ -24,6 +24,7 @@ const RIGHTS = [
   ["output", "read the output and files of tasks"],
   ["run", "submit, change and stop jobs and services"],
   ["run-as", "run tasks as a named user"],
+  ["host", "run and enter tasks with privileges on the machine"],
   ["kill", "kill single tasks"],
   ["exec", "run commands in tasks"],
   ["framework", "register frameworks"],

@@ -96,7 +96,7 @@ int cmd_can_i(const RightsOptions& options) {
 }
 
 constexpr const char* rights_help =
-    "view, output, run, run-as, kill, exec, framework, keys, secrets, agents, members, "
+    "view, output, run, run-as, host, kill, exec, framework, keys, secrets, agents, members, "
     "permissions; or viewer, developer, operator, admin";
 
 void add_object(CliCommand command, RightsOptions& options) {

@@ -1,7 +1,7 @@
 #include "registry/state/format.hpp"
 
 #ifndef CLUSTER_STATE_FORMAT
-#define CLUSTER_STATE_FORMAT 10
+#define CLUSTER_STATE_FORMAT 11
 #endif
 
 namespace cluster::registry {
