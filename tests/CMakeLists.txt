@@ -16,7 +16,13 @@ target_compile_definitions(catch_main PUBLIC CLUSTER_CATCH_VERSION=${Catch2_VERS
 target_compile_options(catch_main PRIVATE -O0 -g0)
 target_link_libraries(catch_main PUBLIC Catch2::Catch2)
 target_include_directories(catch_main PUBLIC ${PROJECT_SOURCE_DIR})
-cluster_precompile(cluster_precompiled_test LINK catch_main cluster_base HEADERS <tests/catch.hpp>)
+set(catch_header catch_all.hpp)
+if(Catch2_VERSION_MAJOR EQUAL 2)
+  set(catch_header catch.hpp)
+endif()
+# A header of the project here would keep ccache from sharing the tests' objects between clones.
+cluster_precompile(cluster_precompiled_test LINK catch_main cluster_base
+  HEADERS <sstream> <catch2/${catch_header}>)
 
 function(cluster_test name)
   cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;LINK" ${ARGN})
