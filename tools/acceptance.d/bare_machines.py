@@ -1,6 +1,6 @@
 """Machines on which nothing is set up: each has its own network, processes, host name, /var/lib and home.
 
-They have neither systemd nor cgroups. Use them only in private network and mount namespaces.
+They have no systemd, and by default no cgroups. Use them only in private network and mount namespaces.
 """
 from __future__ import annotations
 

@@ -1,0 +1,97 @@
+"""A cluster from `cluster create` and `join`, which a developer uses under a quota. This process is the laptop.
+
+Use it only in private network and mount namespaces.
+"""
+from __future__ import annotations
+
+import collections.abc
+import contextlib
+import copy
+import os
+import pathlib
+import signal
+import tempfile
+
+import bare_machines
+import local_mesos
+import machines
+import manual_setup
+
+LAPTOP = machines.address(254)
+QUOTA = "cpus:4;mem:6GiB;disk:8GiB"
+
+
+class TeamCluster(local_mesos.Servers):
+    """Has master-1 to master-3 and agent-1 to agent-3. Its `environment` is that of the developer alice."""
+
+    def __init__(self, network: bare_machines.Network) -> None:
+        self.network = network
+        self.program = str(network.program)
+        self.directory = str(network.directory)
+        self.http = [f"{network[f'master-{number}'].address}:5050" for number in machines.MACHINES]
+        self.environment = self._account("alice")
+        as_admin = copy.copy(self)
+        as_admin.environment = self._account("admin")
+        self.admin = local_mesos.Operator(as_admin)
+
+    def _account(self, name: str) -> dict[str, str]:
+        home = pathlib.Path(self.directory, name)
+        home.mkdir()
+        return {"PATH": os.environ["PATH"], "HOME": str(home)}
+
+    def create(self, options: str) -> None:
+        """Every node gets `options`."""
+        reader = manual_setup.Reader()
+        reader.type(self.network["master-1"], f"cluster create --no-agent {options}")
+        self.admin.run("login", reader.tokens["user"])
+        for number in machines.MACHINES[1:]:
+            reader.type(self.network[f"master-{number}"], f"cluster join TOKEN --as master --no-agent {options}")
+        for number in machines.MACHINES:
+            agent = self.network[f"agent-{number}"]
+            agent.run("umount /sys/fs/cgroup")  # This uncovers the cgroups, so that the limits of tasks apply.
+            reader.type(agent, f"cluster join TOKEN {options}")
+
+    def invite(self, *projects: str) -> None:
+        """Makes alice a developer of these new projects, each with a quota, and logs her in."""
+        for project in projects:
+            self.admin.run("projects", "create", project, "--role", project)
+            self.admin.run("quota", "set", project, "--limit", QUOTA)
+            self.admin.run("rights", "grant", "alice", "developer", "--project", project)
+        local_mesos.Operator(self).run("login", self.admin.run("join-tokens", "create", "user", "alice").strip())
+
+    def leader(self) -> str:
+        def ask() -> str:
+            names = [f"master-{one['id']}" for one in self.admin.rows("members", "list") if one["state"] == "leads"]
+            return next(filter(self.is_alive, names), "")
+        return local_mesos.until(ask, 60, "there is a leader")
+
+    def is_alive(self, name: str) -> bool:
+        node = self.network[name].node
+        return node is not None and node.poll() is None
+
+    def kill(self, name: str) -> None:
+        print(f"killing {name}", flush=True)
+        node = self.network[name].node
+        assert node is not None
+        os.killpg(node.pid, signal.SIGKILL)
+        node.wait()
+
+    def restart(self) -> None:
+        """Starts the nodes that do not run."""
+        for name, machine in self.network.items():
+            if not self.is_alive(name):
+                machine.start("cluster join")
+
+
+@contextlib.contextmanager
+def team_cluster(build: pathlib.Path) -> collections.abc.Iterator[TeamCluster]:
+    """Boots the machines. The caller continues with `create` and `invite`."""
+    program = (build / "apps/cluster/cluster").resolve()
+    with tempfile.TemporaryDirectory(prefix="cluster-acceptance-") as directory:
+        with bare_machines.Network(pathlib.Path(directory), program) as network:
+            try:
+                yield TeamCluster(network)
+            finally:
+                for name, machine in network.items():
+                    if name.startswith("agent"):
+                        machine.attempt("cluster leave --yes --force")  # Its cgroups would outlast the machine.
