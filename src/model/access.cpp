@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::array<std::string_view, right_count> right_names = {
     "view", "output",  "run",    "run-as",  "kill",        "exec", "framework",
-    "keys", "secrets", "agents", "members", "permissions", "host"};
+    "keys", "secrets", "agents", "members", "permissions", "host", "ingress"};
 
 constexpr std::size_t text_size_max = 200;
 constexpr std::size_t list_size_max = 100;

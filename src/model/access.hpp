@@ -33,10 +33,11 @@ enum class Right : std::uint8_t {
   agents = 9,        // Drain agents, declare them gone, and set the weights and quotas of roles.
   members = 10,      // Change the masters, and back them up.
   permissions = 11,  // Change grants and tokens.
-  host = 12          // Run and enter tasks that have privileges on their machine.
+  host = 12,         // Run and enter tasks that have privileges on their machine.
+  ingress = 13       // Read all routes, and share ACME certificates with other ingresses.
 };
-inline constexpr std::size_t right_count = 13;
-constexpr Right last_value(Right) { return Right::host; }
+inline constexpr std::size_t right_count = 14;
+constexpr Right last_value(Right) { return Right::ingress; }
 
 std::string_view to_string(Right);
 

@@ -65,8 +65,17 @@ struct Table {
     return needs("read the audit trail", Right::view);
   }
   RequestNeeds operator()(const wire::GetInstances& get) const {
-    if (is_for_agent(request.caller, get)) return {};
+    if (is_for_agent(request.caller, get) || is_for_ingress(state, request.caller, get)) return {};
+    // The denial advises the narrower of the two rights that would do.
+    if (get.exposed && get.routes && !get.addressed && is_agent(request.caller) &&
+        !registry::AccessControl(state).rights_of(request.caller).allows_some(Right::view))
+      return needs("see routes", Right::ingress);
     return needs_some("see services", Right::view);
+  }
+  RequestNeeds operator()(const wire::GetSecrets&) const {
+    const bool is_ingress =
+        registry::AccessControl(state).allows(request.caller, Right::ingress, {});
+    return needs_some("list secrets", is_ingress ? Right::ingress : Right::secrets);
   }
 
   RequestNeeds operator()(const In<TypeList<wire::AskKeys, wire::WatchKeys>> auto& use) const {

@@ -26,6 +26,12 @@ bool is_for_agent(const Caller& caller, const wire::GetInstances& request) {
   return request.addressed && !request.exposed && is_agent(caller);
 }
 
+bool is_for_ingress(const ClusterState& state, const Caller& caller,
+                    const wire::GetInstances& request) {
+  return request.exposed && request.routes && !request.addressed &&
+         registry::AccessControl(state).allows(caller, Right::ingress, {});
+}
+
 InstanceWaits::InstanceWaits(const ClusterState& state, Time now, InstanceLimits limits,
                              std::uint64_t term)
     : state_(state), limits_(limits), began_at_(now), table_(state, term) {}
@@ -117,9 +123,10 @@ std::vector<InstanceAnswer> InstanceWaits::answer_due(Time now, const InstanceSo
 
     const auto key = std::tuple(wait.request.service, wait.request.addressed, wait.request.exposed,
                                 wait.request.routes, wait.request.changes);
-    const registry::CallerRights rights = is_for_agent(wait.caller, wait.request)
-                                              ? registry::CallerRights::everything()
-                                              : access.rights_of(wait.caller);
+    const registry::CallerRights rights =
+        is_for_agent(wait.caller, wait.request) || is_for_ingress(state_, wait.caller, wait.request)
+            ? registry::CallerRights::everything()
+            : access.rights_of(wait.caller);
     const bool is_shared = rights.allows(Right::view, {});
     if (is_shared && has_changes(wait.request)) {
       table_.refresh(sources);

@@ -159,7 +159,10 @@ wire::AuditRows audit_rows(const View& view, const wire::GetAudit& request, cons
 wire::SecretRows secret_rows(const View& view, const CallerRights& rights) {
   wire::SecretRows response;
   for (const auto& [name, secret] : view.state.secrets) {
-    if (!rights.allows(Right::secrets, registry::object_of_secret(view.state, name))) continue;
+    const bool is_shared =
+        name.starts_with(wire::acme_secrets) && rights.allows(Right::ingress, {});
+    if (!is_shared && !rights.allows(Right::secrets, registry::object_of_secret(view.state, name)))
+      continue;
     response.rows.push_back({.name = name,
                              .value = {.key = secret.value.key, .data = {}},
                              .size = secret.size,

@@ -7,6 +7,7 @@
 #include "base/text/base64.hpp"
 #include "base/text/json_text.hpp"
 #include "operator/requests/request_kinds.hpp"
+#include "registry/state/access_control.hpp"
 #include "registry/state/access_objects.hpp"
 #include "registry/state/format.hpp"
 #include "wire/access_messages.hpp"
@@ -38,8 +39,18 @@ std::string problem_of_registry_secret(ByteView value) {
          "FILE REGISTRY` writes";
 }
 
-RequestNeeds needs_for(const Context&, const wire::SetSecretRequest& set) {
-  return needs("set secret " + set.name, Right::secrets, registry::object_of_secret(set.name));
+// The right `ingress` replaces `secrets` for ACME accounts and certificates.
+RequestNeeds needs_for_secret(const Context& context, const std::string& verb,
+                              const std::string& name) {
+  const std::string what = verb + " secret " + name;
+  if (name.starts_with(wire::acme_secrets) &&
+      registry::AccessControl(context.state).allows(context.request.caller, Right::ingress, {}))
+    return needs(what, Right::ingress);
+  return needs(what, Right::secrets, registry::object_of_secret(name));
+}
+
+RequestNeeds needs_for(const Context& context, const wire::SetSecretRequest& set) {
+  return needs_for_secret(context, "set", set.name);
 }
 
 void set_secret(const Call& call, const wire::SetSecretRequest& set) {
@@ -89,9 +100,8 @@ void reseal_secret(const Call& call, const wire::ResealSecretRequest& reseal) {
                refusal_is_done);
 }
 
-RequestNeeds needs_for(const Context&, const wire::RemoveSecretRequest& remove) {
-  return needs("remove secret " + remove.name, Right::secrets,
-               registry::object_of_secret(remove.name));
+RequestNeeds needs_for(const Context& context, const wire::RemoveSecretRequest& remove) {
+  return needs_for_secret(context, "remove", remove.name);
 }
 
 void remove_secret(const Call& call, const wire::RemoveSecretRequest& remove) {
@@ -103,9 +113,8 @@ void remove_secret(const Call& call, const wire::RemoveSecretRequest& remove) {
   call.propose("remove secret " + remove.name, RemoveSecret{remove.name}, refusal_is_done);
 }
 
-RequestNeeds needs_for(const Context&, const wire::GetAcmeSecret& get) {
-  const std::string name = wire::acme_secrets + get.name;
-  return needs("read secret " + name, Right::secrets, registry::object_of_secret(name));
+RequestNeeds needs_for(const Context& context, const wire::GetAcmeSecret& get) {
+  return needs_for_secret(context, "read", wire::acme_secrets + get.name);
 }
 
 void get_acme_secret(const Call& call, const wire::GetAcmeSecret& get) {
