@@ -33,6 +33,8 @@ type ProjectInfo struct {
 	Schedules int    `json:"schedules"`
 	Secrets   int    `json:"secrets"`
 	Revision  uint64 `json:"revision"`
+	// See `ProjectOptions`.
+	DefaultResources string `json:"default_resources"`
 }
 
 type ProjectOptions struct {
@@ -42,6 +44,8 @@ type ProjectOptions struct {
 	AllowFrom []string `json:"allow_from"`
 	// At most 64 KiB.
 	Notes map[string]string `json:"notes"`
+	// Each task that requests no cpus or no memory gets these amounts: "cpus:0.5;mem:256MiB".
+	DefaultResources string `json:"default_resources"`
 }
 
 type ProjectChange struct {
@@ -51,6 +55,8 @@ type ProjectChange struct {
 	Disallow []string `json:"disallow"`
 	// These are set. An empty text removes its note.
 	Notes map[string]string `json:"notes"`
+	// An empty text keeps them, and "none" removes them.
+	DefaultResources string `json:"default_resources"`
 }
 
 type RemoveProjectOptions struct {

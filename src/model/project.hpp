@@ -20,8 +20,10 @@ struct ProjectRecord {
   std::map<std::string, std::string> notes{};
   bool is_removed = false;  // The record only reserves the name, and thereby the data, for `role`.
   std::string id{};  // It is random, and tells the project from earlier ones of the same name.
+  std::string default_resources{};             // "cpus:0.5;mem:256"
   std::map<std::string, std::string> newer{};  // Fields that only newer versions know.
-  CLUSTER_FIELDS(name, role, allow_from, notes, is_removed | named("removed"), id)
+  CLUSTER_FIELDS(name, role, allow_from, notes, is_removed | named("removed"), id,
+                 default_resources)
   friend bool operator==(const ProjectRecord&, const ProjectRecord&) = default;
 };
 

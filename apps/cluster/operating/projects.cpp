@@ -45,14 +45,17 @@ int cmd_show_project(const Client& client, const ProjectCommandOptions& options)
 }
 
 int cmd_create_project(const Client& client, const ProjectCommandOptions& options) {
-  const ProjectOptions settings{.role = options.role, .allow_from = options.rules.allow};
+  const ProjectOptions settings{.role = options.role,
+                                .allow_from = options.rules.allow,
+                                .default_resources = options.rules.default_resources};
   return print_project(client.create_project(options.name, settings, options.change).get(),
                        options.json);
 }
 
 int cmd_set_project(const Client& client, const ProjectCommandOptions& options) {
   if (options.rules == ProjectChange())
-    return fail(Error{Errc::invalid_argument, "nothing to change; use --allow or --disallow"});
+    return fail(Error{Errc::invalid_argument,
+                      "nothing to change; use --allow, --disallow or --default-resources"});
   return print_project(client.change_project(options.name, options.rules, options.change).get(),
                        options.json);
 }
@@ -94,7 +97,7 @@ void add_projects(CliCommand program) {
   const CliCommand create = projects.add("create", "Create a project, or bring back a removed one",
                                          run(cmd_create_project));
   const CliCommand set =
-      projects.add("set", "Change which projects may connect", run(cmd_set_project));
+      projects.add("set", "Change its network rules or default resources", run(cmd_set_project));
   const CliCommand remove = projects.add(
       "remove", "Stop everything in a project, and keep its data", run(cmd_remove_project));
   create
@@ -105,6 +108,10 @@ void add_projects(CliCommand program) {
     command
         .option("--allow", options->rules.allow, "Let tasks of this project connect; '*': of all")
         .one_at_a_time();
+    command
+        .option("--default-resources", options->rules.default_resources,
+                "For tasks that request none: 'cpus:0.5;mem:256MiB', or none")
+        .not_empty();
   }
   set.option("--disallow", options->rules.disallow, "Undo --allow").one_at_a_time();
   remove.flag("--volumes", options->removal.volumes, "Also delete its volumes and secrets");

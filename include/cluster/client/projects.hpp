@@ -37,7 +37,9 @@ struct ProjectInfo {
   std::uint32_t schedules = 0;
   std::uint32_t secrets = 0;
   std::uint64_t revision = 0;
-  CLUSTER_FIELDS(name, role, allow_from, notes, state, services, jobs, schedules, secrets, revision)
+  std::string default_resources{};  // See `ProjectOptions`.
+  CLUSTER_FIELDS(name, role, allow_from, notes, state, services, jobs, schedules, secrets, revision,
+                 default_resources)
   friend bool operator==(const ProjectInfo&, const ProjectInfo&) = default;
 };
 
@@ -46,14 +48,17 @@ struct ProjectOptions {
   std::string role{};
   std::vector<std::string> allow_from{};       // Tasks of these projects may connect; "*": of all.
   std::map<std::string, std::string> notes{};  // At most 64 KiB.
-  CLUSTER_FIELDS(role, allow_from, notes)
+  // Each task that requests no cpus or no memory gets these amounts: "cpus:0.5;mem:256MiB".
+  std::string default_resources{};
+  CLUSTER_FIELDS(role, allow_from, notes, default_resources)
 };
 
 struct ProjectChange {
   std::vector<std::string> allow{};            // These are added to `allow_from`.
   std::vector<std::string> disallow{};         // These are removed from it.
   std::map<std::string, std::string> notes{};  // These are set. An empty text removes its note.
-  CLUSTER_FIELDS(allow, disallow, notes)
+  std::string default_resources{};             // An empty text keeps them, and "none" removes them.
+  CLUSTER_FIELDS(allow, disallow, notes, default_resources)
   friend bool operator==(const ProjectChange&, const ProjectChange&) = default;
 };
 

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,8 @@
 namespace cluster {
 
 Listing list_of(const std::vector<ProjectInfo>& projects) {
+  const bool has_defaults = std::ranges::any_of(
+      projects, [](const ProjectInfo& project) { return !project.default_resources.empty(); });
   Listing list({{"name", "PROJECT"},
                 {"role", "ROLE"},
                 {"state", "STATE"},
@@ -18,6 +21,7 @@ Listing list_of(const std::vector<ProjectInfo>& projects) {
                 {"schedules", "SCHEDULES"},
                 {"secrets", "SECRETS"},
                 {"allow_from", "ALLOW FROM"},
+                {"default_resources", has_defaults ? "DEFAULT RESOURCES" : ""},
                 {"notes", ""},
                 {"revision", ""}});
   for (const ProjectInfo& project : projects) {
@@ -29,7 +33,7 @@ Listing list_of(const std::vector<ProjectInfo>& projects) {
     list.add({project.name, Cell(project.role, project.role.empty() ? "-" : ""),
               std::string(word_of(project.state)), Cell::number(project.services),
               Cell::number(project.jobs), Cell::number(project.schedules),
-              Cell::number(project.secrets), allowed, project.notes,
+              Cell::number(project.secrets), allowed, project.default_resources, project.notes,
               Cell::number(static_cast<std::int64_t>(project.revision))});
   }
   return list;

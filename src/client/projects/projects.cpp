@@ -60,6 +60,12 @@ Op<ProjectInfo> get_project(Call call, std::string name) {
 
 Op<ProjectInfo> change_project(Call call, wire::ChangeProjectRequest request,
                                ChangeOptions options) {
+  if (!request.change.default_resources.empty()) {  // An older leader would ignore them.
+    const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
+    if (!status) co_return status.error();
+    if (status->format < registry::format_of_teams)
+      co_return Error{Errc::unsupported, "default resources need all masters to be upgraded"};
+  }
   const auto done = co_await call.change<void>(request, options);
   if (!done) co_return done.error();
   auto project = co_await get_project(call, request.name);
@@ -79,12 +85,13 @@ namespace cluster {
 
 Op<ProjectInfo> Client::create_project(std::string name, ProjectOptions settings,
                                        ChangeOptions options) const {
-  return calls::start(
-      *this, calls::change_project,
-      {.name = std::move(name),
-       .role = std::move(settings.role),
-       .change = {.allow = std::move(settings.allow_from), .notes = std::move(settings.notes)}},
-      std::move(options));
+  return calls::start(*this, calls::change_project,
+                      {.name = std::move(name),
+                       .role = std::move(settings.role),
+                       .change = {.allow = std::move(settings.allow_from),
+                                  .notes = std::move(settings.notes),
+                                  .default_resources = std::move(settings.default_resources)}},
+                      std::move(options));
 }
 
 Op<std::vector<ProjectInfo>> Client::projects() const {

@@ -90,7 +90,8 @@ std::map<std::string, ProjectInfo> visible_projects(const View& view,
         .allow_from = record.allow_from,
         .notes = record.notes,
         .state = state_of_project(view, record),
-        .revision = view.state.documents.get(document_of_project(record.name))->revision};
+        .revision = view.state.documents.get(document_of_project(record.name))->revision,
+        .default_resources = record.default_resources};
   }
   return projects;
 }

@@ -7,6 +7,7 @@
 
 #include "base/text/hex.hpp"
 #include "cluster/project_names.hpp"
+#include "cluster/text.hpp"
 #include "model/colocation.hpp"
 #include "model/migration.hpp"
 #include "model/service_volumes.hpp"
@@ -24,6 +25,8 @@ std::string audit_text(const wire::ChangeProjectRequest& request) {
   std::string text = std::string(word_of(request.action)) + " project " + request.name;
   for (const std::string& other : request.change.allow) text += ", allow " + other;
   for (const std::string& other : request.change.disallow) text += ", disallow " + other;
+  if (!request.change.default_resources.empty())
+    text += ", default resources " + request.change.default_resources;
   constexpr std::size_t size_max = 300;
   return text.substr(0, size_max);
 }
@@ -69,6 +72,22 @@ std::string remains_of_project(const ClusterState& state, const std::string& pro
   return {};
 }
 
+Result<std::string> normalized_default_resources(const std::string& text) {
+  const auto amounts = parse_amounts(text);
+  if (!amounts)
+    return Error{Errc::invalid_argument, "default resources: " + amounts.error().context};
+  Resources resources;
+  for (const auto& [name, amount] : *amounts) {
+    if ((name != "cpus" && name != "mem") || amount <= Scalar()) {
+      return Error{Errc::invalid_argument,
+                   "default resources are cpus and mem above 0, as in 'cpus:0.5;mem:256MiB', not " +
+                       name + ":" + amount.to_string()};
+    }
+    resources.set(name, amount);
+  }
+  return resources.to_string();
+}
+
 Result<ChangedDocument> project_with_change(ProjectRecord project, const ProjectChange& change) {
   std::set<std::string> allowed(project.allow_from.begin(), project.allow_from.end());
   allowed.insert(change.allow.begin(), change.allow.end());
@@ -79,6 +98,11 @@ Result<ChangedDocument> project_with_change(ProjectRecord project, const Project
   project.allow_from.assign(allowed.begin(), allowed.end());
   for (const auto& [name, text] : change.notes) project.notes[name] = text;
   std::erase_if(project.notes, [](const auto& note) { return note.second.empty(); });
+  if (!change.default_resources.empty()) {
+    auto resources = normalized_default_resources(change.default_resources);
+    if (!resources) return resources.error();
+    project.default_resources = *std::move(resources);
+  }
   if (std::string problem = problem_of(project); !problem.empty())
     return Error{Errc::invalid_argument, std::move(problem)};
   return ChangedDocument{.value = Bytes(to_json(project))};
@@ -106,7 +130,8 @@ Result<ChangedDocument> changed_project(const ClusterState& state,
     return project_with_change({.name = name,
                                 .role = request.role,
                                 .notes = project->notes,
-                                .id = exists ? project->id : new_id},
+                                .id = exists ? project->id : new_id,
+                                .default_resources = project->default_resources},
                                request.change);
   }
   if (!exists) return Error{Errc::not_found, "no project " + name};
@@ -130,6 +155,8 @@ Result<ChangedDocument> changed_project(const ClusterState& state,
 void change_project(const Call& call, const wire::ChangeProjectRequest& request) {
   if (!call.is_valid(problem_of_project_name(request.name))) return;
   if (!call.has_format(registry::format_of_projects) || !call.has_room()) return;
+  if (!request.change.default_resources.empty() && !call.has_format(registry::format_of_teams))
+    return;
   const auto& documents = call.state.documents();
   if (request.action == ProjectAction::release &&
       changed_project(call.state, request, documents.get(document_of_project(request.name)))) {

@@ -17,6 +17,7 @@ class ProjectsCalls(Caller):
         role: str = "",
         allow_from: Sequence[str] | None = None,
         notes: Mapping[str, str] | None = None,
+        default_resources: str = "",
         expected_revision: int | None = None,
         idempotency_key: str = "",
         force: bool = False,
@@ -29,6 +30,8 @@ class ProjectsCalls(Caller):
         "*".
         `allow_from`: Tasks of these projects may connect; "*": of all.
         `notes`: At most 64 KiB.
+        `default_resources`: Each task that requests no cpus or no memory gets these amounts:
+        "cpus:0.5;mem:256MiB".
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
@@ -40,6 +43,7 @@ class ProjectsCalls(Caller):
             "role": role,
             "allow_from": allow_from,
             "notes": notes,
+            "default_resources": default_resources,
             "expected_revision": expected_revision,
             "idempotency_key": idempotency_key,
             "force": force,

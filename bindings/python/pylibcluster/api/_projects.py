@@ -36,6 +36,8 @@ class ProjectInfo:
     schedules: int = 0
     secrets: int = 0
     revision: int = 0
+    #: See `ProjectOptions`.
+    default_resources: str = ""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -46,3 +48,5 @@ class ProjectChange:
     disallow: list[str] = field(default_factory=list)
     #: These are set. An empty text removes its note.
     notes: dict[str, str] = field(default_factory=dict)
+    #: An empty text keeps them, and "none" removes them.
+    default_resources: str = ""

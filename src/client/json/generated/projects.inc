@@ -29,6 +29,7 @@ static void describe(Type& type, const ProjectInfo& plain) {
   add(type, plain.schedules, "schedules", "");
   add(type, plain.secrets, "secrets", "");
   add(type, plain.revision, "revision", "");
+  add(type, plain.default_resources, "default_resources", "See `ProjectOptions`.");
 }
 
 static void describe(Type& type, const ProjectOptions& plain) {
@@ -38,6 +39,9 @@ static void describe(Type& type, const ProjectOptions& plain) {
       "\"*\".");
   add(type, plain.allow_from, "allow_from", "Tasks of these projects may connect; \"*\": of all.");
   add(type, plain.notes, "notes", "At most 64 KiB.");
+  add(type, plain.default_resources, "default_resources",
+      "Each task that requests no cpus or no memory gets these amounts: "
+      "\"cpus:0.5;mem:256MiB\".");
 }
 
 static void describe(Type& type, const ProjectChange& plain) {
@@ -45,6 +49,8 @@ static void describe(Type& type, const ProjectChange& plain) {
   add(type, plain.allow, "allow", "These are added to `allow_from`.");
   add(type, plain.disallow, "disallow", "These are removed from it.");
   add(type, plain.notes, "notes", "These are set. An empty text removes its note.");
+  add(type, plain.default_resources, "default_resources",
+      "An empty text keeps them, and \"none\" removes them.");
 }
 
 static void describe(Type& type, const RemoveProjectOptions& plain) {

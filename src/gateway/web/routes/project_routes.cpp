@@ -12,12 +12,12 @@ void add_project_routes(RouteTable& table) {
   table.post("projects", "create_project", "Create a project")
       .needs(Right::run)
       .offers("changeProject")
-      .calls("role allow_from notes")
+      .calls("role allow_from notes default_resources")
       .guarded(key_and_revision);
   table.get("projects/{name}", "project", "Describe a project").needs(Right::view).calls();
-  table.post("projects/{name}", "change_project", "Change the network rules or notes of a project")
+  table.post("projects/{name}", "change_project", "Change the settings of a project")
       .needs(Right::run)
-      .calls("allow disallow notes")
+      .calls("allow disallow notes default_resources")
       .spreads("change")
       .guarded(key_and_revision);
   table
