@@ -231,6 +231,20 @@ class DockerTest(ClusterTest):
         self.send("POST", always + "/stop?t=60", status=204)
         self.assertEqual((self.wait(failing), self.wait(always)), (3, 143))
 
+    def test_stop_in_a_project_returns_after_the_container_has_ended(self):
+        self.cluster("projects", "create", "patient", check=True)
+        prefix = "/projects/patient"
+        self.send("POST", f"{prefix}/images/create?fromImage={self.registry.image}").read()
+        body = {"Image": self.registry.image, "Cmd": ["sleep", "600"], "StopTimeout": 600}  # PID 1 ignores SIGTERM.
+        path = f"{prefix}/containers/" + json.load(self.send("POST", f"{prefix}/containers/create", body, 201))["Id"]
+        self.start(path)
+
+        self.send("POST", path + "/stop?t=1", status=204)
+
+        state = self.get(path + "/json")["State"]
+        self.assertEqual((state["Status"], state["ExitCode"]), ("exited", 137))
+        self.send("DELETE", path, status=204)
+
     def test_with_permissions_teams_have_their_own_names(self):
         self.cluster("rights", "grant", "local", "admin", check=True)
         tokens = {}

@@ -157,7 +157,9 @@ Result<Reply> read_container_files(Request& request, const Container& container,
   if (auto allowed = request.exchange.require(Right::exec); !allowed) return allowed.error();
   auto reply = with_container_files(request, container, use);
   if (reply || !container.is_running() ||
-      !request.client.with({.timeout = end_report_time}).wait(JobHandle{container.job()}).get())
+      !request.client.with({.timeout = end_report_time})
+           .wait(handle_of_job(request, container.job()))
+           .get())
     return reply;
   const auto ended = find_container(request, container.id);
   return ended ? with_container_files(request, *ended, use) : reply;

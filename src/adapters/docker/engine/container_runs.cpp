@@ -33,8 +33,9 @@ Result<JobSpec> runnable_job_of(const Scope& scope, const Container& container) 
 }
 
 Result<void> await_job_end(const Scope& scope, const std::string& job, Duration timeout) {
-  const auto ended =
-      scope.client.with({.timeout = timeout, .cancel = scope.stop}).wait(JobHandle{job}).get();
+  const auto ended = scope.client.with({.timeout = timeout, .cancel = scope.stop})
+                         .wait(handle_of_job(scope, job))
+                         .get();
   return ended || ended.error().code == Errc::not_found ? Result<void>() : ended.error();
 }
 
@@ -176,6 +177,10 @@ Result<TaskInfo> await_launch(const Scope& scope, const std::string& job,
 
 void abandon_job(const Scope& scope, const std::string& job) {
   static_cast<void>(lasting_client(scope).stop_job(job).get());
+}
+
+JobHandle handle_of_job(const Scope& scope, const std::string& job) {
+  return {qualified_name(scope.project, job)};
 }
 
 Result<JobSpec> stored_job_of(const Scope& scope, const Container& container) {

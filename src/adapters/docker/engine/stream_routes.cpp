@@ -161,7 +161,7 @@ Result<Reply> attach_container(Request& request, const Container& found) {
   if (has_output) {
     copy_container_log(client, *container, {options}, out);
   } else {
-    static_cast<void>(client.wait(JobHandle{container->job()}).get());
+    static_cast<void>(client.wait(handle_of_job(request, container->job())).get());
   }
   return streamed_reply();
 }
@@ -183,7 +183,7 @@ Result<Reply> resize_container(Request& request) {
 void await_container_change(const Scope& scope, const Container& known, bool restarts) {
   for (;;) {
     if (restarts && !pause_for(scope, RestartPolicy().delay / 5)) return;
-    if (!restarts) static_cast<void>(scope.client.wait(JobHandle{known.job()}).get());
+    if (!restarts) static_cast<void>(scope.client.wait(handle_of_job(scope, known.job())).get());
     const auto now = find_container(scope, known.id);
     if (!restarts || !now || now->revision != known.revision) return;
   }
