@@ -31,6 +31,7 @@
 #include "cluster/agent.hpp"
 #include "cluster/enrollment.hpp"
 #include "cluster/formation.hpp"
+#include "cluster/ingress_options.hpp"
 #include "cluster/log.hpp"
 #include "cluster/metrics.hpp"
 #include "cluster/node_status.hpp"
@@ -108,6 +109,10 @@ struct NodeOptions {
   // Returns the provider that a node pool names (cluster/machine_provider.hpp), or null if there is
   // none. It is called from any thread.
   std::function<std::shared_ptr<MachineProvider>(const std::string& name)> machine_providers{};
+  // Runs an ingress (docs/ingress.md), by default in the subdirectory "ingress". A node that is no
+  // member needs the permission `ingress`. If that, a port or a program is missing, the node works
+  // nevertheless, logs the reason, and tries again every ten seconds.
+  std::optional<IngressOptions> ingress{};
 };
 
 struct LeaveOptions {

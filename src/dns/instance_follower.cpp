@@ -59,9 +59,11 @@ void InstanceFollower::ask() {
 void InstanceFollower::take(Result<wire::InstanceRows> rows) {
   if (!rows) {
     is_denied_ = rows.error().code == Errc::permission;
-    if (!std::exchange(is_cut_off_, true)) {
-      logger_.warning(has_instances_ ? "no news of instances; the last known ones are used"
-                                     : "no news of instances",
+    const bool is_new_denial = !std::exchange(was_denied_, is_denied_) && is_denied_;
+    if (!std::exchange(is_cut_off_, true) || is_new_denial) {
+      logger_.warning(has_instances_     ? "no news of instances; the last known ones are used"
+                      : request_.exposed ? "no news of instances, so the ingress serves nothing"
+                                         : "no news of instances",
                       "why", rows.error().message());
     }
     return alarm_->set(host_.now() + (is_denied_ ? refused_pause : retry_pause));

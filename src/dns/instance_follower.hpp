@@ -44,6 +44,7 @@ class InstanceFollower {
   bool has_instances_ = false;
   bool is_cut_off_ = false;      // The last request has failed.
   bool is_denied_ = false;       // It failed for lack of permission, and has not been repeated yet.
+  bool was_denied_ = false;      // The last failure was a denial.
   std::uint64_t last_poll_ = 0;  // Responses to earlier polls are ignored.
   std::vector<std::function<void()>> catch_ups_;  // These wait for the last poll.
   std::unique_ptr<runtime::Alarm> alarm_;

@@ -18,6 +18,8 @@ Result<void> check_options(NodeOptions& options) {
   }
   if (options.directory.empty() && options.agent) options.directory = options.agent->directory;
   if (options.directory.empty()) return wrong("a node needs a directory of its own");
+  if (options.ingress && options.ingress->directory.empty())
+    options.ingress->directory = node::ingress_directory_in(options.directory);
   return {};
 }
 
@@ -36,13 +38,24 @@ Node::~Node() {
 Result<Node> Node::open(Runtime& runtime, NodeOptions options) {
   if (runtime.host().is_forked()) return runtime::forked_error();
   if (auto checked = check_options(options); !checked) return std::move(checked).error();
+  auto ingress =
+      options.ingress ? node::ingress_settings(*options.ingress) : proxy::IngressSettings();
+  if (!ingress) return std::move(ingress).error();
   auto impl = std::make_shared<Impl>(runtime, std::move(options));
   auto opened = impl->open(runtime);
   if (!opened) {
     impl->close();
     return std::move(opened).error();
   }
-  return Node(std::move(impl));
+  Node result(impl);
+  if (const auto& wanted = impl->options.ingress) {
+    impl->ingress = std::make_unique<node::IngressRunner>(result.client(), *std::move(ingress),
+                                                          wanted->on_listening);
+    // This takes over the HAProxy of a killed node. `follow` logs a failure, and tries again.
+    static_cast<void>(impl->ingress->prepare());
+    impl->ingress->follow();
+  }
+  return result;
 }
 
 bool Node::has_registry() const { return impl_->registry.has_value(); }

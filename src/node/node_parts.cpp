@@ -314,11 +314,11 @@ void Node::Impl::close_services() {
 void Node::Impl::close() {
   std::lock_guard one_at_a_time(closing);
   if (!inner) return;
-  if (!outer.is_forked()) hand_over();
   if (outer.is_forked()) {
     // The parent continues to use these.
     inner.reset();
     runtime::leave_to_parent(std::move(agent));
+    static_cast<void>(ingress.release());
     static_cast<void>(state.release());
     static_cast<void>(network.release());
     static_cast<void>(services.release());
@@ -332,6 +332,8 @@ void Node::Impl::close() {
     if (forming) static_cast<void>(new Forming(*std::move(forming)));
     return;
   }
+  hand_over();
+  ingress.reset();
   bool was_opening = false;
   runtime::run_on_node(outer, [&] {
     is_closed = true;

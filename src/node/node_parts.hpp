@@ -12,6 +12,7 @@
 #include "node/admin_socket.hpp"
 #include "node/deferred_log.hpp"
 #include "node/enrolled_node.hpp"
+#include "node/ingress_runner.hpp"
 #include "node/master_node.hpp"
 #include "proxy/network/task_network.hpp"
 #include "proxy/service_proxy.hpp"
@@ -20,8 +21,6 @@
 #include "runtime/inner_host.hpp"
 
 namespace cluster {
-
-class Client;
 
 // Shared with callbacks that are queued on other threads.
 struct Node::Impl : std::enable_shared_from_this<Impl> {
@@ -71,6 +70,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   std::optional<Registry> registry;
   std::unique_ptr<node::EnrolledNode>
       enrolled;  // Null if the cluster does not manage its certificates.
+  std::unique_ptr<node::IngressRunner> ingress;
   std::mutex closing;
 
   // These are used only on the node thread.

@@ -5,6 +5,7 @@
 #include "agentlib/container/remove_tree.hpp"
 #include "agentlib/process/run_files.hpp"
 #include "agentlib/process/task_directory.hpp"
+#include "proxy/haproxy.hpp"
 #include "proxy/local_services.hpp"
 #include "proxy/network/task_network.hpp"
 #include "replog/recovery/inspection.hpp"
@@ -70,6 +71,10 @@ void destroy_task(const Process& supervisor) { send_signal(supervisor, agentlib:
 void remove_service_routes(const std::string& agent_directory) {
   proxy::remove_local_services(agent_directory);
   proxy::remove_task_network(agent_directory);
+}
+
+void stop_ingress_proxy(const std::string& ingress_directory) {
+  proxy::Haproxy(ingress_directory).stop();
 }
 
 bool remove_daemon_files(const std::string& path) { return agentlib::remove_tree(path); }

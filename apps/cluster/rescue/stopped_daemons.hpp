@@ -23,6 +23,8 @@ std::vector<Process> supervisors_of(const std::string& agent_directory, bool is_
 void destroy_task(const Process& supervisor);
 // Removes the proxy and the packet filter's rules of an agent whose tasks have ended.
 void remove_service_routes(const std::string& agent_directory);
+// Ends the HAProxy that a killed ingress has left.
+void stop_ingress_proxy(const std::string& ingress_directory);
 
 // Also deletes directories that tasks have left without permissions. False if something is left.
 bool remove_daemon_files(const std::string& path);

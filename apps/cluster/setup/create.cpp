@@ -81,6 +81,12 @@ std::string next_steps(const Json& tokens) {
       tokens.value("master", ""), tokens.value("agent", ""), tokens.value("user", ""));
 }
 
+void warn_of_denied_ingress(const Client& client) {
+  const auto routes = client.routes().get();
+  if (!routes && routes.error().code == Errc::permission)
+    complain("warning: the ingress serves nothing yet: " + routes.error().context);
+}
+
 class MachineSetup {
  public:
   MachineSetup(const SetupCommand& command, bool is_master)
@@ -151,6 +157,7 @@ class MachineSetup {
     }
     auto ready =
         check_machine_settings(settings_, is_master_, /*checks_ports=*/!directory_.running_node());
+    if (ready) ready = check_machine_ingress(directory_, settings_);
     if (ready && directory_.is_unused()) ready = directory_.write_options(words);
     if (!ready) return ready;
 
@@ -283,6 +290,7 @@ class MachineSetup {
         is_founder && is_new_ ? create_first_tokens(**client) : Result<Json>(Json::object());
     if (!tokens) return tokens.error();
     has_served_ = true;
+    if (settings_.runs_ingress) warn_of_denied_ingress(**client);
     const std::string kind = is_master_ ? "master" : "agent";
     if (command_.json) {
       say(dump_json({{"changed", is_changed_},

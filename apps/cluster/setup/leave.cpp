@@ -144,6 +144,7 @@ Result<void> leave_cluster(const MachineDirectory& directory, LeaveChoices choic
   const auto supervisors = supervisors_of(directory.agent_path(), /*is_copied=*/false);
   std::ranges::for_each(supervisors, destroy_task);
   end_all(supervisors, node_stop_timeout);
+  stop_ingress_proxy(directory.ingress_path());
   remove_service_routes(directory.agent_path());
   return directory.remove();
 }

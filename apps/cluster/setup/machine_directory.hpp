@@ -22,6 +22,7 @@ class MachineDirectory {
 
   const std::string& path() const { return path_; }
   std::string agent_path() const { return path_ + "/agent"; }
+  std::string ingress_path() const { return path_ + "/ingress"; }
   std::string options_path() const { return path_ + "/node.conf"; }
 
   // True if it has nothing but what an interrupted enrollment leaves.

@@ -9,6 +9,8 @@
 
 #include "cluster/credentials.hpp"
 #include "cluster/gateway.hpp"
+#include "cluster/ingress.hpp"
+#include "rescue/stopped_daemons.hpp"
 #include "system.hpp"
 #include "text.hpp"
 
@@ -36,6 +38,11 @@ Result<NodeOptions> machine_node_options(const MachineDirectory& directory,
     agent->listen = {host, settings.agent_port};
     agent->advertise.host = settings.advertise;
     node.agent = *std::move(agent);
+  }
+  if (settings.runs_ingress) {
+    auto ingress = ingress_options_of(settings.ingress, directory.ingress_path());
+    if (!ingress) return std::move(ingress).error();
+    node.ingress = *std::move(ingress);
   }
   if (!node.is_member) return node;
   auto provider = provider_of(settings.login);
@@ -88,6 +95,10 @@ void add_machine_settings(CliCommand command, MachineSettings& settings) {
                    "How long an agent may be silent before its tasks are rescheduled",
                    {.least = agent_timeout_min});
   add_agent_settings(command, settings.agent);
+  command.flag("--ingress", settings.runs_ingress,
+               "Route external traffic to services. The other ingress options imply it, and "
+               "--ingress=false turns it off");
+  add_ingress_settings(command, settings.ingress);
   add_login(command, settings.login);
   add_dns_option(command, settings.daemon.dns);
   add_log_level(command, settings.daemon.log_level);
@@ -96,6 +107,8 @@ void add_machine_settings(CliCommand command, MachineSettings& settings) {
 Result<MachineSettings> parse_machine_settings(const MachineDirectory& directory,
                                                std::vector<std::string> words) {
   MachineSettings settings;
+  settings.runs_ingress = std::ranges::any_of(
+      words, [&](const std::string& word) { return word.starts_with(settings.ingress.prefix); });
   const auto parsed = parse_options(std::move(words), [&settings](CliCommand command) {
     add_machine_settings(command, settings);
   });
@@ -107,8 +120,10 @@ Result<MachineSettings> parse_machine_settings(const MachineDirectory& directory
 std::vector<std::string> merge_options(std::vector<std::string> stored,
                                        const std::vector<std::string>& given) {
   // The node may run in another working directory.
-  const std::set<std::string> paths{"--csi-plugin",       "--host-path",     "--oidc-ca",
-                                    "--oidc-secret-file", "--registry-auth", "--supervisor"};
+  const std::set<std::string> paths{
+      "--csi-plugin",       "--host-path",       "--oidc-ca",
+      "--oidc-secret-file", "--registry-auth",   "--supervisor",
+      "--ingress-certs",    "--ingress-acme-ca", "--ingress-access-log"};
   std::erase_if(stored, [&given](const std::string& word) {
     return std::ranges::count(given, option_name_in(word), option_name_in) > 0;
   });
@@ -154,12 +169,26 @@ Result<void> check_machine_settings(const MachineSettings& settings, bool is_mas
   return {};
 }
 
+Result<void> check_machine_ingress(const MachineDirectory& directory,
+                                   const MachineSettings& settings) {
+  if (!settings.runs_ingress) return {};
+  if (settings.no_agent)
+    return Error{Errc::invalid_argument,
+                 "--ingress reaches tasks through this machine's agent; leave --no-agent out"};
+  const auto options = ingress_options_of(settings.ingress, directory.ingress_path());
+  if (!options) return options.error();
+  const auto checked = Ingress::check(*options);
+  if (checked) return {};
+  return Error{checked.error().code, "--ingress: " + checked.error().context};
+}
+
 int run_machine(MachineDirectory& directory, MachineSettings settings) {
   if (auto marked = directory.mark_running(); !marked) return fail(marked.error());
   const auto credentials = Credentials::open(directory.path());
   if (!credentials) return fail(credentials.error());
   auto node = machine_node_options(directory, settings, *credentials);
   if (!node) return fail(node.error());
+  if (!settings.runs_ingress) stop_ingress_proxy(directory.ingress_path());
   settings.daemon.security.managed = credentials->tls();
   return run_daemon(*std::move(node), settings.daemon);
 }

@@ -10,6 +10,7 @@
 #include "cli.hpp"
 #include "daemons/agent_settings.hpp"
 #include "daemons/daemon.hpp"
+#include "daemons/ingress_settings.hpp"
 #include "daemons/login.hpp"
 #include "machine_directory.hpp"
 
@@ -25,6 +26,8 @@ struct MachineSettings {
   std::uint32_t voters = 3;
   Duration agent_timeout = std::chrono::seconds(15);
   AgentSettings agent;
+  bool runs_ingress = false;
+  IngressSettings ingress{.prefix = "--ingress-"};
   LoginOptions login;
   DaemonOptions daemon;
 };
@@ -39,6 +42,7 @@ std::vector<std::string> merge_options(std::vector<std::string> stored,
 
 // Finds invalid settings, and optionally ports that are in use, before a token is spent.
 Result<void> check_machine_settings(const MachineSettings&, bool is_master, bool checks_ports);
+Result<void> check_machine_ingress(const MachineDirectory&, const MachineSettings&);
 
 // Runs the node until it is stopped, and returns the exit code.
 int run_machine(MachineDirectory&, MachineSettings);

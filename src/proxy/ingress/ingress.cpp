@@ -61,8 +61,7 @@ Result<void> Ingress::take_directory() {
   return {};
 }
 
-Result<void> Ingress::prepare(std::unique_ptr<AcmeStore> store) {
-  if (auto taken = take_directory(); !taken) return taken;
+Result<void> Ingress::check() {
   if (!agentlib::has_program("haproxy")) {
     return Error{Errc::unsupported, "haproxy is not installed (package haproxy)"};
   }
@@ -78,7 +77,12 @@ Result<void> Ingress::prepare(std::unique_ptr<AcmeStore> store) {
       return Error{Errc::invalid_argument, std::move(text)};
     }
   }
-  if (auto usable = check_listeners(); !usable) return usable;
+  return check_listeners();
+}
+
+Result<void> Ingress::prepare(std::unique_ptr<AcmeStore> store) {
+  if (auto taken = take_directory(); !taken) return taken;
+  if (auto usable = check(); !usable) return usable;
   if (!settings_.access_log.empty()) {
     auto log = AccessLog::open(settings_.access_log, logger_);
     if (!log) return log.error();
@@ -251,6 +255,11 @@ bool Ingress::apply(const wire::InstanceRows& instances) {
   wanted_ = choose_services(instances, settings_.places);
   publish();
   return false;
+}
+
+bool Ingress::is_listening() {
+  const std::lock_guard lock(mutex_);
+  return is_configured_;
 }
 
 void Ingress::supervise(const std::stop_token& stop) {

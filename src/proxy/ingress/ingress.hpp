@@ -39,12 +39,14 @@ class Ingress {
  public:
   Ingress(IngressSettings, const Logger&);
 
+  Result<void> check();  // Finds missing programs, certificates and ports. It writes nothing.
   // Finds out whether the ingress can work here, and starts its threads. Call it first. The store
   // is needed for `acme`.
   Result<void> prepare(std::unique_ptr<AcmeStore>);
   // Publishes the services of this list. Returns false, because it wants to be called again in ten
   // seconds: certificates change, and ports become free.
   bool apply(const wire::InstanceRows&);
+  bool is_listening();
   void stop();  // Ends HAProxy with its connections.
 
  private:
