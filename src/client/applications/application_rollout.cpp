@@ -121,8 +121,7 @@ class ApplicationRollout {
     progress.deployment = *deployment;
     progress.job = fmt::format("{}.{}", deployment->service, deployment->version);
     phases_[name] = JobPhase::launching;
-    for (const std::string& warning : deployment->warnings)
-      run_.report({.kind = Kind::warning, .name = name, .text = warning});
+    for (const std::string& warning : deployment->warnings) run_.warn(name, warning);
     if (!deployment->is_unchanged)
       run_.report({.name = name, .text = fmt::format("deploying version {}", deployment->version)});
     return {};

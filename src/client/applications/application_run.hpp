@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -23,9 +24,11 @@ struct ApplicationRun {
   std::function<void(ApplicationEvent)> report;
   std::map<std::string, std::string> notes{};  // The project has these.
   std::map<std::string, WallTime> secret_times{};
+  std::map<std::string, std::set<std::string>> warnings{};  // `warn` has reported these, by job.
 
   std::string key(const std::string& name) const { return qualified_name(spec.project, name); }
   Result<void> set_notes(std::map<std::string, std::string> changed);
+  void warn(const std::string& job, const std::string& text);  // Skips repetitions.
 };
 
 std::string deployed_kind(const JobSpec&);  // Returns "service", "schedule" or "batch".
@@ -63,6 +66,7 @@ JobSpec with_group_sizes(const ApplicationSpec&, JobSpec);
 
 // application_urls.cpp
 
+Result<void> warn_of_dropped_routes(ApplicationRun&);
 // `job` is the id of the version that serves.
 void report_urls(const ApplicationRun&, const JobSpec& service, const std::string& job);
 

@@ -248,15 +248,20 @@ Result<void> ApplicationRun::set_notes(std::map<std::string, std::string> change
   return outcome_only(project);
 }
 
+void ApplicationRun::warn(const std::string& job, const std::string& text) {
+  if (warnings[job].insert(text).second)
+    report({.kind = ApplicationEventKind::warning, .name = job, .text = text});
+}
+
 std::string deployed_kind(const JobSpec& spec) {
   return spec.schedule.times.empty() ? std::string(word_of(spec.kind)) : "schedule";
 }
 
 Result<void> prepare_application(ApplicationRun& run) {
   for (const auto step :
-       {open_application_project, select_due_jobs, keep_separate_volumes, keep_host_names,
-        check_external_secrets, check_host_users, provide_application_mounts, check_agents_suit,
-        build_application_images, check_unsaved_files, store_application_secrets,
+       {open_application_project, select_due_jobs, warn_of_dropped_routes, keep_separate_volumes,
+        keep_host_names, check_external_secrets, check_host_users, provide_application_mounts,
+        check_agents_suit, build_application_images, check_unsaved_files, store_application_secrets,
         store_kept_volumes, reconcile_job_notes}) {
     if (auto done = step(run); !done) return done;
   }

@@ -7,6 +7,8 @@
 
 #include "base/task/task_ports.hpp"
 #include "client/applications/application_run.hpp"
+#include "client/services/ingress_routes.hpp"
+#include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -22,6 +24,19 @@ std::string published_url(const std::string& machine, const PublishedPort& port)
 }
 
 }  // namespace
+
+Result<void> warn_of_dropped_routes(ApplicationRun& run) {
+  for (const ApplicationJob& job : run.spec.jobs) {
+    const auto found =
+        run.call.ask<wire::ServiceRows>(wire::GetServices{.name = run.key(job.spec.name)}).get();
+    if (!found) return found.error();
+    if (found->rows.empty()) continue;
+    for (const std::string& warning :
+         dropped_route_warnings(found->rows.front().record, job.spec.service_settings))
+      run.warn(job.spec.name, warning);
+  }
+  return {};
+}
 
 void report_urls(const ApplicationRun& run, const JobSpec& spec, const std::string& job) {
   const auto show = [&](std::string url) {

@@ -5,6 +5,7 @@
 #include "client/jobs/submit.hpp"
 #include "client/projects/projects.hpp"
 #include "client/services/deployment_progress.hpp"
+#include "client/services/ingress_routes.hpp"
 #include "client/services/services.hpp"
 #include "client/start.hpp"
 
@@ -52,12 +53,19 @@ Op<Deployment> deploy_service(Call call, JobSpec given, ChangeOptions options) {
   if (!before && before.error().code == Errc::no_leader) co_return before.error();
   const auto response = co_await call.change<wire::AdminBody>(std::move(request), options);
   if (!response) co_return response.error();
-  if (const auto* deployed = response->get_if<wire::Deployed>())
-    co_return deployment_of(name, *deployed);
-  const auto now = co_await get_service_row(call, name);
-  if (!now) co_return deployment_of(name, wire::Deployed());
-  co_return deployment_of(
-      name, infer_deploy(before ? std::optional(before->record) : std::nullopt, now->record));
+  wire::Deployed deployed;
+  if (const auto* told = response->get_if<wire::Deployed>()) {
+    deployed = *told;
+  } else {
+    const auto now = co_await get_service_row(call, name);
+    if (now)
+      deployed = infer_deploy(before ? std::optional(before->record) : std::nullopt, now->record);
+  }
+  if (before) {
+    for (std::string& warning : dropped_route_warnings(before->record, spec->service_settings))
+      deployed.warnings.push_back(std::move(warning));
+  }
+  co_return deployment_of(name, deployed);
 }
 
 }  // namespace

@@ -2,13 +2,16 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 #include <utility>
 
 #include "base/text/lower_case.hpp"
 #include "client/start.hpp"
 #include "cluster/project_names.hpp"
+#include "cluster/text.hpp"
 #include "model/route_owners.hpp"
+#include "operator/queries/reach.hpp"
 #include "wire/service_messages.hpp"
 
 namespace cluster::calls {
@@ -63,7 +66,33 @@ std::vector<IngressRouteInfo> route_infos(const wire::InstanceRows& response) {
   return routes;
 }
 
+std::set<std::string> routed_addresses(std::vector<ExposeSettings> routes) {
+  std::set<std::string> addresses;
+  for (ExposeSettings& route : routes) {
+    route.path = route_prefix(route.path);
+    for (std::string& host : route.hosts) host = lower_case(host);
+    for (const std::string& place : operators::outside_places(route)) {
+      for (const std::string& group : ingress_groups(route.groups))
+        addresses.insert(group == "default" ? place : place + " of the ingress group " + group);
+    }
+  }
+  return addresses;
+}
+
 }  // namespace
+
+std::vector<std::string> dropped_route_warnings(const ServiceRecord& service,
+                                                const ServiceSettings& next) {
+  const std::set<std::string> kept = routed_addresses(ingress_routes(next));
+  std::vector<std::string> warnings;
+  for (const std::string& address : routed_addresses(ingress_routes(service))) {
+    if (kept.contains(address)) continue;
+    warnings.push_back(
+        "this deployment removes the route " + for_terminal(address) +
+        "; to keep it, declare it in the file (`expose`; in Compose, `x-cluster.expose`)");
+  }
+  return warnings;
+}
 
 Op<std::vector<IngressRouteInfo>> list_ingress_routes(Call call, std::string service) {
   const wire::GetInstances request{.exposed = true, .routes = true};

@@ -1,4 +1,5 @@
-// The call of `Client` that lists ingress routes.
+// The call of `Client` that lists ingress routes, and the warnings about routes that a deployment
+// removes.
 #pragma once
 
 #include <string>
@@ -6,10 +7,14 @@
 
 #include "client/call.hpp"
 #include "cluster/client/routes.hpp"
+#include "model/service.hpp"
 
 namespace cluster::calls {
 
 // An empty `service` means all that the call shows.
 Op<std::vector<IngressRouteInfo>> list_ingress_routes(Call, std::string service);
+
+// Returns a warning for each address of the service that the `next` settings no longer route.
+std::vector<std::string> dropped_route_warnings(const ServiceRecord&, const ServiceSettings& next);
 
 }  // namespace cluster::calls
