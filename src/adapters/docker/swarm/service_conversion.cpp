@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "adapters/marathon/declared_routes.hpp"
 #include "base/text/lower_case.hpp"
 #include "base/text/text_pattern.hpp"
 #include "cluster/rules.hpp"
@@ -110,7 +111,6 @@ class SwarmServiceReader {
     const std::string& name = result_.job.name = in.text("Name");
     if (!is_object_name(name) || name.size() > 63 || name.find('.') != name.npos)
       in.fatal("Name", "must have 1 to 63 letters, digits, '-' and '_'");
-    in.map("Labels");
     ObjectReader task(in, "TaskTemplate");
     read_resources(task);
     read_placement(task);
@@ -131,6 +131,7 @@ class SwarmServiceReader {
           .pin_images = false,  // Docker's clients put digests into the spec.
           .every_agent = is_global()};
     }
+    read_routes(in);
     task.finish();
     in.finish();
     return warnings_of(spec_, findings_);
@@ -138,6 +139,14 @@ class SwarmServiceReader {
 
  private:
   bool is_global() const { return mode_.starts_with("Global"); }
+
+  void read_routes(ObjectReader& in) {
+    const marathon::DeclaredRoutes routes{result_.job.service_settings, settings_.network,
+                                          findings_};
+    if (routes.read_labels(in.map("Labels"), in.place_of("Labels")) &&
+        result_.job.kind != JobKind::service)
+      in.fatal("Labels", "declare a route, which a job cannot have");
+  }
 
   void read_resources(ObjectReader& task) {
     ObjectReader in(task, "Resources");

@@ -126,6 +126,7 @@ class DeploymentReader {
 
   void read_kind(ServiceFields& in, FieldReader<deploy_fields>& deploy) {
     const Restarts restarts = read_restarts(in, deploy);
+    if (job_.settings.expose) deploy.skip({"labels"});  // They may declare the routes.
     const bool must_complete = project_.references[name_].must_complete;
     // Users of separate job files wait for a completion with `cluster submit`.
     if (is_batch_ || (must_complete && !project_.is_application))
@@ -152,6 +153,10 @@ class DeploymentReader {
 
   void make_batch(ServiceFields& in, FieldReader<deploy_fields>& deploy, const Restarts& restarts) {
     job_.job.kind = JobKind::batch;
+    if (std::exchange(job_.settings.expose, {}))
+      in.findings().push_back(
+          fatal_finding(in.place(), "runs as a batch, which cannot have routes"));
+    job_.settings.more_routes.clear();
     if (restarts.condition == RestartCondition::on_failure) {
       stage().attempts_max =
           restarts.limit == 0 ? rules::attempts_limit

@@ -23,7 +23,7 @@ inline constexpr FieldTable service_fields{
        "stop_grace_period stop_signal network_mode networks links container_name pids_limit "
        "cpuset mem_limit mem_reservation cpus scale profiles extends secrets configs init shm_size "
        "tty stdin_open cpu_period cpu_quota domainname ipc uts pid cgroup userns_mode runtime "
-       "sysctls dns_opt group_add logging mac_address"},
+       "sysctls dns_opt group_add logging mac_address x-cluster"},
       {without_effect, "pull_policy", "each deployment looks up the tag"},
       {without_effect, "platform", "images are for the agent's platform"},
       {without_effect, "labels annotations label_file develop isolation"},
@@ -39,6 +39,7 @@ inline constexpr FieldTable service_fields{
        "post_start external_links credential_spec device_cgroup_rules gpus "
        "provider models use_api_socket",
        "", true}}}};
+inline constexpr FieldTable extension_fields{"x-cluster", {{{converted, "expose"}}}};
 inline constexpr FieldTable build_fields{
     "build",
     {{{converted,
@@ -127,12 +128,12 @@ inline constexpr FieldTable placement_fields{
 inline constexpr FieldTable preference_fields{"preferences", {{{converted, "spread"}}}};
 
 inline constexpr const FieldTable* all_fields[] = {
-    &file_fields,        &service_fields,      &build_fields,   &network_fields,
-    &network_use_fields, &env_file_fields,     &port_fields,    &dependency_fields,
-    &healthcheck_fields, &volume_fields,       &bind_fields,    &volume_option_fields,
-    &tmpfs_fields,       &named_volume_fields, &value_fields,   &value_use_fields,
-    &device_use_fields,  &ulimit_fields,       &deploy_fields,  &resources_fields,
-    &limits_fields,      &device_fields,       &restart_fields, &update_fields,
-    &placement_fields,   &preference_fields,   &logging_fields};
+    &file_fields,          &service_fields,     &extension_fields,    &build_fields,
+    &network_fields,       &network_use_fields, &env_file_fields,     &port_fields,
+    &dependency_fields,    &healthcheck_fields, &volume_fields,       &bind_fields,
+    &volume_option_fields, &tmpfs_fields,       &named_volume_fields, &value_fields,
+    &value_use_fields,     &device_use_fields,  &ulimit_fields,       &deploy_fields,
+    &resources_fields,     &limits_fields,      &device_fields,       &restart_fields,
+    &update_fields,        &placement_fields,   &preference_fields,   &logging_fields};
 
 }  // namespace cluster::importing::compose

@@ -82,6 +82,8 @@ void canonicalize_service(Json& service, const std::string& directory) {
   for (const char* name : {"environment", "labels", "networks", "sysctls"})
     expand_to_object(mutable_field(service, name));
   expand_to_object(mutable_field(service, "depends_on"), Json{{"condition", "service_started"}});
+  if (Json* deploy = mutable_field(service, "deploy"))
+    expand_to_object(mutable_field(*deploy, "labels"));
   expand_hosts(mutable_field(service, "extra_hosts"));
   for (const char* name : {"dns", "dns_search", "env_file", "tmpfs"}) {
     Json* value = mutable_field(service, name);

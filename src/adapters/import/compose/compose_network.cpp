@@ -1,9 +1,10 @@
-// The networks, ports and host names of a service of Docker Compose.
+// The networks, ports, routes and host names of a service of Docker Compose.
 #include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "adapters/import/compose/compose_parts.hpp"
+#include "adapters/marathon/declared_routes.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/text.hpp"
 
@@ -54,7 +55,9 @@ Json long_port(const Json& item) {
 class ComposeNetworkReader {
  public:
   ComposeNetworkReader(const std::string& name, Project& project, ImportedJob& job)
-      : references_(project.references[name]),
+      : service_(field_of(field_of(project.files.model(), "services"), name)),
+        settings_(job.settings),
+        references_(project.references[name]),
         project_(project),
         job_(job.job),
         stage_(job_.stages.front()),
@@ -64,6 +67,10 @@ class ComposeNetworkReader {
     const std::string mode = in.text("network_mode");
     in.each("ports", [&](const Json& item, const std::string& at) { read_port(item, at, true); });
     in.each("expose", [&](const Json& item, const std::string& at) { read_port(item, at, false); });
+    network_.mode = mode == "host"   ? NetworkMode::host
+                    : mode == "none" ? NetworkMode::none
+                                     : NetworkMode::cluster;
+    read_routes(in);
     if (mode == "host" || mode == "none") {
       leave_project_network(in, mode == "host");
     } else {
@@ -77,6 +84,17 @@ class ComposeNetworkReader {
   }
 
  private:
+  void read_routes(ServiceFields& in) {
+    const marathon::DeclaredRoutes routes{settings_, network_, project_.findings};
+    FieldReader<extension_fields> extension(in, "x-cluster");
+    if (const Json* listed = extension.take("expose"))
+      routes.read(*listed, extension.place_of("expose"));
+    if (routes.read_labels(field_of(service_, "labels"), in.place_of("labels")))
+      in.skip({"labels"});
+    routes.read_labels(field_of(field_of(service_, "deploy"), "labels"),
+                       pointer(in.place_of("deploy"), "labels"));
+  }
+
   void leave_project_network(ServiceFields& in, bool is_host) {
     in.take("container_name");
     std::vector<HostPort> ports;
@@ -89,7 +107,6 @@ class ComposeNetworkReader {
   }
 
   void join_project_network(ServiceFields& in) {
-    network_.mode = NetworkMode::cluster;
     network_.route_unready = true;  // Docker resolves names regardless of health checks.
     network_.mac_address = in.text("mac_address");
     for (const std::uint16_t port : references_.ports) declare({.port = port});
@@ -204,6 +221,8 @@ class ComposeNetworkReader {
     if (!is_known && network_.ports.size() < declared_ports_max) network_.ports.push_back(port);
   }
 
+  const Json& service_;
+  ServiceSettings& settings_;
   const ServiceReferences& references_;
   Project& project_;
   JobSpec& job_;

@@ -59,8 +59,8 @@ class ServiceReader {
   bool needs_image_check(const ServiceFields& in) {
     const ServiceReferences& references = project_.references[name_];
     if (references.must_complete) return false;
-    const bool is_worker =
-        (in.has("command") || in.has("entrypoint")) && !in.has("ports") && !in.has("expose");
+    const bool is_worker = (in.has("command") || in.has("entrypoint")) && !in.has("ports") &&
+                           !in.has("expose") && !job_.settings.expose;
     return !is_worker || references.must_be_healthy || in.has("healthcheck");
   }
 
