@@ -791,6 +791,9 @@ struct AddJoinToken {
   rights @3 :List(Text);
   lifetime @4 :Int64;
   uses @5 :UInt32;
+  scopedRights @6 :List(Text);
+  role @7 :Text;
+  project @8 :Text;
 }
 
 struct AuthoritySettings {
@@ -831,6 +834,8 @@ struct JoinTokenInfo {
   uses @5 :UInt32;
   used @6 :UInt32;
   createdBy @7 :Text;
+  role @8 :Text;
+  project @9 :Text;
 }
 
 struct IdentityInfo {

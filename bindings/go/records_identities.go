@@ -33,6 +33,10 @@ type JoinTokenOptions struct {
 	Uses *int `json:"uses"`
 	// Where newcomers reach masters. Default: the members'.
 	Addresses []string `json:"addresses"`
+	// Limits the rights to this role and its subroles.
+	Role string `json:"role"`
+	// Limits the rights to this project. Default: the client's project.
+	Project string `json:"project"`
 }
 
 type JoinTokenInfo struct {
@@ -45,6 +49,10 @@ type JoinTokenInfo struct {
 	Uses      int    `json:"uses"`
 	Used      int    `json:"used"`
 	CreatedBy string `json:"created_by"`
+	// The rights apply to this role. Empty: to all.
+	Role string `json:"role"`
+	// The rights apply to this project. Empty: to all.
+	Project string `json:"project"`
 }
 
 // A key pair that the CA certifies.

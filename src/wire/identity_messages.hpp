@@ -26,7 +26,12 @@ struct AddJoinTokenRequest {
   std::vector<std::string> rights;
   Duration lifetime{};
   std::uint32_t uses = 0;
-  CLUSTER_FIELDS(hash, kind, user, rights, lifetime, uses)
+  // These replace `rights` if there is a role or a project. So an earlier version that drops the
+  // scope also drops the rights.
+  std::vector<std::string> scoped_rights{};
+  std::string role{};
+  std::string project{};
+  CLUSTER_FIELDS(hash, kind, user, rights, lifetime, uses, scoped_rights, role, project)
   friend bool operator==(const AddJoinTokenRequest&, const AddJoinTokenRequest&) = default;
 };
 struct RemoveJoinTokenRequest {

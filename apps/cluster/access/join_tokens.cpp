@@ -1,5 +1,6 @@
 // `cluster join-tokens`: the tokens with which machines join and users log in.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cstdio>
 #include <memory>
@@ -23,11 +24,20 @@ struct JoinTokensCommand {
   std::string id;
 };
 
+Cell invited_rights(const JoinTokenInfo& token) {
+  if (token.rights.empty()) return Cell::none();
+  return fmt::format("{}{}{}", fmt::join(token.rights, ","),
+                     token.role.empty() ? "" : " role=" + token.role,
+                     token.project.empty() ? "" : " project=" + token.project);
+}
+
 int list_join_tokens(const JoinTokensCommand& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto tokens = (*client)->join_tokens().get();
+  auto tokens = (*client)->join_tokens().get();
   if (!tokens) return fail(tokens.error());
+  if (const std::string& project = options.client.project; !project.empty())
+    std::erase_if(*tokens, [&](const JoinTokenInfo& token) { return token.project != project; });
   if (options.json) {
     std::puts(record_to_json(*tokens, 2).c_str());
     return 0;
@@ -36,14 +46,15 @@ int list_join_tokens(const JoinTokensCommand& options) {
                 {"kind", "FOR"},
                 {"used", "USED"},
                 {"expires", "EXPIRES IN"},
-                {"created_by", "CREATED BY"}});
+                {"created_by", "CREATED BY"},
+                {"rights", "RIGHTS"}});
   for (const JoinTokenInfo& token : *tokens) {
     const Duration left = token.expires_at - wall_now();
-    list.add({token.id,
-              token.user.empty() ? std::string(word_of(token.kind)) : "user " + token.user,
-              token.uses == 0 ? std::to_string(token.used)
-                              : fmt::format("{} of {}", token.used, token.uses),
-              left > Duration() ? age_text(left) : "expired", token.created_by});
+    list.add(
+        {token.id, token.user.empty() ? std::string(word_of(token.kind)) : "user " + token.user,
+         token.uses == 0 ? std::to_string(token.used)
+                         : fmt::format("{} of {}", token.used, token.uses),
+         left > Duration() ? age_text(left) : "expired", token.created_by, invited_rights(token)});
   }
   print(list, false);
   return 0;
@@ -52,6 +63,7 @@ int list_join_tokens(const JoinTokensCommand& options) {
 int create_join_token(JoinTokensCommand options) {
   if (options.kind == "master") options.token.kind = IdentityKind::master;
   if (options.kind == "user") options.token.kind = IdentityKind::user;
+  options.token.project = options.client.project;
   if (!options.addresses.empty()) {
     const auto addresses = parse_endpoints(options.addresses);
     if (!addresses) return fail(addresses.error());
@@ -98,6 +110,10 @@ void add_join_tokens(CliCommand program) {
   create
       .option("--rights", options->token.rights, "A permission that the user gets; may be repeated")
       .one_at_a_time();
+  create
+      .option("--role", options->token.role,
+              "Limit the permissions to this role; --project limits them to a project")
+      .not_empty();
   create.duration("--for", options->token.lifetime, "How long it is valid",
                   {.least = std::chrono::seconds(1)});
   create.number("--uses", options->token.uses, "How many may use it; 0: any number", 0, 1000)
@@ -113,7 +129,7 @@ void add_join_tokens(CliCommand program) {
       "Examples:\n"
       "  cluster join-tokens create agent --uses 20 --for 1h\n"
       "  cluster join-tokens create master\n"
-      "  cluster join-tokens create user alice --rights developer");
+      "  cluster join-tokens create user alice --rights developer --project shop");
 }
 
 }  // namespace cluster::app

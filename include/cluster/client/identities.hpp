@@ -38,7 +38,9 @@ struct JoinTokenOptions {
   Duration lifetime = std::chrono::hours(24);
   std::uint32_t uses = 1;             // How many may join with it, at most 1,000; 0: any number.
   std::vector<Endpoint> addresses{};  // Where newcomers reach masters. Default: the members'.
-  CLUSTER_FIELDS(kind, user, rights, lifetime, uses, addresses)
+  std::string role{};                 // Limits the rights to this role and its subroles.
+  std::string project{};  // Limits the rights to this project. Default: the client's project.
+  CLUSTER_FIELDS(kind, user, rights, lifetime, uses, addresses, role, project)
 };
 
 struct JoinTokenInfo {
@@ -50,7 +52,9 @@ struct JoinTokenInfo {
   std::uint32_t uses = 0;  // 0: any number.
   std::uint32_t used = 0;
   std::string created_by{};
-  CLUSTER_FIELDS(id, kind, user, rights, expires_at, uses, used, created_by)
+  std::string role{};     // The rights apply to this role. Empty: to all.
+  std::string project{};  // The rights apply to this project. Empty: to all.
+  CLUSTER_FIELDS(id, kind, user, rights, expires_at, uses, used, created_by, role, project)
   friend bool operator==(const JoinTokenInfo&, const JoinTokenInfo&) = default;
 };
 

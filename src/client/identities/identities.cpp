@@ -3,10 +3,12 @@
 
 #include "base/text/hex.hpp"
 #include "client/jobs/waiting.hpp"
+#include "client/projects/projects.hpp"
 #include "client/start.hpp"
 #include "net/tls/signing.hpp"
 #include "pki/records.hpp"
 #include "pki/token.hpp"
+#include "registry/state/format.hpp"
 #include "wire/identity_messages.hpp"
 #include "wire/member_messages.hpp"
 
@@ -29,17 +31,28 @@ Response<wire::AuthorityAnswer> read_authority(const Call& call, wire::GetAuthor
   return Response<wire::AuthorityAnswer>(ask_authority(call, query, {}));
 }
 
-// A client with a project limits its grants to that project, which a token cannot record.
-Error unscoped_rights_error(const JoinTokenOptions& settings, const std::string& project) {
-  return {Errc::invalid_argument,
-          "the rights of a join token apply to the whole cluster, not only to project " + project +
-              "; create the token without rights, and run `cluster rights grant " + settings.user +
-              " " + settings.rights.front() + " --project " + project + "`"};
+// Limits the rights to the role and the project, in the same way as `Client::grant`.
+Op<void> scope_join_token(Call call, wire::AddJoinTokenRequest* request) {
+  if (request->project.empty() && !request->rights.empty()) request->project = call.project();
+  if (request->project.empty() && request->role.empty()) co_return Result<void>();
+  request->scoped_rights.swap(request->rights);
+  if (request->role.empty()) {
+    const auto project = co_await get_project(call, request->project);
+    if (!project) co_return project.error();
+    if (project->role != "*") request->role = project->role;
+  }
+  // An earlier leader would create a token without rights.
+  for (const Time deadline = call.host().now() + call.timeout();;) {
+    const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
+    if (!status) co_return status.error();
+    if (status->format >= registry::format_of_teams) co_return Result<void>();
+    if (call.host().now() >= deadline) co_return Error{Errc::unsupported, wire::format_is_too_old};
+    const auto slept = co_await call.sleep(authority_poll_interval);
+    if (!slept) co_return slept;
+  }
 }
 
 Op<NewJoinToken> create_join_token_call(Call call, JoinTokenOptions settings) {
-  if (!call.project().empty() && !settings.rights.empty())
-    co_return unscoped_rights_error(settings, call.project());
   const auto answer = co_await read_authority(call);
   if (!answer) co_return answer.error();
   if (settings.addresses.empty()) {
@@ -52,12 +65,16 @@ Op<NewJoinToken> create_join_token_call(Call call, JoinTokenOptions settings) {
   if (!random) co_return random.error();
   const pki::Token token{settings.kind, answer->authority.fingerprint, hex_of(*random),
                          settings.addresses};
-  const wire::AddJoinTokenRequest request{net::digest_of(token.secret),
-                                          settings.kind,
-                                          settings.user,
-                                          settings.rights,
-                                          settings.lifetime,
-                                          settings.uses};
+  wire::AddJoinTokenRequest request{.hash = net::digest_of(token.secret),
+                                    .kind = settings.kind,
+                                    .user = settings.user,
+                                    .rights = settings.rights,
+                                    .lifetime = settings.lifetime,
+                                    .uses = settings.uses,
+                                    .role = settings.role,
+                                    .project = settings.project};
+  const auto scoped = co_await scope_join_token(call, &request);
+  if (!scoped) co_return scoped.error();
   NewJoinToken made{pki::id_of(request.hash), pki::encode_token(token)};
   if (!pki::decode_token(made.token))
     co_return Error{Errc::invalid_argument, "each address of a join token must be HOST:PORT"};

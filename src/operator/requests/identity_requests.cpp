@@ -4,10 +4,12 @@
 #include <utility>
 
 #include "base/text/hex.hpp"
+#include "model/project.hpp"
 #include "operator/queries/authority_query.hpp"
 #include "operator/requests/request_kinds.hpp"
 #include "pki/authority/documents.hpp"
 #include "pki/signer.hpp"
+#include "registry/state/format.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -34,7 +36,17 @@ bool is_user_name(const std::string& name) {
          });
 }
 
-std::string problem_of_join_token(const wire::AddJoinTokenRequest& add, const ClusterState& state) {
+std::string problem_of_token_scope(const wire::AddJoinTokenRequest& add) {
+  if (add.role.empty() && add.project.empty())
+    return add.scoped_rights.empty() ? "" : "scoped rights need a role or a project";
+  if (add.scoped_rights.empty() || !add.rights.empty())
+    return "a role or a project limits the rights of a user's token; add some, as in `--rights "
+           "developer`";
+  return add.project.empty() ? "" : problem_of_project_name(add.project);
+}
+
+std::string problem_of_join_token(const wire::AddJoinTokenRequest& add, const GrantRecord& grant,
+                                  const ClusterState& state) {
   if (add.hash.size() != 64 || add.hash.find_first_not_of(hex_digits) != std::string::npos)
     return "the hash of a join token has 64 hexadecimal digits";
   if (add.lifetime < std::chrono::seconds(1) || add.lifetime > std::chrono::years(10))
@@ -42,17 +54,15 @@ std::string problem_of_join_token(const wire::AddJoinTokenRequest& add, const Cl
   if (add.uses > join_token_uses_max)
     return "a join token has at most 1,000 uses; 0 allows any number";
   if (add.kind != IdentityKind::user)
-    return add.user.empty() && add.rights.empty() ? ""
-                                                  : "only a token for a user has a name and rights";
+    return add.user.empty() && grant.rights.empty()
+               ? ""
+               : "only a token for a user has a name and rights";
   if (!is_user_name(add.user))
     return "a token for a user needs a name of 1 to 64 letters, digits, '.', '-' or '_', other "
            "than 'master'";
-  if (add.rights.empty()) return "";
+  if (grant.rights.empty()) return "";
   if (state.grants().empty())
     return "permissions are off, so a token cannot grant rights; see `cluster rights --help`";
-  GrantRecord grant;
-  grant.principal = add.user;
-  grant.rights = add.rights;
   return problem_of(grant);
 }
 
@@ -66,17 +76,23 @@ RequestNeeds needs_for(const Context&, const wire::AddJoinTokenRequest& add) {
 }
 
 void add_join_token(const Call& call, const wire::AddJoinTokenRequest& add) {
-  if (!can_change_authority(call) || !call.is_valid(problem_of_join_token(add, call.state))) return;
+  if (!can_change_authority(call) || !call.is_valid(problem_of_token_scope(add))) return;
+  const bool is_scoped = !add.scoped_rights.empty();
+  // A master of an earlier version would grant the rights for the whole cluster.
+  if (is_scoped && !call.has_format(registry::format_of_teams)) return;
   const pki::JoinTokenRecord token{.info = {.id = pki::id_of(add.hash),
                                             .kind = add.kind,
                                             .user = add.user,
-                                            .rights = add.rights,
+                                            .rights = is_scoped ? add.scoped_rights : add.rights,
                                             .expires_at = pki::after(call.at.wall, add.lifetime),
                                             .uses = add.uses,
-                                            .created_by = call.request.who},
+                                            .created_by = call.request.who,
+                                            .role = add.role,
+                                            .project = add.project},
                                    .hash = add.hash,
                                    .creator = call.request.caller.name,
                                    .created_at = call.at.wall};
+  if (!call.is_valid(problem_of_join_token(add, pki::grant_of(token.info), call.state))) return;
   call.change_document(
       pki::token_document(token.info.id), join_token_text(add),
       [token](const DocumentRecord* known) -> Result<ChangedDocument> {

@@ -89,8 +89,9 @@ struct Application {
 
   std::optional<ClusterCommand> missing_grant(const JoinTokenInfo& token) const {
     if (state.grants().empty()) return std::nullopt;  // A login must not turn permissions on.
-    const GrantRecord* present = state.grants().get(token.user);
-    GrantRecord grant = present != nullptr ? *present : GrantRecord();
+    GrantRecord grant = grant_of(token);
+    grant.rights.clear();
+    if (const GrantRecord* present = state.grants().get(grant.id)) grant = *present;
     std::string added;
     for (const std::string& right : token.rights) {
       if (has_item(grant.rights, right)) continue;
@@ -98,12 +99,11 @@ struct Application {
       added += (added.empty() ? "" : ", ") + right;
     }
     if (added.empty()) return std::nullopt;
-    grant.id = grant.principal = token.user;
     grant.set_at = applicant.at;
     grant.set_by = token.created_by;
-    return audited(token.created_by,
-                   "grant " + added + " to " + token.user + " by join token " + token.id,
-                   applicant.at, SetGrant{std::move(grant)}, applicant.from);
+    const std::string what = "grant " + added + " to " + grant.id + " by join token " + token.id;
+    return audited(token.created_by, what, applicant.at, SetGrant{std::move(grant)},
+                   applicant.from);
   }
 
   bool is_renewable() const {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "cluster/project_names.hpp"
+
 namespace cluster::pki {
 namespace {
 
@@ -95,6 +97,13 @@ std::vector<SealedKey> signing_keys_of(const ClusterState& state) {
 IdentityRecord revoked(IdentityRecord identity, WallTime now) {
   if (!std::exchange(identity.info.is_revoked, true)) identity.revoked_at = now;
   return identity;
+}
+
+GrantRecord grant_of(const JoinTokenInfo& token) {
+  GrantRecord grant{.principal = token.user, .role = token.role, .rights = token.rights};
+  if (!token.project.empty()) grant.job = token.project + project_separator + "*";
+  grant.id = grant_id(grant);
+  return grant;
 }
 
 std::string describe(const IdentityInfo& identity) {

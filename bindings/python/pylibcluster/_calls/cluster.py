@@ -19,6 +19,8 @@ class ClusterCalls(Caller):
         lifetime: Seconds = 86400,
         uses: int = 1,
         addresses: Sequence[str] | None = None,
+        role: str = "",
+        project: str = "",
         timeout: Seconds | None = None,
     ) -> api.NewJoinToken:
         """Creates a token with which machines join or a user logs in. One for agents needs the
@@ -28,6 +30,8 @@ class ClusterCalls(Caller):
         `rights`: Granted to that user at the login: "admin", "view" ...
         `uses`: How many may join with it, at most 1,000; 0: any number.
         `addresses`: Where newcomers reach masters. Default: the members'.
+        `role`: Limits the rights to this role and its subroles.
+        `project`: Limits the rights to this project. Default: the client's project.
         """
         return await self._call(api.NewJoinToken, "create_join_token", timeout, {
             "kind": kind,
@@ -36,6 +40,8 @@ class ClusterCalls(Caller):
             "lifetime": lifetime,
             "uses": uses,
             "addresses": addresses,
+            "role": role,
+            "project": project,
         })
 
     async def join_tokens(self, *, timeout: Seconds | None = None) -> list[api.JoinTokenInfo]:

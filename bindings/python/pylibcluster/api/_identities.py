@@ -31,6 +31,10 @@ class JoinTokenInfo:
     uses: int = 0
     used: int = 0
     created_by: str = ""
+    #: The rights apply to this role. Empty: to all.
+    role: str = ""
+    #: The rights apply to this project. Empty: to all.
+    project: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

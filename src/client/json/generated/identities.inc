@@ -19,6 +19,9 @@ static void describe(Type& type, const JoinTokenOptions& plain) {
   add(type, plain.lifetime, "lifetime", "");
   add(type, plain.uses, "uses", "How many may join with it, at most 1,000; 0: any number.");
   add(type, plain.addresses, "addresses", "Where newcomers reach masters. Default: the members'.");
+  add(type, plain.role, "role", "Limits the rights to this role and its subroles.");
+  add(type, plain.project, "project",
+      "Limits the rights to this project. Default: the client's project.");
 }
 
 static void describe(Type& type, const JoinTokenInfo& plain) {
@@ -31,6 +34,8 @@ static void describe(Type& type, const JoinTokenInfo& plain) {
   add(type, plain.uses, "uses", "0: any number.");
   add(type, plain.used, "used", "");
   add(type, plain.created_by, "created_by", "");
+  add(type, plain.role, "role", "The rights apply to this role. Empty: to all.");
+  add(type, plain.project, "project", "The rights apply to this project. Empty: to all.");
 }
 
 static void describe(Type& type, const IdentityInfo& plain) {

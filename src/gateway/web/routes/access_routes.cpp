@@ -94,7 +94,7 @@ void add_identity_routes(RouteTable& table) {
   table.post("join-tokens", "create_join_token", "Create a join token")
       .note(by_kind)
       .offers("addJoinToken")
-      .calls("kind user rights lifetime uses addresses");
+      .calls("kind user rights lifetime uses addresses role project");
   table.post("join-tokens/{id}/remove", "remove_join_token", "Remove a join token")
       .note(by_kind)
       .offers("removeJoinToken")
