@@ -505,6 +505,7 @@ struct AccessAnswer {
   groups @1 :List(Text);
   isEnforced @2 :Bool;
   refusal @3 :Text;
+  project @4 :Text;
 }
 
 struct TaskAnswer {

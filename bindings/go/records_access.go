@@ -64,6 +64,9 @@ type CallerInfo struct {
 	// Empty: the caller is anonymous.
 	Principal string   `json:"principal"`
 	Groups    []string `json:"groups"`
+	// All grants of the caller are limited to this project, so it suits `Client::with_project`. It is
+	// empty for a caller with permissions elsewhere.
+	Project string `json:"project"`
 }
 
 type PermissionCheck struct {

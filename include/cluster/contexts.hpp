@@ -38,6 +38,7 @@ struct Contexts {
 class ContextClient {
  public:
   // `timeout` is that of `ClientOptions`. A cluster that does not respond is no error yet.
+  // Otherwise the client has the user's only project (`CallerInfo::project`) as its scope.
   static Result<ContextClient> open(const std::string& name,
                                     Duration timeout = std::chrono::seconds(15));
 

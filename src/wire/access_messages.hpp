@@ -98,7 +98,8 @@ struct AccessAnswer {
   std::vector<std::string> groups;
   bool is_enforced = false;  // False: there is no grant, so everybody may do everything.
   std::string refusal;       // Names the missing right; empty: it is allowed.
-  CLUSTER_FIELDS(principal, groups, is_enforced, refusal)
+  std::string project{};     // See `CallerInfo`.
+  CLUSTER_FIELDS(principal, groups, is_enforced, refusal, project)
   friend bool operator==(const AccessAnswer&, const AccessAnswer&) = default;
 };
 // The records have no values, not even encrypted ones.

@@ -71,7 +71,10 @@ struct NewToken {
 struct CallerInfo {
   std::string principal{};  // Empty: the caller is anonymous.
   std::vector<std::string> groups{};
-  CLUSTER_FIELDS(principal, groups)
+  // All grants of the caller are limited to this project, so it suits `Client::with_project`. It is
+  // empty for a caller with permissions elsewhere.
+  std::string project{};
+  CLUSTER_FIELDS(principal, groups, project)
   friend bool operator==(const CallerInfo&, const CallerInfo&) = default;
 };
 

@@ -16,7 +16,7 @@ Op<CallerInfo> get_caller(Call call) {
   const wire::CheckAccess query;
   const auto answer = co_await call.ask<wire::AccessAnswer>(query);
   if (!answer) co_return answer.error();
-  CallerInfo caller{.principal = answer->principal};
+  CallerInfo caller{.principal = answer->principal, .project = answer->project};
   for (const std::string& group : answer->groups)
     caller.groups.push_back(operators::shown_name(group));
   co_return caller;
@@ -98,7 +98,9 @@ namespace cluster {
 Op<CallerInfo> Client::who_am_i() const { return calls::start(*this, calls::get_caller); }
 
 Op<PermissionCheck> Client::check_permission(std::string right, PermissionOptions scope) const {
-  if (!project_.empty()) scope.job = qualified_name(project_, scope.job.empty() ? "*" : scope.job);
+  const bool is_cluster_wide = right == "keys" || right == "members" || right == "permissions";
+  if (!project_.empty() && !is_cluster_wide)
+    scope.job = qualified_name(project_, scope.job.empty() ? "*" : scope.job);
   return calls::start(*this, calls::check_own_permission, std::move(right), std::move(scope));
 }
 

@@ -145,7 +145,8 @@ void check_access(const Call& call, const wire::CheckAccess& check) {
   call.reply(wire::AccessAnswer{.principal = caller.name,
                                 .groups = caller.groups,
                                 .is_enforced = access.is_enforced(),
-                                .refusal = access.refusal(caller, check.right, object)});
+                                .refusal = access.refusal(caller, check.right, object),
+                                .project = access.rights_of(caller).only_project()});
 }
 
 }  // namespace

@@ -96,6 +96,18 @@ bool CallerRights::allows_some(Right right) const {
          std::ranges::any_of(parts_, [&](const Part& part) { return part.rights.has(right); });
 }
 
+std::string CallerRights::only_project() const {
+  std::string_view only = project_;
+  for (const Part& part : parts_) {
+    // The key-value store has no projects.
+    if (!project_.empty() || part.grant.rights == std::vector<std::string>{"keys"}) continue;
+    const std::string_view project = project_of_name(part.grant.job);
+    if (project.empty() || (!only.empty() && only != project)) return {};
+    only = project;
+  }
+  return only == default_project ? std::string() : std::string(only);
+}
+
 std::optional<TokenParts> parse_token(std::string_view token) {
   if (!token.starts_with(token_start)) return std::nullopt;
   token.remove_prefix(token_start.size());

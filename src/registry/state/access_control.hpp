@@ -24,6 +24,8 @@ class CallerRights {
   bool allows(Right, const AccessObject&) const;
   // True if there is a role, job or user for which the caller has this right.
   bool allows_some(Right) const;
+  // Returns the named project to which all rights are limited, or an empty text.
+  std::string only_project() const;
   const Caller& caller() const { return caller_; }
   // Returns the rights without those for objects outside this project. Empty: all of them.
   CallerRights within(std::string project) const;

@@ -49,6 +49,9 @@ class CallerInfo:
     #: Empty: the caller is anonymous.
     principal: str = ""
     groups: list[str] = field(default_factory=list)
+    #: All grants of the caller are limited to this project, so it suits `Client::with_project`. It
+    #: is empty for a caller with permissions elsewhere.
+    project: str = ""
 
 
 @dataclass(slots=True, kw_only=True)

@@ -50,6 +50,9 @@ static void describe(Type& type, const CallerInfo& plain) {
   set_record(type, "CallerInfo", "");
   add(type, plain.principal, "principal", "Empty: the caller is anonymous.");
   add(type, plain.groups, "groups", "");
+  add(type, plain.project, "project",
+      "All grants of the caller are limited to this project, so it suits "
+      "`Client::with_project`. It is empty for a caller with permissions elsewhere.");
 }
 
 static void describe(Type& type, const PermissionCheck& plain) {
