@@ -41,13 +41,17 @@ int print_grant(const GrantRecord& grant, bool json) {
 int cmd_rights(const RightsOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto grants = (*client)->grants().get();
+  auto grants = (*client)->grants().get();
   if (!grants) return fail(grants.error());
   // People without the right `permissions` see only the grants that concern them.
   const std::string refusal = grants->empty() ? refusal_of_list(**client) : "";
   if (grants->empty() && refusal.empty() && !options.json) {
     complain("nobody was granted anything yet, so everybody who can connect may do everything");
   }
+  if (const std::string& only = options.client.project; !only.empty())
+    std::erase_if(*grants, [&](const GrantRecord& one) {
+      return one.job.empty() || !is_in_project(only, one.job);
+    });
   print(list_of(*grants, wall_now()), options.json);
   if (refusal.empty()) return 0;
   complain("you have no rights, and may not see those of others: " + refusal);

@@ -123,6 +123,19 @@ CliCommand CliCommand::add_kind(const std::string& name, const std::string& help
 CliCommand CliCommand::command(const std::string& name) const {
   return CliCommand(static_cast<CliNode*>(node_->get_subcommand(name)));
 }
+std::string CliCommand::path() const {
+  std::string words;
+  for (const CLI::App* at = node_; at->get_parent() != nullptr; at = at->get_parent())
+    words.insert(0, at->get_name() + (words.empty() ? "" : " "));
+  return words;
+}
+std::string CliCommand::given(const std::string& name) const {
+  const CLI::Option* option = node_->get_option_no_throw(name);
+  return option == nullptr || option->results().empty() ? "" : option->results().back();
+}
+void CliCommand::before_run(std::function<std::string()> prepare) const {
+  node_->prepare = std::move(prepare);
+}
 void CliCommand::footer(const std::string& text) const { node_->footer(text); }
 void CliCommand::explain_extra_argument(const std::string& text) const {
   node_->about_extra_argument = text;

@@ -90,6 +90,11 @@ class CliCommand {
                       const std::function<void(CliCommand)>& describe) const;
   // Returns a command that has been added to this one.
   CliCommand command(const std::string& name) const;
+  std::string path() const;  // Returns the words that call it, such as "secrets set".
+  // Returns the given value of an option or argument, or an empty text.
+  std::string given(const std::string& name) const;
+  // Calls `prepare` if this command is the one to run. A text that it returns is a usage error.
+  void before_run(std::function<std::string()> prepare) const;
   void footer(const std::string& text) const;  // The end of the help: examples and notes.
   // Completes the message about an argument too many.
   void explain_extra_argument(const std::string& text) const;

@@ -23,6 +23,7 @@ class CliNode : public CLI::App {
   }
 
   std::function<int()> run;
+  std::function<std::string()> prepare;  // See `CliCommand::before_run`.
   std::string about_extra_argument;
   std::set<std::string> names_only;  // The help lists only the names of these groups' commands.
   std::map<const CLI::Option*, OptionInfo> notes;  // CLI11 does not store these.

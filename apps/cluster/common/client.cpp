@@ -11,6 +11,7 @@
 #include "contexts.hpp"
 #include "input_file.hpp"
 #include "local_cluster.hpp"
+#include "project_option.hpp"
 #include "security.hpp"
 #include "several_contexts.hpp"
 #include "system.hpp"
@@ -105,9 +106,38 @@ Result<FoundCluster> find_cluster_and_token(const ConnectOptions& options) {
   return cluster;
 }
 
+// Returns why the command would ignore one of the options, or an empty text.
+std::string problem_of_client_options(CliCommand command, const ConnectOptions& options) {
+  const SecurityOptions& tls = options.security;
+  if ((!options.socket.empty() || unix_path({.host = options.masters})) &&
+      !(tls.directory + tls.chain + tls.key + tls.authorities).empty())
+    return "a node's socket uses no certificate; use --master HOST:PORT or --token to act as "
+           "another user";
+  if (options.project.empty()) return {};
+  const ProjectUse use = project_use_of(command.path());
+  if (use == ProjectUse::none)
+    return "`" + command.path() + "` concerns the whole cluster; leave out --project";
+  if (use == ProjectUse::argument && command.given("name") != options.project)
+    return "the argument names the project " + command.given("name") + "; leave out --project";
+  return {};
+}
+
+// The owner of a node or of a local cluster is in no team, and plain text has no permissions.
+bool may_be_team_member(const FoundCluster& cluster, const SecurityOptions& named) {
+  if (!cluster.token.empty()) return true;
+  if (std::holds_alternative<Insecure>(cluster.security)) return false;
+  return cluster.directory.empty() || !named.directory.empty() || !named.chain.empty();
+}
+
 }  // namespace
 
 void add_client(CliCommand command, ConnectOptions& options) {
+  command.before_run([command, &options] {
+    options.defaults_to_own_project = project_use_of(command.path()) == ProjectUse::names;
+    if (!options.directory.empty() && !(options.masters + options.socket).empty())
+      complain("--dir has no effect beside --master or --socket");
+    return problem_of_client_options(command, options);
+  });
   const CliOption masters =
       command
           .option("-m,--master,--masters", options.masters,
@@ -144,8 +174,8 @@ void add_client(CliCommand command, ConnectOptions& options) {
       .completes({Names::contexts});
   command
       .option("--project", options.project,
-              "Names and lists concern this project; default: CLUSTER_PROJECT, else lists show all "
-              "projects")
+              "Names and lists concern this project; default: CLUSTER_PROJECT, else your only one, "
+              "else lists show all. Cluster-wide commands reject it")
       .under("Which cluster")
       .not_empty();
   command.duration("--timeout", options.timeout, "How long to look for a leader")
@@ -276,7 +306,16 @@ std::string waiting_notice(const FoundCluster& cluster, Duration timeout) {
 Result<std::unique_ptr<CliClient>> CliClient::open(const ConnectOptions& options) {
   auto cluster = find_cluster_and_token(options);
   if (!cluster) return std::move(cluster).error();
-  return open(*std::move(cluster), options.timeout);
+  auto opened = open(*cluster, options.timeout);
+  if (!opened || !options.defaults_to_own_project || !cluster->project.empty() ||
+      !may_be_team_member(*cluster, options.security))
+    return opened;
+  Client& client = **opened;
+  const auto caller = client.who_am_i().get();
+  if (!caller) return caller.error();
+  client = client.with_project(caller->project);
+  (*opened)->cluster_.project = caller->project;
+  return opened;
 }
 
 Result<std::unique_ptr<CliClient>> CliClient::open_for_daemon(const ConnectOptions& options,
@@ -314,6 +353,18 @@ Result<std::string> CliClient::name_to_read(const std::string& name) const {
   auto found = resolve_name(name).get();
   if (found && *found != name) complain("showing " + *found);
   return found;
+}
+
+Result<std::string> CliClient::role_to_list(const std::string& role,
+                                            const std::string& name) const {
+  if (name.empty()) return role;
+  const auto owned = project(name).get();
+  if (!owned) return owned.error();
+  if (role.empty()) return owned->role;
+  if (rules::is_role_within(role, owned->role)) return role;
+  return Error{Errc::invalid_argument,
+               fmt::format("project {} belongs to role {}, not to {}; leave out --project", name,
+                           owned->role, role)};
 }
 
 CliClient::CliClient(std::unique_ptr<Runtime> threads, Client client, FoundCluster cluster,

@@ -25,10 +25,12 @@ struct ConnectOptions {
   Duration timeout = std::chrono::seconds(15);
   std::string token;  // A token or a file with one. Default: CLUSTER_TOKEN.
   std::string context;
-  std::string project;  // Default: CLUSTER_PROJECT.
+  std::string project;                   // Default: CLUSTER_PROJECT.
+  bool defaults_to_own_project = false;  // Without a project, `open` asks for the user's only one.
 };
 
-// Adds the options by which a command finds its cluster.
+// Adds the options by which a command finds its cluster. It rejects `--project` unless
+// project_option.cpp lists it.
 void add_client(CliCommand, ConnectOptions&);
 
 // Adds `--idempotency-key`, and `--expect-revision` if the changed object has a revision.
@@ -82,7 +84,7 @@ struct OwnedRuntime {
 // on the node thread.
 class CliClient : private OwnedRuntime, public Client {
  public:
-  // These do not connect yet.
+  // These do not connect yet, except for `defaults_to_own_project`.
   static Result<std::unique_ptr<CliClient>> open(const ConnectOptions&);
   static Result<std::unique_ptr<CliClient>> open(FoundCluster, Duration timeout,
                                                  bool is_quiet = false, LogSink* sink = nullptr);
@@ -95,6 +97,9 @@ class CliClient : private OwnedRuntime, public Client {
   // Calls `resolve_name`, and says on standard error if it has chosen a project. An empty name
   // stays empty. Only for commands that change nothing.
   Result<std::string> name_to_read(const std::string& name) const;
+  // Returns the role that a list is limited to: `role`, or else that of the project `name`. Both
+  // may be empty.
+  Result<std::string> role_to_list(const std::string& role, const std::string& name) const;
 
  private:
   CliClient(std::unique_ptr<Runtime>, Client, FoundCluster, Duration timeout);

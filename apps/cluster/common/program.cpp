@@ -152,22 +152,32 @@ std::unique_ptr<CliNode> make_program() {
 }
 
 // Gives a subcommand the options that precede it. Otherwise `services --dir X remove web` would
-// change the default cluster.
-void pass_options_on(const CLI::App& command) {
+// change the default cluster. Returns why an option would be lost, or an empty text.
+std::string pass_options_on(const CLI::App& command) {
   for (CLI::App* inner : command.get_subcommands()) {
     for (const CLI::Option* given : command.get_options()) {
       if (given->count() == 0 || given->get_positional()) continue;
       CLI::Option* same = inner->get_option_no_throw(given->get_name());
-      if (same != nullptr && same->count() == 0) same->add_result(given->results())->run_callback();
+      if (same == nullptr)
+        return fmt::format("`{}` does not take {}", inner->get_name(), given->get_name());
+      if (same->count() == 0) {
+        same->add_result(given->results())->run_callback();
+      } else if (same->results() != given->results() && same->check_lname("project")) {
+        return "--project is given twice with different values";
+      }
     }
-    pass_options_on(*inner);
+    if (std::string problem = pass_options_on(*inner); !problem.empty()) return problem;
   }
+  return {};
 }
 
 void parse_words(CliNode& program, std::vector<std::string> words) {
   std::ranges::reverse(words);  // CLI11 takes the last one first.
   program.parse(std::move(words));
-  pass_options_on(program);
+  std::string problem = pass_options_on(program);
+  if (const auto& prepare = node_of(innermost(program)).prepare; prepare && problem.empty())
+    problem = prepare();
+  if (!problem.empty()) throw CLI::ValidationError(problem);
 }
 
 // Runs a command line that is valid only if its `list` or `remove` is the name of an object:

@@ -34,10 +34,9 @@ void print_checked_application(ApplicationSpec spec, bool as_json) {
                           .c_str());
 }
 
-int follow_application(const ApplicationSpec& spec, const DeployOptions& options) {
-  auto client = CliClient::open(options.client);
-  if (!client) return fail(client.error());
-  const WaitLimit limited(**client, options.wait.limit);
+int follow_application(const Client& client, const ApplicationSpec& spec,
+                       const DeployOptions& options) {
+  const WaitLimit limited(client, options.wait.limit);
   ApplicationOptions how = options.application;
   how.force = options.change.force;
   auto events = limited.client().deploy_application(spec, how);
@@ -77,6 +76,10 @@ int deploy_application(const DeployOptions& options) {
   const auto inherited = request->environment.find("CLUSTER_PROJECT");
   request->project = is_named || inherited == request->environment.end() ? options.client.project
                                                                          : inherited->second;
+  // Errors in the files are reported before those of the connection.
+  Result<std::unique_ptr<CliClient>> client = std::unique_ptr<CliClient>();
+  if (!options.check) client = CliClient::open(options.client);
+  if (request->project.empty() && client && *client) request->project = (*client)->found().project;
   ImportedApplication imported = import_application(*request);
   if (!is_named) imported.spec.origin = imported.spec.directory;
   imported.spec.role = options.role;
@@ -89,7 +92,8 @@ int deploy_application(const DeployOptions& options) {
                       "--accept-losses"});
   }
   if (const auto checked = imported.spec.check(); !checked) return fail(checked.error());
-  if (!options.check) return follow_application(imported.spec, options);
+  if (!client) return fail(client.error());
+  if (!options.check) return follow_application(**client, imported.spec, options);
   print_checked_application(imported.spec, options.json);
   return 0;
 }

@@ -58,6 +58,8 @@ int cmd_plan(const PlanArguments& options) {
   if (options.file.empty() && options.drain.empty()) {
     return fail(Error{Errc::invalid_argument, "name a job file, or agents with --drain"});
   }
+  if (options.file.empty() && !options.client.project.empty())
+    return fail({Errc::invalid_argument, "a drain concerns all projects; leave out --project"});
   const auto spec =
       options.file.empty() ? JobSpec() : read_job_file(options.file, options.parameters);
   if (!spec) return fail(spec.error());

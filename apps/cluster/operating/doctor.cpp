@@ -29,7 +29,7 @@ Result<std::vector<Finding>> find_problems(const DoctorOptions& options) {
     }
   }
   const bool is_named = !options.client.socket.empty() || !options.client.masters.empty() ||
-                        options.directories.empty();
+                        !options.client.context.empty() || options.directories.empty();
   if (!is_named) return diagnose_directories(options.directories);
   const auto client = CliClient::open(options.client);
   if (!client) return diagnose_directories(options.directories, client.error());

@@ -34,8 +34,10 @@ int print_project(const Result<ProjectInfo>& project, bool as_json) {
 }
 
 int cmd_projects(const Client& client, const ProjectCommandOptions& options) {
-  const auto projects = client.projects().get();
+  auto projects = client.projects().get();
   if (!projects) return fail(projects.error());
+  if (const std::string& only = options.client.project; !only.empty())
+    std::erase_if(*projects, [&](const ProjectInfo& project) { return project.name != only; });
   print(list_of(*projects), options.json);
   return 0;
 }

@@ -31,7 +31,9 @@ struct QuotaOptions {
 int cmd_show_quota(const QuotaOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
-  const auto roles = (*client)->roles({.role = options.role}).get();
+  const auto within = (*client)->role_to_list(options.role, options.client.project);
+  if (!within) return fail(within.error());
+  const auto roles = (*client)->roles({.role = *within}).get();
   if (!roles) return fail(roles.error());
   if (roles->empty() && !options.role.empty()) {
     return fail(Error{Errc::not_found, "role " + options.role +

@@ -76,13 +76,17 @@ int cmd_reservations(const ReservationsOptions& options) {
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
   if (!options.remove.empty()) {
+    if (!options.client.project.empty())
+      return fail({Errc::invalid_argument, "a reservation has no project; leave out --project"});
     const auto done = (*client)->remove_reservation(options.remove, options.change).get();
     if (!done) return fail(done.error());
     if (options.json) return print_removed_name(options.remove);
     std::printf("reservation %s is removed\n", options.remove.c_str());
     return 0;
   }
-  const auto reservations = (*client)->reservations({.role = options.role}).get();
+  const auto within = (*client)->role_to_list(options.role, options.client.project);
+  if (!within) return fail(within.error());
+  const auto reservations = (*client)->reservations({.role = *within}).get();
   if (!reservations) return fail(reservations.error());
   print(list_of(*reservations), options.json);
   return 0;

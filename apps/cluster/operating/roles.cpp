@@ -25,8 +25,13 @@ int cmd_roles(const RolesOptions& options) {
     return fail(Error{Errc::invalid_argument,
                       "a role is changed by its name and what is to change: batch --weight 2"});
   }
+  if (!options.weight &&
+      (options.change.expected_revision || !options.change.idempotency_key.empty()))
+    return fail({Errc::invalid_argument, "--expect-revision and --idempotency-key need --weight"});
   auto client = CliClient::open(options.client);
   if (!client) return fail(client.error());
+  const auto within = (*client)->role_to_list(options.role, options.client.project);
+  if (!within) return fail(within.error());
   if (options.weight) {
     const auto role = (*client)->set_weight(options.role, *options.weight, options.change).get();
     if (!role) return fail(role.error());
@@ -34,7 +39,7 @@ int cmd_roles(const RolesOptions& options) {
     std::printf("role %s has weight %s\n", options.role.c_str(), role->weight.to_string().c_str());
     return 0;
   }
-  const auto roles = (*client)->roles().get();
+  const auto roles = (*client)->roles({.role = *within}).get();
   if (!roles) return fail(roles.error());
   print(list_of(*roles), options.json);
   return 0;

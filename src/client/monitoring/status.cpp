@@ -55,10 +55,13 @@ Op<ClusterStatus> summarize_cluster(Call call, ClusterStatusOptions query) {
     summary->used += row.used;
   }
   for (const auto& row : tasks->rows) {
+    if (!call.shows(row.key.task.value())) continue;
     bool waits = row.agent.empty() && !is_terminal(row.status.state);
     ++summary->tasks[waits ? "waiting" : std::string(to_string(row.status.state))];
   }
-  for (const auto& job : jobs->jobs) ++summary->jobs[std::string(to_string(job.state))];
+  for (const auto& job : jobs->jobs) {
+    if (call.shows(job.spec.id.value())) ++summary->jobs[std::string(to_string(job.state))];
+  }
   co_return summary;
 }
 
