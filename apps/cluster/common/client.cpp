@@ -60,7 +60,9 @@ Result<FoundCluster> named_cluster(const char* where, const std::string& text,
   }
   auto security = security_for(options);
   if (!security) return std::move(security).error();
-  return FoundCluster{.masters = *std::move(endpoints), .security = *std::move(security)};
+  return FoundCluster{.masters = *std::move(endpoints),
+                      .security = *std::move(security),
+                      .certificates = environment_variable("CLUSTER_CERTS")};
 }
 
 Result<FoundCluster> cluster_of_context(const std::string& name, const ConnectOptions& options) {
@@ -74,6 +76,8 @@ Result<FoundCluster> cluster_of_context(const std::string& name, const ConnectOp
   if (!credentials) return credentials.error();
   if (uses_own) *security = credentials->tls();
   FoundCluster cluster{.masters = credentials->masters(), .security = *std::move(security)};
+  if (uses_own) cluster.context = name;
+  cluster.certificates = credentials->folder();
   if (options.masters.empty()) return cluster;
   auto named = parse_endpoints(options.masters);
   if (!named) return Error{Errc::invalid_argument, "--master: " + named.error().context};
@@ -280,7 +284,8 @@ Result<FoundCluster> find_cluster(const ConnectOptions& options) {
   bool is_named = !std::holds_alternative<std::monostate>(*security);
   return FoundCluster{.masters = (*cluster)->master_endpoints(),
                       .security = is_named ? *std::move(security) : (*cluster)->security(),
-                      .directory = directory};
+                      .directory = directory,
+                      .certificates = (*cluster)->client_certificate()};
 }
 
 Error with_project_hint(const Client& client, const std::string& name, Error error) {

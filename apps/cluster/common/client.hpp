@@ -54,7 +54,9 @@ struct FoundCluster {
   std::string token = {};  // Says who the user is; empty: the certificate does.
   // The directory of a cluster that `up` started; empty for others.
   std::string directory = {};
-  std::string project = {};  // The scope of the client; empty: none.
+  std::string project = {};       // The scope of the client; empty: none.
+  std::string context = {};       // The certificate is that of this saved context.
+  std::string certificates = {};  // This folder has the certificate, unless the options name one.
 };
 
 // Fails if `what` would pass a network in plain text.

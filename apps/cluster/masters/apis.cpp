@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "api_variables.hpp"
 #include "cli.hpp"
 #include "client.hpp"
 #include "cluster/client/json.hpp"
@@ -28,7 +29,7 @@ void report_api_problems(const OptionalApiInfo& api) {
   for (const std::string& problem : api.problems) complain(api.name + ": " + problem);
 }
 
-int list_apis(const Client& client, const ApiArguments& options) {
+int list_apis(const CliClient& client, const ApiArguments& options) {
   const auto apis = client.apis().get();
   if (!apis) return fail(apis.error());
   if (options.json) {
@@ -54,25 +55,19 @@ int print_api(const Result<OptionalApiInfo>& api, bool json) {
     std::puts(record_to_json(*api, 2).c_str());
     return 0;
   }
-  for (const auto& [name, value] : api->environment)
-    fmt::print("export {}={}\n", name, shell_word(value));
-  if (api->urls.empty()) {
-    fmt::print("disabled the API {}\n", api->name);
-  } else if (api->name == "dcos") {
-    std::puts("# Continue with: dcos cluster setup $DCOS_URL");
-  } else if (api->name == "ecs") {
-    std::puts("# Create keys with: cluster tokens make NAME --aws");
-  } else if (api->environment.contains("DOCKER_TLS_VERIFY")) {
-    std::puts("# Set DOCKER_CERT_PATH to a directory with your ca.pem, cert.pem and key.pem.");
-  }
+  print_api_variables(api->environment);
+  if (api->urls.empty()) fmt::print("disabled the API {}\n", api->name);
   return 0;
 }
 
-int enable_api(const Client& client, const ApiArguments& options) {
-  return print_api(client.enable_api(options.name, options.settings).get(), options.json);
+int enable_api(const CliClient& client, const ApiArguments& options) {
+  const int code = print_api(client.enable_api(options.name, options.settings).get(), options.json);
+  if (code == 0 && !options.json && !client.found().context.empty())
+    std::puts("# Every user gets all variables, with their certificate, from: cluster apis env");
+  return code;
 }
 
-int disable_api(const Client& client, const ApiArguments& options) {
+int disable_api(const CliClient& client, const ApiArguments& options) {
   return print_api(client.disable_api(options.name).get(), options.json);
 }
 
@@ -96,6 +91,7 @@ void add_apis(CliCommand program) {
       "enable", "Serve an API, and print the variables that its clients need", run(enable_api));
   const CliCommand disable =
       apis.add("disable", "Stop serving an API; its workloads continue", run(disable_api));
+  add_api_environment(apis);
   enable.number("--port", options->settings.port,
                 "Its port; default: the usual one, or a free one above it", 1, 65535);
   const auto set_packages = [options](const std::string& path) {

@@ -107,6 +107,14 @@ int cmd_use_context(const ContextCommand& options) {
                               "the current context is '" + options.name + "'");
 }
 
+int cmd_refresh_context(const ContextCommand& options) {
+  const auto credentials = Contexts::open(options.name);
+  if (!credentials) return fail(credentials.error());
+  if (const auto fresh = credentials->refresh(); !fresh) return fail(fresh.error());
+  return print_context_change(options, {{"context", options.name}},
+                              "the context '" + options.name + "' is up to date");
+}
+
 int cmd_remove_context(const ContextCommand& options) {
   const auto directory = Contexts::directory(options.name);
   if (!directory) return fail(directory.error());
@@ -155,6 +163,8 @@ void add_context(CliCommand program) {
     return command;
   };
   add("use", "Make a context the current one", cmd_use_context);
+  add("refresh", "Renew a context's certificate and CA files for other programs",
+      cmd_refresh_context);
   add("remove", "Delete a context with its private key", cmd_remove_context);
   const CliCommand saved =
       add("add", "Save a cluster for which you have a certificate, and use it", cmd_add_context);
