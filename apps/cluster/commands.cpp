@@ -54,6 +54,7 @@ void add_commands(CliCommand program) {
   ADD(pools);
   ADD(doctor);
   ADD(secrets);
+  ADD(teams);
   ADD(rights);
   ADD(tokens);
   ADD(join_tokens);

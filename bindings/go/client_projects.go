@@ -17,6 +17,18 @@ func (c *Client) CreateProject(
 	return invoke[ProjectInfo](ctx, c, "create_project", given)
 }
 
+// CreateTeam creates the project `name`, sets the quota of its role, grants the members their
+// rights in it, and invites those who cannot log in yet. Repeat it after an interruption, to add
+// members or to change the amounts. It needs the rights of "admin".
+func (c *Client) CreateTeam(
+	ctx context.Context,
+	name string,
+	options ...TeamOptions,
+) (TeamInfo, error) {
+	given := withOptions(arguments{"name": name}, options)
+	return invoke[TeamInfo](ctx, c, "create_team", given)
+}
+
 // Projects lists the projects by name, including "default" and removed ones that have kept data.
 func (c *Client) Projects(ctx context.Context) ([]ProjectInfo, error) {
 	given := arguments{}

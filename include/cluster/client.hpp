@@ -46,6 +46,7 @@
 #include "cluster/client/services.hpp"
 #include "cluster/client/stream.hpp"
 #include "cluster/client/tasks.hpp"
+#include "cluster/client/teams.hpp"
 #include "cluster/client/usage_history.hpp"
 #include "cluster/client/volume_backups.hpp"
 #include "cluster/client/volumes.hpp"
@@ -85,6 +86,11 @@ class Client {
   Op<ProjectInfo> create_project(std::string name,
                                  ProjectOptions settings = defaults_of<ProjectOptions>(),
                                  ChangeOptions options = defaults_of<ChangeOptions>()) const;
+  // Creates the project `name`, sets the quota of its role, grants the members their rights in it,
+  // and invites those who cannot log in yet. Repeat it after an interruption, to add members or to
+  // change the amounts. It needs the rights of "admin".
+  Op<TeamInfo> create_team(std::string name,
+                           TeamOptions settings = defaults_of<TeamOptions>()) const;
   // Lists the projects by name, including "default" and removed ones that have kept data.
   Op<std::vector<ProjectInfo>> projects() const;
   // Yields one of the `projects`, or fails with `not_found`.

@@ -66,4 +66,11 @@ Result<Token> decode_token(std::string_view text) {
                "cluster-user-; `cluster join-tokens create` prints one"};
 }
 
+bool is_user_name(const std::string& name) {
+  constexpr const char* allowed =
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
+  return !name.empty() && name.size() <= 64 && name != "master" &&
+         name.find_first_not_of(allowed) == std::string::npos;
+}
+
 }  // namespace cluster::pki

@@ -25,4 +25,7 @@ std::string encode_token(const Token&);
 // The error never quotes the text, which is a secret.
 Result<Token> decode_token(std::string_view text);
 
+// True if a token can invite a user of this name.
+bool is_user_name(const std::string& name);
+
 }  // namespace cluster::pki

@@ -11,6 +11,7 @@
 #include "client.hpp"
 #include "cluster/client/listings.hpp"
 #include "listing.hpp"
+#include "operating/amounts.hpp"
 #include "operating/change_output.hpp"
 #include "text.hpp"
 
@@ -44,17 +45,6 @@ int cmd_show_quota(const QuotaOptions& options) {
   return 0;
 }
 
-// Reads the amounts of an option. An option that is not given leaves them as they are.
-Result<void> read_quota_amounts(const std::optional<std::string>& text, const char* option,
-                                std::optional<std::map<std::string, Scalar>>& out) {
-  if (!text) return {};
-  auto amounts = parse_amounts(*text);
-  if (!amounts)
-    return Error{amounts.error().code, std::string(option) + ": " + amounts.error().context};
-  out = *std::move(amounts);
-  return {};
-}
-
 Result<QuotaChange> quota_change_of(const QuotaOptions& options) {
   QuotaChange quota{.remove_priority_max = options.priority_max == "none"};
   if (options.class_max) {
@@ -75,8 +65,8 @@ Result<QuotaChange> quota_change_of(const QuotaOptions& options) {
                    "--priority-max: write a number from 0 to 1000000, or none"};
     quota.priority_max = static_cast<std::uint32_t>(*priority);
   }
-  auto read = read_quota_amounts(options.guarantee, "--guarantee", quota.guarantee);
-  if (read) read = read_quota_amounts(options.limit, "--limit", quota.limit);
+  auto read = read_amounts(options.guarantee, "--guarantee", quota.guarantee);
+  if (read) read = read_amounts(options.limit, "--limit", quota.limit);
   if (!read) return read.error();
   return quota;
 }

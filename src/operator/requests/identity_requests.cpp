@@ -9,6 +9,7 @@
 #include "operator/requests/request_kinds.hpp"
 #include "pki/authority/documents.hpp"
 #include "pki/signer.hpp"
+#include "pki/token.hpp"
 #include "registry/state/format.hpp"
 
 namespace cluster::operators {
@@ -27,14 +28,6 @@ bool can_change_authority(const Call& call) {
 RequestNeeds needs_for(const Context&, const wire::GetAuthority&) { return {}; }
 
 void get_authority(const Call& call, const wire::GetAuthority&) { call.query(); }
-
-bool is_user_name(const std::string& name) {
-  return !name.empty() && name.size() <= 64 && name != "master" &&
-         std::ranges::all_of(name, [](char c) {
-           return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                  c == '.' || c == '-' || c == '_';
-         });
-}
 
 std::string problem_of_token_scope(const wire::AddJoinTokenRequest& add) {
   if (add.role.empty() && add.project.empty())
@@ -57,7 +50,7 @@ std::string problem_of_join_token(const wire::AddJoinTokenRequest& add, const Gr
     return add.user.empty() && grant.rights.empty()
                ? ""
                : "only a token for a user has a name and rights";
-  if (!is_user_name(add.user))
+  if (!pki::is_user_name(add.user))
     return "a token for a user needs a name of 1 to 64 letters, digits, '.', '-' or '_', other "
            "than 'master'";
   if (grant.rights.empty()) return "";

@@ -43,7 +43,7 @@ TEST_CASE("every kind of object can be listed and removed", "[app][grammar]") {
   // Every other plural is a kind. These are parts of other objects, or no objects of a cluster.
   const std::set<std::string> others{"apis",      "certs",  "dns",     "events",     "ingress",
                                      "instances", "logs",   "metrics", "migrations", "outputs",
-                                     "routes",    "status", "versions"};
+                                     "routes",    "status", "teams",   "versions"};
   std::size_t kinds = 0;
   for (const auto& [path, command] : all_commands()) {
     const bool is_plural =

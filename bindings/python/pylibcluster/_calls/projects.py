@@ -49,6 +49,45 @@ class ProjectsCalls(Caller):
             "force": force,
         })
 
+    async def create_team(
+        self,
+        name: str,
+        *,
+        role: str = "",
+        limit: Mapping[str, float] | None = None,
+        guarantee: Mapping[str, float] | None = None,
+        default_resources: str = "",
+        members: Sequence[str] | None = None,
+        rights: Sequence[str] | None = None,
+        lifetime: Seconds = 86400,
+        addresses: Sequence[str] | None = None,
+        timeout: Seconds | None = None,
+    ) -> api.TeamInfo:
+        """Creates the project `name`, sets the quota of its role, grants the members their rights
+        in it, and invites those who cannot log in yet. Repeat it after an interruption, to add
+        members or to change the amounts. It needs the rights of "admin".
+
+        `role`: Default: the role of the existing project, or else the team's name.
+        `limit`: The role may use this much.
+        `guarantee`: The role is guaranteed this much.
+        `default_resources`: See `ProjectChange`.
+        `members`: These users or groups ("group:web") are added.
+        `rights`: They get these in the project. Default: "developer".
+        `lifetime`: Invitations are valid for this long.
+        `addresses`: See `JoinTokenOptions`.
+        """
+        return await self._call(api.TeamInfo, "create_team", timeout, {
+            "name": name,
+            "role": role,
+            "limit": limit,
+            "guarantee": guarantee,
+            "default_resources": default_resources,
+            "members": members,
+            "rights": rights,
+            "lifetime": lifetime,
+            "addresses": addresses,
+        })
+
     async def projects(self, *, timeout: Seconds | None = None) -> list[api.ProjectInfo]:
         """Lists the projects by name, including "default" and removed ones that have kept data."""
         return await self._call(list[api.ProjectInfo], "projects", timeout, {})

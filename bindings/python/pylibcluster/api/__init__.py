@@ -206,6 +206,7 @@ from pylibcluster.api._services import (
     InstancePortInfo,
     ServiceInfo,
 )
+from pylibcluster.api._teams import TeamInfo, TeamMember
 from pylibcluster.api._usage_history import UsageHistory, UsagePoint
 from pylibcluster.api._volumes import (
     VolumeInfo,
@@ -252,10 +253,11 @@ __all__ = [
     "StageCondition", "StageDownload", "StageFiles", "StageInfo", "StageOutcome", "StageResults",
     "StageSpec", "StandardInput", "TaskClass", "TaskContainer", "TaskDescription", "TaskExit",
     "TaskInfo", "TaskLogLine", "TaskPressure", "TaskResult", "TaskSettings", "TaskSpec",
-    "TaskState", "TaskTotals", "TaskTransition", "TaskUsage", "TerminalSize", "TokenInfo", "Upload",
-    "UsageHistory", "UsagePoint", "UsageReport", "VersionCount", "VersionDiff", "VolumeBackupInfo",
-    "VolumeInfo", "VolumeKind", "VolumeList", "VolumeMount", "VolumeMoveInfo", "VolumeMoveState",
-    "VolumeRef", "VolumeResult", "VolumeState", "WaitingTasks"
+    "TaskState", "TaskTotals", "TaskTransition", "TaskUsage", "TeamInfo", "TeamMember",
+    "TerminalSize", "TokenInfo", "Upload", "UsageHistory", "UsagePoint", "UsageReport",
+    "VersionCount", "VersionDiff", "VolumeBackupInfo", "VolumeInfo", "VolumeKind", "VolumeList",
+    "VolumeMount", "VolumeMoveInfo", "VolumeMoveState", "VolumeRef", "VolumeResult", "VolumeState",
+    "WaitingTasks"
 ]
 
 show_fields({name: globals()[name] for name in __all__})

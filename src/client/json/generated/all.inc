@@ -45,6 +45,7 @@ namespace cluster::client_json {
 #include "client/json/generated/scaling.inc"
 #include "client/json/generated/schedules.inc"
 #include "client/json/generated/services.inc"
+#include "client/json/generated/teams.inc"
 #include "client/json/generated/usage_history.inc"
 #include "client/json/generated/volumes.inc"
 #include "client/json/generated/volume_backups.inc"
@@ -282,6 +283,9 @@ template const Shape& public_shape<RollbackOptions>();
 template const Shape& public_shape<InstancePortInfo>();
 template const Shape& public_shape<InstanceInfo>();
 template const Shape& public_shape<InstancesOptions>();
+template const Shape& public_shape<TeamMember>();
+template const Shape& public_shape<TeamInfo>();
+template const Shape& public_shape<TeamOptions>();
 template const Shape& public_shape<UsagePoint>();
 template const Shape& public_shape<UsageHistory>();
 template const Shape& public_shape<UsageHistoryOptions>();

@@ -15,6 +15,17 @@ static void add_projects_calls(std::vector<Method>& table) {
     encode_result(client.create_project(take<std::string>(given, 0), take<ProjectOptions>(given, 1), take<ChangeOptions>(given, 2)), done);
   };
 
+  method = &add_method(table, "create_team", subject,
+      "Creates the project `name`, sets the quota of its role, grants the members their "
+      "rights in it, and invites those who cannot log in yet. Repeat it after an "
+      "interruption, to add members or to change the amounts. It needs the rights of \"admin\".");
+  add_parameter<std::string>(*method, "name");
+  add_parameter<TeamOptions>(*method);
+  method->result = &type_of<TeamInfo>();
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.create_team(take<std::string>(given, 0), take<TeamOptions>(given, 1)), done);
+  };
+
   method = &add_method(table, "projects", subject,
       "Lists the projects by name, including \"default\" and removed ones that have kept data.");
   method->result = &type_of<std::vector<ProjectInfo>>();

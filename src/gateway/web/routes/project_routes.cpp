@@ -14,6 +14,10 @@ void add_project_routes(RouteTable& table) {
       .offers("changeProject")
       .calls("role allow_from notes default_resources")
       .guarded(key_and_revision);
+  table.post("teams", "create_team", "Create a team, or add members to it")
+      .note("Creates a project, a quota, grants and invitations. It can be repeated.")
+      .needs(Right::permissions)
+      .calls("role limit guarantee default_resources members rights lifetime addresses");
   table.get("projects/{name}", "project", "Describe a project").needs(Right::view).calls();
   table.post("projects/{name}", "change_project", "Change the settings of a project")
       .needs(Right::run)
