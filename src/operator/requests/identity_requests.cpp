@@ -71,8 +71,10 @@ RequestNeeds needs_for(const Context&, const wire::AddJoinTokenRequest& add) {
 void add_join_token(const Call& call, const wire::AddJoinTokenRequest& add) {
   if (!can_change_authority(call) || !call.is_valid(problem_of_token_scope(add))) return;
   const bool is_scoped = !add.scoped_rights.empty();
-  // A master of an earlier version would grant the rights for the whole cluster.
-  if (is_scoped && !call.has_format(registry::format_of_teams)) return;
+  // A master of an earlier version would grant the rights for the whole cluster, and knows no
+  // `host`.
+  const bool is_new = is_scoped || std::ranges::count(add.rights, "host") > 0;
+  if (is_new && !call.has_format(registry::format_of_teams)) return;
   const pki::JoinTokenRecord token{.info = {.id = pki::id_of(add.hash),
                                             .kind = add.kind,
                                             .user = add.user,
