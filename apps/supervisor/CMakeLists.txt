@@ -21,6 +21,7 @@ add_executable(cluster_supervisor ${sources}
   ${PROJECT_SOURCE_DIR}/src/agentlib/guard/guard_records.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/guard/guard_rules.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/output_holds.cpp
+  ${PROJECT_SOURCE_DIR}/src/agentlib/network/address_range.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/network/router_handle.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/output_parts.cpp
   ${PROJECT_SOURCE_DIR}/src/agentlib/process/process_mark.cpp

@@ -110,7 +110,7 @@ void give_pipes_to_container(const ContainerPlan& plan, std::initializer_list<in
 }
 
 const char* take_identity(const ContainerPlan& plan) {
-  if (!plan.layers.empty()) give_pipes({0, 1, 2}, plan.user, plan.group);
+  if (has_own_root(plan)) give_pipes({0, 1, 2}, plan.user, plan.group);
   for (const ResourceLimit& limit : plan.limits) {
     const rlimit value{.rlim_cur = limit.soft, .rlim_max = limit.hard};
     if (::setrlimit(static_cast<__rlimit_resource>(limit.resource), &value) != 0) {
@@ -120,6 +120,10 @@ const char* take_identity(const ContainerPlan& plan) {
   // Without `no_new_privs`, only a process that still has its capabilities may load a filter.
   const char* failed = plan.new_privileges ? load_filter(plan) : nullptr;
   if (failed == nullptr && plan.sets_user) failed = set_user(plan);
+  // Root has entered it, and may have passed directories that are closed to the user.
+  if (failed == nullptr && plan.has_empty_root && !plan.directory.empty() &&
+      ::chdir(plan.directory.c_str()) != 0)
+    failed = "enter its directory";
   if (failed != nullptr || plan.new_privileges) return failed;
   if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return "forbid new privileges";
   return load_filter(plan);

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "cluster/agent_extensions.hpp"
+#include "cluster/confinement.hpp"
 #include "cluster/metrics.hpp"
 #include "cluster/op.hpp"
 #include "cluster/resources.hpp"
@@ -103,6 +104,7 @@ struct AgentOptions {
   AgentId initial_id{};   // The id that a new directory gets. Empty: a random one.
   std::string version{};  // Shown by `cluster agents`. Default: `NodeOptions::version`.
   TaskNetworkOptions network{};
+  ConfinementOptions confinement{};
 };
 
 // Returns this machine's cpus and memory (minus what the system itself needs), or the limits of the

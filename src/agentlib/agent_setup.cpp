@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "agentlib/container/confinement.hpp"
 #include "agentlib/container/host_features.hpp"
 #include "agentlib/container/subordinate_ids.hpp"
 #include "agentlib/copied_directory.hpp"
@@ -101,6 +102,24 @@ AgentNetwork add_network_features(const AgentOptions& options, const AgentId& ag
   return found.network;
 }
 
+ConfinementOptions confinement_of(const AgentOptions& options) {
+  ConfinementOptions confinement = options.confinement;
+  std::vector<std::string>& hidden = confinement.hidden_paths;
+  hidden.insert(hidden.end(),
+                {options.directory, options.registry_auth_file, options.network.router_directory});
+  hidden.insert(hidden.end(), options.csi_plugins.begin(), options.csi_plugins.end());
+  return confinement;
+}
+
+// The agent reaches the tasks of all projects, so downloads would bypass the network policies.
+ConfinementOptions confinement_of_downloads(const AgentOptions& options) {
+  ConfinementOptions confinement = confinement_of(options);
+  if (options.network.range != "none") confinement.blocked_ranges.push_back(options.network.range);
+  for (std::string& path : unmarked_host_paths(options.host_paths))
+    confinement.visible_paths.push_back(std::move(path));
+  return confinement;
+}
+
 AgentSupport support_of_launcher(const TaskLauncher& launcher) {
   const std::vector<std::string> supported = launcher.features();
   AgentSupport support;
@@ -158,6 +177,9 @@ Result<void> check_options(const AgentOptions& options) {
                                              "; name an address that others reach"};
   }
   if (auto problem = problem_of_network_options(options.network); !problem.empty()) {
+    return Error{Errc::invalid_argument, std::move(problem)};
+  }
+  if (auto problem = problem_of_confinement(options.confinement); !problem.empty()) {
     return Error{Errc::invalid_argument, std::move(problem)};
   }
   if (!rules::is_id(options.cgroup_root) || options.cgroup_root.size() > 100) {
@@ -257,8 +279,10 @@ AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
                           const std::string& supervisor, const AgentIsolation& isolation) {
   const Cgroups* cgroups = isolation.cgroups.get();
   if (options.launcher) return support_of_launcher(*options.launcher);
-  HostSupport host = find_host_support(
-      {.directory = options.directory, .supervisor = supervisor, .cgroups = cgroups});
+  HostSupport host = find_host_support({.directory = options.directory,
+                                        .supervisor = supervisor,
+                                        .cgroups = cgroups,
+                                        .confinement = confinement_of(options)});
   host.features.push_back(
       {"allow_from", open_guard(options.directory, options.cgroup_root, isolation.slice,
                                 cgroups != nullptr, options.network.bridge_range)});
@@ -290,6 +314,9 @@ AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
                    .volumes = {.host_paths = options.host_paths, .has_mounts = has_mounts},
                    .own_images = options.images,
                    .has_overlay = host.no_overlay.empty()};
+  support.files.confinement = confinement_of(options);
+  support.files.downloads.confinement = confinement_of_downloads(options);
+  support.files.images.blocked_ranges = options.confinement.blocked_ranges;
   support.files.network = {.directory = network_directory(options.directory),
                            .bridge_range = options.network.bridge_range,
                            .mtu = options.network.mtu,

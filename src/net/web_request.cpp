@@ -20,11 +20,6 @@ long to_milliseconds(Duration duration) {
   return static_cast<long>(std::chrono::ceil<std::chrono::milliseconds>(duration).count());
 }
 
-// Children of this process must not keep connections open.
-curl_socket_t open_private_socket(void*, curlsocktype, curl_sockaddr* address) {
-  return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-}
-
 bool has_line_end(std::string_view text) {
   return text.find_first_of("\r\n") != std::string_view::npos;
 }
@@ -47,8 +42,17 @@ struct WebTransfers::Transfer {
   WebAnswer answer{};
   std::size_t headers_size = 0;
   std::optional<Error> failure{};  // Why a function below has ended the transfer.
+  bool was_blocked = false;        // The last address that libcurl has tried is blocked.
   curl_slist* headers = nullptr;
   char details[CURL_ERROR_SIZE] = {};
+
+  static curl_socket_t open_socket(void* transfer, curlsocktype, curl_sockaddr* address) {
+    Transfer& self = *static_cast<Transfer*>(transfer);
+    self.was_blocked = self.request.is_blocked && self.request.is_blocked(address->addr);
+    if (self.was_blocked) return CURL_SOCKET_BAD;
+    // Children of this process must not keep connections open.
+    return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+  }
 
   // Called by libcurl. Fewer bytes than it offers end the transfer.
   static std::size_t take_header(char* data, std::size_t size, std::size_t count, void* transfer) {
@@ -105,7 +109,8 @@ struct WebTransfers::Transfer {
     set(CURLOPT_NOSIGNAL, 1L);
     set(CURLOPT_QUICK_EXIT, 1L);  // The end does not wait for a silent name server.
     set(CURLOPT_USERAGENT, "libcluster");
-    set(CURLOPT_OPENSOCKETFUNCTION, open_private_socket);
+    set(CURLOPT_OPENSOCKETFUNCTION, open_socket);
+    set(CURLOPT_OPENSOCKETDATA, this);
     set(CURLOPT_ERRORBUFFER, details);
     set(CURLOPT_HEADERFUNCTION, take_header);
     set(CURLOPT_HEADERDATA, this);
@@ -225,6 +230,7 @@ void WebTransfers::wake() { curl_.wake(many_); }
 Result<WebAnswer> WebTransfers::result_of(Transfer& transfer, int outcome) const {
   if (transfer.failure) return *std::move(transfer.failure);
   if (outcome == CURLE_OK) return std::move(transfer.answer);
+  if (transfer.was_blocked) return Error{Errc::permission, "the server's address is blocked"};
   const bool has_details = transfer.request.has_detailed_errors && transfer.details[0] != '\0';
   return Error{transfer.answer.is_refusal() ? Errc::not_found : Errc::unreachable,
                has_details ? transfer.details : curl_.describe(static_cast<CURLcode>(outcome))};

@@ -19,6 +19,8 @@
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 
+struct sockaddr;
+
 namespace cluster::net {
 
 struct Curl;
@@ -63,11 +65,14 @@ struct WebRequest {
   std::function<Result<void>(std::string_view part, const WebAnswer& head)> take{};
   // Errors name host, addresses and times, too. Without it, equal problems have equal texts.
   bool has_detailed_errors = false;
+  // Is asked before each new connection, also after a redirect. Empty: no address is blocked.
+  std::function<bool(const sockaddr&)> is_blocked{};
 };
 
 // Sends a request and waits for the answer, whatever its status is. Errors:
 // - `unreachable`: there was no complete answer
 // - `not_found`: neither, but it began as a refusal, for example of a proxy to connect
+// - `permission`: the server has a blocked address
 // - `too_large`: the body is larger than `body_size_max`
 // - `cancelled`: `cancel` was triggered
 // - `unsupported`: libcurl is missing

@@ -1,6 +1,8 @@
 #include "agent_settings.hpp"
 
 #include <fmt/format.h>
+#include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "cluster/node_setup.hpp"
@@ -103,6 +105,35 @@ void add_agent_network(CliCommand command, TaskNetworkOptions& options) {
       .under(group);
 }
 
+void add_agent_confinement(CliCommand command, AgentSettings& options) {
+  constexpr const char* group = "Confined tasks";
+  command
+      .option("--confined-path", options.confined_paths,
+              "A directory or file that confined tasks without an image may read, besides /usr, "
+              "/etc and /opt; may be repeated")
+      .under(group);
+  command
+      .option("--blocked-range", options.blocked_ranges,
+              "An address or CIDR block that confined tasks cannot reach, `metadata` for the "
+              "metadata services of clouds, or `none`; may be repeated")
+      .shows_default("metadata")
+      .under(group);
+}
+
+ConfinementOptions confinement_of(const AgentSettings& settings) {
+  std::error_code ignored;
+  ConfinementOptions confinement{
+      .visible_paths = settings.confined_paths,
+      .program = std::filesystem::read_symlink("/proc/self/exe", ignored)};
+  const std::vector<std::string>& given = settings.blocked_ranges;
+  if (!given.empty() && std::ranges::count(given, "metadata") == 0)
+    confinement.blocked_ranges.clear();
+  for (const std::string& range : given) {
+    if (range != "metadata" && range != "none") confinement.blocked_ranges.push_back(range);
+  }
+  return confinement;
+}
+
 }  // namespace
 
 void add_agent_settings(CliCommand command, AgentSettings& options) {
@@ -124,6 +155,7 @@ void add_agent_settings(CliCommand command, AgentSettings& options) {
       .shows_default("64MiB");
   add_agent_files(command, options);
   add_agent_network(command, options.network);
+  add_agent_confinement(command, options);
   command.flag("--no-cgroups", options.no_cgroups,
                "Do not enforce the limits of tasks with cgroups");
   command.flag("--no-cpu-quota", options.no_cpu_quota,
@@ -149,6 +181,7 @@ Result<AgentOptions> agent_options_of(const AgentSettings& settings) {
                      .offer_unused = settings.offer_unused,
                      .csi_plugins = settings.csi_plugins};
   agent.network = settings.network;
+  agent.confinement = confinement_of(settings);
   agent.cached_images_on_auth_error = settings.cached_images_on_auth_error;
   for (const std::string& attribute : settings.attributes) {
     const std::size_t equals = attribute.find('=');

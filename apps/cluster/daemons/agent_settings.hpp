@@ -30,6 +30,8 @@ struct AgentSettings {
   bool no_cpu_quota = false;
   std::string service_addresses;
   TaskNetworkOptions network;
+  std::vector<std::string> confined_paths;
+  std::vector<std::string> blocked_ranges;
 };
 
 void add_agent_settings(CliCommand, AgentSettings&);

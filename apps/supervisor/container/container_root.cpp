@@ -184,7 +184,8 @@ void ContainerRoot::attach_mounts() const {
 void ContainerRoot::make_links() const {
   for (const LinkPlan& link : plan_.links) {
     const std::size_t name = link.target.rfind('/');
-    const auto place = find_place(link.target.substr(0, name), PathKind::directory, false);
+    const auto place =
+        find_place(link.target.substr(0, name), PathKind::directory, plan_.has_empty_root);
     if (place && ::symlink(link.leads_to.c_str(), (*place + link.target.substr(name)).c_str()) == 0)
       continue;
     if (errno != EEXIST) report_.fail(LaunchStep::container, "make the link " + link.target);
@@ -212,7 +213,7 @@ void ContainerRoot::enter() {
     trees_[i] = complete_tree(trees_[i], plan_.mounts[i]);
   }
   make_secrets();
-  if (!plan_.layers.empty()) {
+  if (has_own_root(plan_)) {
     mount_root();
     if (plan_.has_own_system_files) add_container_marks();
   } else if (plan_.read_only) {
@@ -227,7 +228,7 @@ void ContainerRoot::enter() {
   for (const std::string& path : plan_.read_only_paths) protect(path);
   close_directories(descriptors);
   enter_directory();
-  if (plan_.read_only && !plan_.layers.empty()) {
+  if (plan_.has_empty_root || (plan_.read_only && !plan_.layers.empty())) {
     mount_attr change{};
     change.attr_set = MOUNT_ATTR_RDONLY;
     if (::mount_setattr(AT_FDCWD, "/", 0, &change, sizeof change) != 0) {
@@ -268,6 +269,9 @@ void ContainerRoot::make_secrets() {
 void ContainerRoot::mount_root() const {
   if (upper_ >= 0) {
     mount_overlay();
+  } else if (plan_.has_empty_root) {
+    if (::mount("tmpfs", "/proc", "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=64k") != 0)
+      report_.fail(LaunchStep::container, "mount its root");
   } else {
     const int tree = ::open_tree(layers_[0], "", clone_tree | AT_EMPTY_PATH);
     if (tree < 0 || !restrict_tree(tree, MOUNT_ATTR_NODEV) ||
@@ -319,8 +323,8 @@ void ContainerRoot::attach(int tree, const std::string& target) const {
   }
   struct stat info {};
   const bool is_file = ::fstat(tree, &info) == 0 && !S_ISDIR(info.st_mode);
-  const auto place =
-      find_place(target, is_file ? PathKind::file : PathKind::directory, may_create(target));
+  const auto place = find_place(target, is_file ? PathKind::file : PathKind::directory,
+                                plan_.has_empty_root || may_create(target));
   struct stat found {};
   const bool has_other_kind =
       place && ::stat(place->c_str(), &found) == 0 && S_ISDIR(found.st_mode) == is_file;

@@ -19,6 +19,7 @@
 #include "agentlib/container/network_plugins.hpp"
 #include "agentlib/guard/guard.hpp"
 #include "agentlib/process/run_files.hpp"
+#include "network/blocked_ranges.hpp"
 #include "network/veth_link.hpp"
 
 using namespace cluster::agentlib;
@@ -58,10 +59,18 @@ NetworkLink::~NetworkLink() {
 }
 
 bool NetworkLink::connect(pid_t process, const std::string& run_directory, std::string& why) {
-  if (plan_.plugins.empty()) return true;
+  if (plan_.plugins.empty() && plan_.blocked_ranges.empty()) return true;
   network_ = ::open(("/proc/" + std::to_string(process) + "/ns/net").c_str(), O_RDONLY | O_CLOEXEC);
   const std::string began_at = milliseconds_now();
   if (network_ < 0) return false;
+  if (!plan_.blocked_ranges.empty()) {
+    filter_ = block_ranges(network_, plan_.blocked_ranges);
+    if (!filter_) {
+      why = "the kernel refuses the nftables rules that block metadata services";
+      return false;
+    }
+  }
+  if (plan_.plugins.empty()) return true;
   if (is_user_network(plan_)) {
     why = user_network_.connect(plan_, process, network_, run_directory, result_);
     if (!why.empty()) return false;
@@ -97,7 +106,7 @@ void NetworkLink::disconnect() {
   if (network_ < 0) return;
   resolver_.stop();
   user_network_.disconnect();
-  remove_network(plan_, path(), result_);
+  if (!plan_.plugins.empty()) remove_network(plan_, path(), result_);
   ::close(network_);
   network_ = -1;
 }

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "agentlib/container/plan.hpp"
+#include "agentlib/files/owned_file.hpp"
 #include "network/task_resolver.hpp"
 #include "network/user_network.hpp"
 
@@ -29,6 +30,7 @@ class NetworkLink {
   const cluster::agentlib::ContainerPlan& plan_;
   std::string result_;  // Holds the plugins' answer.
   int network_ = -1;    // Keeps the network namespace until the plugins have cleaned up.
+  cluster::agentlib::OwnedFile filter_;  // See `block_ranges`.
   UserNetwork user_network_;
   TaskResolver resolver_;
 };

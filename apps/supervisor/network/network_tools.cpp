@@ -7,6 +7,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -51,7 +52,8 @@ std::string run_in_network(int network, const std::function<std::string()>& work
   const OwnedFile answer(::memfd_create("problem", MFD_CLOEXEC));
   const pid_t helper = answer ? clone_process(CLONE_FILES) : -1;
   if (helper == 0) {
-    const bool is_inside = enter_owner_of_network(network) && ::setns(network, CLONE_NEWNET) == 0;
+    const bool is_inside = (::geteuid() == 0 || enter_owner_of_network(network)) &&
+                           ::setns(network, CLONE_NEWNET) == 0;
     const std::string problem = is_inside ? work() : "could not enter a network namespace";
     const int error = errno != 0 ? errno : EIO;
     write_all(answer.get(), problem);
@@ -64,4 +66,13 @@ std::string run_in_network(int network, const std::function<std::string()>& work
   const bool has_text = ::pread(answer.get(), problem, sizeof problem - 1, 0) > 0;
   errno = WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
   return has_text ? problem : "a helper process has died";
+}
+
+OwnedFile open_netlink_in(int network, int protocol) {
+  OwnedFile socket(::fcntl(network, F_DUPFD_CLOEXEC, 0));  // The helper replaces it.
+  const std::string problem = run_in_network(network, [&] {
+    const OwnedFile opened(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol));
+    return opened && ::dup3(opened.get(), socket.get(), O_CLOEXEC) >= 0 ? "" : "no socket";
+  });
+  return problem.empty() ? std::move(socket) : OwnedFile();
 }

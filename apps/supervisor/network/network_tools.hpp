@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "agentlib/files/owned_file.hpp"
+
 std::string run_ip_batch(const std::string& program, const std::string& commands);
 
 // `name` is relative to /proc/sys/net.
@@ -17,3 +19,6 @@ bool enter_owner_of_network(int network);
 // Calls `work` inside a network namespace of this user. Only root could return from there, so it
 // runs in a helper process, which shares the caller's descriptors but not its memory.
 std::string run_in_network(int network, const std::function<std::string()>& work);
+
+// Opens a netlink socket of a network namespace. On failure it sets errno.
+cluster::agentlib::OwnedFile open_netlink_in(int network, int protocol);

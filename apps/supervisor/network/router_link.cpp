@@ -1,7 +1,6 @@
 #include "network/router_link.hpp"
 
 #include <arpa/inet.h>
-#include <fcntl.h>
 #include <linux/rtnetlink.h>
 #include <linux/veth.h>
 #include <sys/socket.h>
@@ -11,6 +10,7 @@
 #include <cstdint>
 
 #include "agentlib/files/owned_file.hpp"
+#include "network/netlink.hpp"
 #include "network/network_tools.hpp"
 #include "network/user_network.hpp"
 
@@ -18,63 +18,29 @@ using namespace cluster::agentlib;
 
 namespace {
 
-template <class T>
-std::string netlink_bytes(const T& value) {
-  return {reinterpret_cast<const char*>(&value), sizeof value};
-}
-
-std::string link_attribute(std::uint16_t type, const std::string& value) {
-  std::string bytes =
-      netlink_bytes(rtattr{static_cast<std::uint16_t>(sizeof(rtattr) + value.size()), type}) +
-      value;
-  bytes.resize((bytes.size() + 3) / 4 * 4);
-  return bytes;
-}
-
 std::string link_named(const std::string& name) {
-  return netlink_bytes(ifinfomsg{}) + link_attribute(IFLA_IFNAME, name + '\0');
+  return netlink_bytes(ifinfomsg{}) + netlink_attribute(IFLA_IFNAME, name + '\0');
 }
 
-// Returns 0 or an errno. With an explicit destination, the kernel checks the capabilities of the
-// sender, and not also those of the socket's creator.
+// Returns 0 or an errno.
 int change_link(int socket, std::uint16_t type, int flags, const std::string& link) {
-  nlmsghdr head{};
-  head.nlmsg_len = static_cast<std::uint32_t>(sizeof head + link.size());
-  head.nlmsg_type = type;
-  head.nlmsg_flags = static_cast<std::uint16_t>(NLM_F_REQUEST | NLM_F_ACK | flags);
-  const std::string request = netlink_bytes(head) + link;
-  sockaddr_nl kernel{};
-  kernel.nl_family = AF_NETLINK;
-  struct {
-    nlmsghdr head;
-    nlmsgerr body;
-  } response{};
-  if (::sendto(socket, request.data(), request.size(), 0, reinterpret_cast<sockaddr*>(&kernel),
-               sizeof kernel) < 0 ||
-      ::recv(socket, &response, sizeof response, 0) < 0) {
-    return errno;
-  }
-  return -response.body.error;
+  return send_netlink(socket, netlink_message(type, NLM_F_ACK | flags, link));
 }
 
 // The two ends belong to different user namespaces. Only their owner outside both has capabilities
 // in each, so `ip`, which would have to enter one, cannot do this.
 std::string add_veth_pair(const std::string& device, int router, int network) {
-  const OwnedFile socket(::fcntl(router, F_DUPFD_CLOEXEC, 0));  // The helper replaces it.
-  const std::string problem = run_in_network(router, [&] {
-    const OwnedFile opened(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE));
-    return ::dup3(opened.get(), socket.get(), O_CLOEXEC) < 0 ? "could not open a netlink socket"
-                                                             : "";
-  });
-  if (!problem.empty()) return problem;
+  const OwnedFile socket = open_netlink_in(router, NETLINK_ROUTE);
+  if (!socket) return "could not open a netlink socket in the router";
   // The kernel may not have destroyed the namespace of the address's previous user yet.
   change_link(socket.get(), RTM_DELLINK, 0, link_named(device));
   const std::string peer =
-      link_named("eth0") + link_attribute(IFLA_NET_NS_FD, netlink_bytes(network));
-  const std::string kind = link_attribute(IFLA_INFO_KIND, "veth") +
-                           link_attribute(IFLA_INFO_DATA, link_attribute(VETH_INFO_PEER, peer));
+      link_named("eth0") + netlink_attribute(IFLA_NET_NS_FD, netlink_bytes(network));
+  const std::string kind =
+      netlink_attribute(IFLA_INFO_KIND, "veth") +
+      netlink_attribute(IFLA_INFO_DATA, netlink_attribute(VETH_INFO_PEER, peer));
   errno = change_link(socket.get(), RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL,
-                      link_named(device) + link_attribute(IFLA_LINKINFO, kind));
+                      link_named(device) + netlink_attribute(IFLA_LINKINFO, kind));
   return errno == 0 ? "" : "could not create a veth pair";
 }
 

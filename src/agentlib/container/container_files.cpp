@@ -99,8 +99,8 @@ void protect_system_files(ContainerPlan& plan) {
                  "/sys/firmware",
                  "/sys/devices/virtual/powercap"};
   plan.read_only_paths = {"/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"};
-  // The /sys of an image is read-only as a whole.
-  if (plan.layers.empty()) plan.read_only_paths.push_back("/sys");
+  // The /sys of another root is read-only as a whole.
+  if (!has_own_root(plan)) plan.read_only_paths.push_back("/sys");
 }
 
 MachineFiles read_machine_files() {

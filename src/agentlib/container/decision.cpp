@@ -205,7 +205,10 @@ void set_name_servers(const ProgramRequest& request, ProgramDecision& decision) 
   const bool is_unreachable = network.mode != NetworkMode::host &&
                               machine.resolv_conf.find("nameserver 127.") != std::string::npos &&
                               !machine.outer_resolv_conf.empty();
-  if (request.image == nullptr && !(is_unreachable && has_private_network(network))) return;
+  // The machine's file may be a link into /run, which a confined task does not see.
+  const bool needs_copy =
+      request.image != nullptr || (request.spec.settings.confined && !machine.resolv_conf.empty());
+  if (!needs_copy && !(is_unreachable && has_private_network(network))) return;
   decision.resolv_conf = is_unreachable ? machine.outer_resolv_conf : machine.resolv_conf;
   // The file must exist, so that the image's own one does not count.
   if (decision.resolv_conf.empty()) decision.resolv_conf = "\n";
@@ -234,9 +237,10 @@ bool has_private_network(const NetworkSettings& network) {
 
 bool is_isolated(const TaskSettings& settings) {
   const NetworkSettings& network = settings.network;
-  return !settings.image.empty() || !settings.isolate.empty() || settings.read_only ||
-         !settings.hostname.empty() || network.mode != NetworkMode::host || !network.dns.empty() ||
-         !network.hosts.empty() || network.names || !network.dns_options.empty();
+  return settings.confined || !settings.image.empty() || !settings.isolate.empty() ||
+         settings.read_only || !settings.hostname.empty() || network.mode != NetworkMode::host ||
+         !network.dns.empty() || !network.hosts.empty() || network.names ||
+         !network.dns_options.empty();
 }
 
 Result<ProgramDecision> decide_program(const ProgramRequest& request) {

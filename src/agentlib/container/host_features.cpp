@@ -51,9 +51,12 @@ std::string try_container(const HostQuery& question, const TaskSettings& setting
   spec.settings = settings;
   LaunchOrder order{.sandbox = sandbox, .arguments = spec.command.argv};
   std::string why = "its supervisor does not start";
-  auto added = add_container(
-      order,
-      {.spec = spec, .image = image, .sandbox = sandbox, .run = run, .has_overlay = has_overlay});
+  auto added = add_container(order, {.spec = spec,
+                                     .image = image,
+                                     .sandbox = sandbox,
+                                     .run = run,
+                                     .has_overlay = has_overlay,
+                                     .confinement = question.confinement});
   if (!added) {
     why = added.error().context;
   } else if (write_file(run, order_file, encode(order), {}) == 0) {
@@ -166,6 +169,8 @@ HostSupport find_host_support(const HostQuery& question) {
   lonely.network.mode = NetworkMode::none;
   const std::string why_no_own_network = why_without(lonely);
   add("network.none", why_no_own_network);
+  lonely.confined = true;
+  add("confined", try_container(question, lonely, nullptr, true));
   add("network.host", {});
   add("network.bridge", why_no_bridge(why_no_own_network));
   add("network.cni", why_no_cni());

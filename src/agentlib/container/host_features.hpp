@@ -6,6 +6,7 @@
 
 #include "agentlib/limits/cgroup.hpp"
 #include "base/task/task_needs.hpp"
+#include "cluster/confinement.hpp"
 
 namespace cluster::agentlib {
 
@@ -13,6 +14,7 @@ struct HostQuery {
   std::string directory;             // An existing directory of the agent, for temporary files.
   std::string supervisor;            // The program's path.
   const Cgroups* cgroups = nullptr;  // nullptr: there are none.
+  ConfinementOptions confinement{};
 };
 
 struct HostSupport {

@@ -96,6 +96,8 @@ bool take_mount_field(std::vector<MountPlan>& mounts, std::string_view name,
 
 }  // namespace
 
+bool has_own_root(const ContainerPlan& plan) { return plan.has_empty_root || !plan.layers.empty(); }
+
 bool has_init(const ContainerPlan& plan) {
   return (plan.namespaces & CLONE_NEWPID) != 0 && !plan.omits_init;
 }
@@ -135,6 +137,8 @@ void put_plan(std::string& out, const ContainerPlan& plan) {
   put_part(out, "mac_address", plan.mac_address);
   put_part(out, "domainname", plan.domainname);
   for (const std::string& setting : plan.sysctls) put_part(out, "sysctl", setting);
+  put_number(out, "empty_root", plan.has_empty_root);
+  for (const std::string& range : plan.blocked_ranges) put_part(out, "blocked_range", range);
   put_number(out, "omits_init", plan.omits_init);
   put_number(out, "own_system_files", plan.has_own_system_files);
   put_part(out, "directory", plan.directory);
@@ -184,6 +188,8 @@ bool take_plan_field(ContainerPlan& plan, std::string_view name, std::string_vie
   if (name == "mac_address") plan.mac_address = value;
   if (name == "domainname") plan.domainname = value;
   if (name == "sysctl") plan.sysctls.emplace_back(value);
+  if (name == "empty_root") plan.has_empty_root = true;
+  if (name == "blocked_range") plan.blocked_ranges.emplace_back(value);
   if (name == "omits_init") plan.omits_init = true;
   if (name == "own_system_files") plan.has_own_system_files = true;
   if (name == "directory") plan.directory = value;

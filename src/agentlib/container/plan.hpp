@@ -115,10 +115,14 @@ struct ContainerPlan {
   std::vector<std::uint32_t> added_groups{};
   std::string domainname{};
   std::vector<std::string> sysctls{};  // "NAME=VALUE"
+  bool has_empty_root = false;  // Without layers: the root has only the plan's mounts and links.
+  std::vector<std::string> blocked_ranges{};  // See `ConfinementOptions`.
 
   friend bool operator==(const ContainerPlan&, const ContainerPlan&) = default;
 };
 
+// False if the container sees the machine's root file system.
+bool has_own_root(const ContainerPlan& plan);
 // True if PID 1 of the container is a process of the supervisor, and the command is its child.
 bool has_init(const ContainerPlan& plan);
 // True if the container has an image but no user namespace. Its id maps then apply only to files.

@@ -52,6 +52,21 @@ int give(int parent, const char* name, uid_t user, gid_t group) {
   return error;
 }
 
+int give_if_of_root(int parent, const char* name, uid_t user, gid_t group) {
+  int error = 0;
+  if (const int file = open_directory_at(parent, name); file >= 0) {
+    for_each_entry(file, [&](int directory, const char* entry) {
+      if (error == 0) error = give_if_of_root(directory, entry, user, group);
+    });
+  }
+  struct stat info {};
+  if (error != 0 || ::fstatat(parent, name, &info, AT_SYMLINK_NOFOLLOW) != 0 || info.st_uid != 0)
+    return error;
+  if (info.st_gid != 0) group = info.st_gid;
+  return ::fchownat(parent, name, user, group, AT_SYMLINK_NOFOLLOW) == 0 || errno == ENOENT ? 0
+                                                                                            : errno;
+}
+
 }  // namespace
 
 bool remove_tree(const std::string& path) {
@@ -67,6 +82,12 @@ bool remove_tree(const std::string& path) {
 
 int give_tree(const std::string& path, unsigned user, unsigned group) {
   return with_file_access([&] { return give(AT_FDCWD, path.c_str(), user, group); });
+}
+
+int give_files_of_root(const std::string& path, unsigned user, unsigned group) {
+  struct stat info {};
+  if (::lstat(path.c_str(), &info) != 0 || info.st_uid != 0) return 0;
+  return give_if_of_root(AT_FDCWD, path.c_str(), user, group);
 }
 
 }  // namespace cluster::agentlib

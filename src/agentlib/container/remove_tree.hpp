@@ -13,4 +13,8 @@ bool remove_tree(const std::string& path);
 // Gives `path` and everything in it to a user. Never follows links. Returns 0 or an errno.
 int give_tree(const std::string& path, unsigned user, unsigned group);
 
+// Does so only for the files of root, and only if `path` is one. It changes `path` last, so the
+// next call completes an interrupted one.
+int give_files_of_root(const std::string& path, unsigned user, unsigned group);
+
 }  // namespace cluster::agentlib

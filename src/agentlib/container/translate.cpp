@@ -11,6 +11,7 @@
 #include <filesystem>
 
 #include "agentlib/container/capabilities.hpp"
+#include "agentlib/container/confinement.hpp"
 #include "agentlib/container/container_files.hpp"
 #include "agentlib/container/decision.hpp"
 #include "agentlib/container/ids.hpp"
@@ -70,9 +71,9 @@ class Translator {
     decision_ = *std::move(decision);
     for (auto step :
          {&Translator::set_namespaces, &Translator::set_kernel_settings, &Translator::set_network,
-          &Translator::set_user, &Translator::set_capabilities, &Translator::set_limits,
-          &Translator::set_root, &Translator::set_files, &Translator::mark_shifted_mounts,
-          &Translator::give_files}) {
+          &Translator::set_user, &Translator::set_capabilities, &Translator::confine,
+          &Translator::set_limits, &Translator::set_root, &Translator::set_files,
+          &Translator::mark_shifted_mounts, &Translator::give_files}) {
       if (auto done = (this->*step)(); !done) return done;
     }
     plan_.directory = decision_.directory;
@@ -103,7 +104,8 @@ class Translator {
   Result<void> set_namespaces() {
     std::uint32_t& spaces = plan_.namespaces;
     for (LinuxNamespace name : settings_.isolate) spaces |= flag_of(name);
-    if (image_ != nullptr) spaces |= CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS;
+    if (image_ != nullptr || settings_.confined)
+      spaces |= CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS;
     if (has_own_hostname(settings_)) plan_.hostname = decision_.hostname;
     // A longer name is only in /etc/hosts.
     if (settings_.domainname.size() <= HOST_NAME_MAX) plan_.domainname = settings_.domainname;
@@ -223,6 +225,11 @@ class Translator {
     return {};
   }
 
+  Result<void> confine() {
+    return settings_.confined ? confine_plan(plan_, settings_, request_.confinement)
+                              : Result<void>();
+  }
+
   Result<void> set_limits() {
     auto limits = resolve_process_limits(settings_);
     if (!limits) return std::move(limits).error();
@@ -265,6 +272,11 @@ class Translator {
         plan_.links.push_back({.target = "/dev/console", .leads_to = "pts/0"});
       }
       plan_.mounts.push_back({.target = sandbox_in_image, .source = order_.sandbox});
+    } else if (plan_.has_empty_root) {
+      if (auto added = add_system_mounts(plan_, settings_); !added) return added;
+      add_machine_view(plan_, request_.confinement);
+      add_program_to_path(decision_.environment);
+      plan_.mounts.push_back({.target = order_.sandbox, .source = order_.sandbox});
     } else {
       if (has(CLONE_NEWPID)) plan_.mounts.push_back({.target = "/proc", .type = "proc"});
       if (hide_other_tasks() || plan_.read_only) {

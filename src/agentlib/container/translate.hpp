@@ -11,6 +11,7 @@
 #include "agentlib/image/image.hpp"
 #include "agentlib/limits/cgroup.hpp"
 #include "agentlib/process/run_files.hpp"
+#include "cluster/confinement.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task.hpp"
 
@@ -29,6 +30,7 @@ struct ContainerRequest {
   NetworkContext network{};
   std::string root_volume{};  // Replaces `run` as the place of the writable layer.
   KeptIds kept{};             // For a rootless agent. The image's layers must fit them.
+  ConfinementOptions confinement{};
 };
 
 // Adds a container to an order that `make_order` has composed. It also changes the order's command

@@ -96,7 +96,8 @@ Result<Bytes> GpuLauncher::add_gpus(const TaskKey& key, const Bytes& bytes) {
     return Error{Errc::invalid_argument,
                  "a task gets whole GPUs or a part of one, not gpus:" + amount.to_string()};
   }
-  if (spec->settings.image.empty() && !options_.hides_devices) {
+  const bool has_own_devices = !spec->settings.image.empty() || spec->settings.confined;
+  if (!has_own_devices && !options_.hides_devices) {
     return Error{Errc::unsupported,
                  "this machine cannot hide the GPUs of other tasks from a task without an image"};
   }
@@ -115,7 +116,7 @@ Result<Bytes> GpuLauncher::add_gpus(const TaskKey& key, const Bytes& bytes) {
   }
   spec->command.environment[ids_variable] = ids;
   if (!known.variable.empty()) spec->command.environment[known.variable] = ids;
-  if (!spec->settings.image.empty()) {
+  if (has_own_devices) {
     std::vector<std::string>& devices = spec->settings.devices;
     devices.insert(devices.end(), files.begin(), files.end());
   }

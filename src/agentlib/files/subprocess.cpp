@@ -11,6 +11,8 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "agentlib/files/connect_filter.hpp"
+
 namespace cluster::agentlib {
 
 namespace {
@@ -102,14 +104,26 @@ Result<std::unique_ptr<Subprocess>> Subprocess::start(const SubprocessOptions& o
   environment.push_back(nullptr);
 
   pid_t pid = 0;
-  int code = ::posix_spawnp(&pid, program.c_str(), &settings.files, &settings.attributes,
-                            arguments.data(), environment.data());
+  int code = 0;
+  const auto spawn = [&] {
+    code = ::posix_spawnp(&pid, program.c_str(), &settings.files, &settings.attributes,
+                          arguments.data(), environment.data());
+    return pid;
+  };
+  std::jthread filter;
+  if (options.blocked_ranges.empty()) {
+    spawn();
+  } else {
+    filter = spawn_with_connect_filter(options.blocked_ranges, spawn);
+  }
   if (code == ENOENT) {
     return Error{Errc::unsupported, program + " is not installed on the agent's machine"};
   }
   if (code != 0) return system_error("start " + program, code);
-  return std::unique_ptr<Subprocess>(
+  std::unique_ptr<Subprocess> process(
       new Subprocess(program, pid, std::move(output), std::move(errors)));
+  process->connect_filter_ = std::move(filter);
+  return process;
 }
 
 Subprocess::~Subprocess() {

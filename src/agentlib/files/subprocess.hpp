@@ -9,6 +9,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "agentlib/files/owned_file.hpp"
@@ -21,6 +22,7 @@ struct SubprocessOptions {
   std::map<std::string, std::string> environment;  // Besides what `tool_environment` returns.
   int input = -1;                                  // Becomes its stdin; -1: empty.
   int socket = -1;                                 // Becomes its descriptor 3; -1: none.
+  std::vector<std::string> blocked_ranges{};       // See connect_filter.hpp.
 };
 
 // Returns the variables of this process that concern connections and programs: PATH, proxies and
@@ -56,6 +58,7 @@ class Subprocess {
   pid_t pid_;         // 0: reaped.
   OwnedFile output_;
   OwnedFile errors_;  // A file in memory.
+  std::jthread connect_filter_;
 };
 
 }  // namespace cluster::agentlib

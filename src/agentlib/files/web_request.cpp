@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agentlib/files/subprocess.hpp"
+#include "agentlib/network/address_range.hpp"
 
 namespace cluster::agentlib {
 
@@ -11,6 +12,10 @@ net::WebRequest request_for(std::string url) {
   return {.url = std::move(url),
           .authorities_file = environment["SSL_CERT_FILE"],
           .authorities_directory = environment["SSL_CERT_DIR"]};
+}
+
+void block_ranges(net::WebRequest& request, const std::vector<std::string>& ranges) {
+  request.is_blocked = [ranges](const sockaddr& address) { return is_in_ranges(address, ranges); };
 }
 
 }  // namespace cluster::agentlib

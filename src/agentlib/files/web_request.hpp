@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "net/web_request.hpp"
 
@@ -10,5 +11,8 @@ namespace cluster::agentlib {
 // Returns a request that trusts the authorities which the environment names, as the programs do
 // that the agent runs (SSL_CERT_FILE, SSL_CERT_DIR).
 net::WebRequest request_for(std::string url);
+
+// Keeps the request from connecting to these CIDR blocks.
+void block_ranges(net::WebRequest& request, const std::vector<std::string>& ranges);
 
 }  // namespace cluster::agentlib

@@ -153,8 +153,7 @@ Result<std::string> ImageCache::resolve(const std::string& text, const std::stop
   }
   const RegistryWait wait{.host = name->host, .silence_max = options_.resolve_time_max};
   auto digest = watch_.run(wait, cancel, [&](const std::stop_token& stop) -> Result<std::string> {
-    std::string published = ask_version(
-        *name, {.auth_file = login->auth_file, .may_lack_tls = may_lack_tls(*name)}, stop);
+    std::string published = ask_version(*name, access_to(*name, *login), stop);
     if (!published.empty()) return published;
     return inspect_digest(skopeo_options(*name, *login), *name, stop);
   });
@@ -233,8 +232,7 @@ Result<Image> ImageCache::pull(const ImageName& name, const std::string& shown,
                     .silence_max = is_cached ? options_.cached_silence_max : options_.silence_max,
                     .on_silence = [&own = *progress](const std::string& text) { own.tell(text); }};
   const auto asked = watch_.run(progress->wait, call.cancel, [&](const std::stop_token& stop) {
-    return Result<std::string>(ask_version(
-        name, {.auth_file = login.auth_file, .may_lack_tls = may_lack_tls(name)}, stop));
+    return Result<std::string>(ask_version(name, access_to(name, login), stop));
   });
   if (!asked) return asked.error();
   const std::string& published = *asked;
@@ -390,13 +388,20 @@ Result<void> ImageCache::make_room() {
 }
 
 SkopeoOptions ImageCache::skopeo_options(const ImageName& name, const RegistryLogin& login) const {
+  const RegistryAccess access = access_to(name, login);
   return {.directory = options_.directory + "/skopeo",
-          .auth_file = login.auth_file,
-          .may_lack_tls = may_lack_tls(name)};
+          .auth_file = access.auth_file,
+          .may_lack_tls = access.may_lack_tls,
+          .blocked_ranges = access.blocked_ranges};
 }
 
-bool ImageCache::may_lack_tls(const ImageName& name) const {
-  return is_loopback(name.host) || std::ranges::count(options_.insecure_registries, name.host) > 0;
+RegistryAccess ImageCache::access_to(const ImageName& name, const RegistryLogin& login) const {
+  const bool is_listed = std::ranges::count(options_.insecure_registries, name.host) > 0;
+  RegistryAccess access{.auth_file = login.auth_file,
+                        .may_lack_tls = is_listed || is_loopback(name.host)};
+  if (!is_listed && !(options_.registry + "/").starts_with(name.host + "/"))
+    access.blocked_ranges = options_.blocked_ranges;
+  return access;
 }
 
 std::shared_ptr<const void> ImageCache::hold(const std::vector<std::string>& layers) {

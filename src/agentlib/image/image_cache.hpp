@@ -19,6 +19,7 @@
 #include "agentlib/image/image_records.hpp"
 #include "agentlib/image/layer_store.hpp"
 #include "agentlib/image/registry_login.hpp"
+#include "agentlib/image/registry_version.hpp"
 #include "agentlib/image/registry_watch.hpp"
 #include "agentlib/image/skopeo.hpp"
 #include "cluster/logger.hpp"
@@ -46,6 +47,8 @@ struct ImageCacheOptions {
   Duration cached_silence_max = std::chrono::seconds(8);
   Duration resolve_time_max = std::chrono::seconds(5);
   std::shared_ptr<const ImageReplicas> built{};  // Null: there are no built images.
+  // Only `registry` and `insecure_registries` may have these addresses, or redirect to them.
+  std::vector<std::string> blocked_ranges{};
 };
 
 class ImageCache final : public ImageStore {
@@ -111,7 +114,7 @@ class ImageCache final : public ImageStore {
                                        const LayerBlob& layer,
                                        const std::shared_ptr<PullProgress>& progress,
                                        const std::stop_token& cancel);
-  bool may_lack_tls(const ImageName& name) const;
+  RegistryAccess access_to(const ImageName& name, const RegistryLogin& login) const;
 
   const ImageCacheOptions options_;
   const Logger logger_;

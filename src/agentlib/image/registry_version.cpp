@@ -64,6 +64,7 @@ class VersionQuestion {
  private:
   // Returns an empty answer if there is none.
   net::WebAnswer send(net::WebRequest request) const {
+    block_ranges(request, access_.blocked_ranges);
     request.checks_certificate = !access_.may_lack_tls;
     request.connect_time_max = std::chrono::seconds(5);
     request.time_max = std::chrono::seconds(15);

@@ -4,14 +4,16 @@
 
 #include <stop_token>
 #include <string>
+#include <vector>
 
 #include "agentlib/image/image_name.hpp"
 
 namespace cluster::agentlib {
 
 struct RegistryAccess {
-  std::string auth_file{};    // See `SkopeoOptions`.
-  bool may_lack_tls = false;  // Or have a certificate that nobody can check.
+  std::string auth_file{};                    // See `SkopeoOptions`.
+  bool may_lack_tls = false;                  // Or have a certificate that nobody can check.
+  std::vector<std::string> blocked_ranges{};  // The registry cannot lead to these addresses.
 };
 
 // Returns the digest of the tag's manifest, or of the list of manifests for several kinds of

@@ -62,7 +62,8 @@ SubprocessOptions skopeo_command(const SkopeoOptions& options, const std::string
   return {.arguments = std::move(arguments),
           .environment = {{"HOME", options.directory},
                           {"XDG_RUNTIME_DIR", options.directory},
-                          {"TMPDIR", temporary}}};
+                          {"TMPDIR", temporary}},
+          .blocked_ranges = options.blocked_ranges};
 }
 
 Result<std::string> read_image_document(int pipe, const std::stop_token& cancel) {

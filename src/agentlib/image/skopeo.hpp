@@ -23,6 +23,7 @@ struct SkopeoOptions {
   std::string directory;      // For its temporary files.
   std::string auth_file;      // Credentials, as `docker login` writes them; empty: none.
   bool may_lack_tls = false;  // The image's registry.
+  std::vector<std::string> blocked_ranges{};  // The registry cannot lead to these addresses.
 };
 
 // Returns the digest under which a registry publishes the image, for all architectures together.

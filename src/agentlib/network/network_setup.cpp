@@ -24,7 +24,7 @@
 namespace cluster::agentlib {
 namespace {
 
-std::optional<SubnetAddress> parse_address_range(const std::string& text) {
+std::optional<SubnetAddress> parse_network_range(const std::string& text) {
   const auto range = parse_subnet_address(text);
   return range && range->first() == range->address ? range : std::nullopt;
 }
@@ -43,7 +43,7 @@ AgentNetwork network_in(const SubnetAddress& range, const TaskNetworkOptions& op
 std::uint32_t preferred_subnet(AgentNetwork network, const std::string& directory,
                                const AgentId& agent) {
   const SubnetAddress range{.address = network.subnet, .bits = network.range_bits};
-  const auto last = parse_address_range(read_file(directory + "/" + subnet_file).value_or(""));
+  const auto last = parse_network_range(read_file(directory + "/" + subnet_file).value_or(""));
   if (last && last->bits == network.subnet_bits && last->overlaps(range)) return last->address;
   network.subnet +=
       static_cast<std::uint32_t>(std::hash<std::string>()(agent.value()) % range.size());
@@ -72,7 +72,7 @@ std::string open_wireguard_key(const std::string& directory) {
 
 NetworkSupport find_subnet(const AgentOptions& agent, const AgentId& id) {
   const TaskNetworkOptions& options = agent.network;
-  const auto range = parse_address_range(options.range);
+  const auto range = parse_network_range(options.range);
   if (!range) return {.missing = "the agent runs with --network-range none", .maps_ports = true};
   if (!expects_guard_news(agent.directory)) {
     return {.missing = "the agent gives services no addresses", .maps_ports = true};
@@ -126,7 +126,7 @@ std::string why_no_router(const AgentOptions& agent, const std::string& director
 }  // namespace
 
 std::string problem_of_network_options(const TaskNetworkOptions& options) {
-  const auto bridge = parse_address_range(options.bridge_range);
+  const auto bridge = parse_network_range(options.bridge_range);
   if (!bridge || bridge->bits > 30) {
     return "the bridge's range is \"" + options.bridge_range +
            "\"; write a block such as 10.87.0.0/16";
@@ -141,7 +141,7 @@ std::string problem_of_network_options(const TaskNetworkOptions& options) {
     return "the name of a site must not begin with " + std::string(local_site_prefix);
   }
   if (options.range == "none") return {};
-  const auto range = parse_address_range(options.range);
+  const auto range = parse_network_range(options.range);
   if (!range) {
     return "the task network's range is \"" + options.range +
            "\"; write a block such as 10.112.0.0/12, or none";

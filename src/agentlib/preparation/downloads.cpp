@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <string_view>
 
+#include "agentlib/container/confinement.hpp"
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/decompressed.hpp"
 #include "agentlib/files/disk_use.hpp"
@@ -136,13 +137,13 @@ Downloads::Downloads(DownloadOptions options) : options_(std::move(options)) {
 
 Result<void> Downloads::put_all(const std::vector<Download>& downloads, const std::string& sandbox,
                                 std::uint64_t bytes_max, const PrepareCall& call,
-                                const TaskUser& reader) {
+                                const TaskUser& reader, bool is_confined) {
   OpenedFile file;
   const Download* previous = nullptr;
   const auto put_next = [&](const Download& download) -> Result<void> {
     if (previous == nullptr || !has_same_source(*previous, download)) {
       file.reset();  // The next one may need its space.
-      auto opened = open(download, bytes_max, reader, call);
+      auto opened = open(download, bytes_max, reader, is_confined, call);
       if (!opened) return std::move(opened).error();
       file = *std::move(opened);
     }
@@ -224,12 +225,17 @@ Result<void> Downloads::place(const Download& download, const OwnedFile& file,
 }
 
 Result<Downloads::OpenedFile> Downloads::open(const Download& download, std::uint64_t bytes_max,
-                                              const TaskUser& reader, const PrepareCall& call) {
+                                              const TaskUser& reader, bool is_confined,
+                                              const PrepareCall& call) {
   const std::string scheme = scheme_of(download.url);
   if (scheme.empty() || scheme == "file") {
     const std::string path = scheme.empty() ? download.url : download.url.substr(7);
     auto file = open_host_file(path, options_.host_paths, reader);
     if (!file) return std::move(file).error();
+    std::error_code error;
+    const fs::path opened = fs::read_symlink("/proc/self/fd/" + std::to_string(file->get()), error);
+    if (is_confined && !is_visible_when_confined(opened, options_.confinement))
+      return not_allowed(path);
     struct stat info {};
     if (::fstat(file->get(), &info) == 0 && S_ISDIR(info.st_mode)) {
       return Error{Errc::invalid_argument, "it is a directory; use a volume, or pack it as a tar"};
@@ -242,18 +248,20 @@ Result<Downloads::OpenedFile> Downloads::open(const Download& download, std::uin
     return Error{Errc::invalid_argument,
                  "this agent does not know \"" + scheme + "://\"; it knows http, https and file"};
   }
-  const std::string key = sha256_hex(download.url + "\n" + lower_case(download.sha256) +
-                                     (download.cache ? "" : "\nnot cached"));
+  const std::string key =
+      sha256_hex(download.url + "\n" + lower_case(download.sha256) +
+                 (download.cache ? "" : "\nnot cached") + (is_confined ? "\nconfined" : ""));
   // The limit of one task must not fail the transfer of another.
   return jobs_.run(key + std::to_string(bytes_max), call,
-                   [this, download, key, bytes_max](const PrepareCall& job) {
-                     return fetch(download, key, bytes_max, job);
+                   [this, download, key, is_confined, bytes_max](const PrepareCall& job) {
+                     return fetch(download, key, is_confined, bytes_max, job);
                    });
 }
 
 // Returns the cached file if it is current, and transfers it otherwise.
 Result<Downloads::OpenedFile> Downloads::fetch(const Download& download, const std::string& key,
-                                               std::uint64_t bytes_max, const PrepareCall& call) {
+                                               bool is_confined, std::uint64_t bytes_max,
+                                               const PrepareCall& call) {
   const std::string cached = options_.directory + "/files/" + key;
   const std::string partial = options_.directory + "/partial/" + std::to_string(++partials_);
   auto known = std::make_shared<OwnedFile>(::open(cached.c_str(), O_RDONLY | O_CLOEXEC));
@@ -261,7 +269,7 @@ Result<Downloads::OpenedFile> Downloads::fetch(const Download& download, const s
   if (*known && !download.sha256.empty()) return known;
 
   std::string etag = *known ? read_file(options_.directory + "/etags/" + key).value_or("") : "";
-  auto transferred = transfer(download, partial, etag, bytes_max, call);
+  auto transferred = transfer(download, partial, etag, is_confined, bytes_max, call);
   if (!transferred) {
     ::unlink(partial.c_str());
     return std::move(transferred).error();
@@ -292,7 +300,7 @@ Result<Downloads::OpenedFile> Downloads::fetch(const Download& download, const s
 
 // Writes the file to `partial`, or nothing if the server says that `etag` is the current version.
 Result<void> Downloads::transfer(const Download& download, const std::string& partial,
-                                 std::string& etag, std::uint64_t bytes_max,
+                                 std::string& etag, bool is_confined, std::uint64_t bytes_max,
                                  const PrepareCall& call) {
   const std::string shown = public_url(download.url);
   call.on_progress("downloading " + shown);
@@ -331,6 +339,7 @@ Result<void> Downloads::transfer(const Download& download, const std::string& pa
   net::WebRequest request = request_for(download.url);
   if (!etag.empty()) request.headers.push_back("If-None-Match: " + etag);
   request.redirects_max = 10;
+  if (is_confined) block_ranges(request, options_.confinement.blocked_ranges);
   request.connect_time_max = std::chrono::seconds(20);
   request.silence_max = std::chrono::seconds(60);
   request.take = take;

@@ -20,6 +20,7 @@
 #include "agentlib/files/owned_file.hpp"
 #include "agentlib/files/shared_jobs.hpp"
 #include "cluster/agent_extensions.hpp"
+#include "cluster/confinement.hpp"
 #include "cluster/task_settings.hpp"
 
 namespace cluster::agentlib {
@@ -31,6 +32,7 @@ struct DownloadOptions {
   std::chrono::system_clock::duration age_max = std::chrono::hours(24 * 7);
   std::map<std::string, DownloadScheme> schemes{};  // By name: "s3".
   std::function<bool()> is_full{};                  // True if the disk has no room for more.
+  ConfinementOptions confinement{};                 // Limits the sources of confined tasks.
 };
 
 class Downloads {
@@ -46,7 +48,7 @@ class Downloads {
   // machine must be readable for `reader`.
   Result<void> put_all(const std::vector<Download>& downloads, const std::string& sandbox,
                        std::uint64_t bytes_max, const PrepareCall& call,
-                       const TaskUser& reader = {});
+                       const TaskUser& reader = {}, bool is_confined = false);
 
   // Opens the cached file with this name, whose contents never change. If it is missing, `fill`
   // writes it to a descriptor, once for all who wait; that may outlive this call.
@@ -63,13 +65,13 @@ class Downloads {
   using OpenedFile = std::shared_ptr<OwnedFile>;  // It can be read even if it is removed.
 
   Result<OpenedFile> open(const Download& download, std::uint64_t bytes_max, const TaskUser& reader,
-                          const PrepareCall& call);
+                          bool is_confined, const PrepareCall& call);
   Result<void> place(const Download& download, const OwnedFile& file, const std::string& sandbox,
                      std::uint64_t bytes_max, const PrepareCall& call) const;
-  Result<OpenedFile> fetch(const Download& download, const std::string& key,
+  Result<OpenedFile> fetch(const Download& download, const std::string& key, bool is_confined,
                            std::uint64_t bytes_max, const PrepareCall& call);
   Result<void> transfer(const Download& download, const std::string& partial, std::string& etag,
-                        std::uint64_t bytes_max, const PrepareCall& call);
+                        bool is_confined, std::uint64_t bytes_max, const PrepareCall& call);
   Result<void> unpack_archive(const OwnedFile& file, const std::string& directory,
                               std::uint64_t bytes_max, const std::stop_token& cancel) const;
 

@@ -179,7 +179,7 @@ Result<PreparedTask> TaskFiles::prepare(PrepareRequest request, const PrepareCal
     const auto reader = reader_of_downloads(request.spec, prepared.images);
     if (!reader) return reader.error();
     auto put = downloads_.put_all(settings.downloads, request.sandbox, archive_limit(request.spec),
-                                  call, *reader);
+                                  call, *reader, settings.confined);
     if (!put) return std::move(put).error();
   }
   if (!request.is_restart && has_master_inputs(settings)) {
@@ -360,7 +360,8 @@ Result<void> TaskFiles::prepare_program(const Program& program, const Images& im
                                      .service_names = options_.service_names,
                                      .network = options_.network,
                                      .root_volume = volumes->root,
-                                     .kept = *kept});
+                                     .kept = *kept,
+                                     .confinement = options_.confinement});
   if (!added || !order.container) return added;
   for (const std::string& path : program.view.hidden) order.container->masked.push_back(path);
   return give_volumes(*volumes, *order.container);

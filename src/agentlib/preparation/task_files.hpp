@@ -40,6 +40,7 @@ struct TaskFilesOptions {
   std::string service_names{};               // The file with the names of services; empty: none.
   std::string services{};                    // The directory of `ServiceFiles`.
   NetworkContext network{};
+  ConfinementOptions confinement{};
 };
 
 // The images of a task and its containers, by their names. Keeps their layers.

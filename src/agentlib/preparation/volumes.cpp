@@ -157,6 +157,8 @@ class VolumePreparation {
       auto source = find_source(volume);
       if (!source) return std::move(source).error();
       mount.source = *std::move(source);
+      if (volume.kind == VolumeKind::persistent && volume.csi.id.empty())
+        prepared_.managed.push_back(mount.source);
       if (image_ != nullptr && is_root_volume(volume)) {
         prepared_.root = mount.source;
         return {};
@@ -425,6 +427,14 @@ Result<void> give_volumes(const PreparedVolumes& volumes, const ContainerPlan& p
                      outside_id(plan.groups, plan.group)) == 0;
     });
   };
+  if (plan.has_empty_root && ::geteuid() == 0) {
+    for (const std::string& path : volumes.managed) {
+      const int code = give_files_of_root(path, plan.user, plan.group);
+      // External storage may be read-only, or keep its owners.
+      if (code != 0 && code != EROFS && code != EPERM)
+        return system_error("give the volume " + path + " to the task's user", code);
+    }
+  }
   for (const std::string& path : volumes.empty_external) give(path);
   for (const std::string& path : volumes.created) {
     if (!give(path)) {

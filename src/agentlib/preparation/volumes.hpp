@@ -35,6 +35,7 @@ struct PreparedVolumes {
   std::vector<std::string> created{};  // New persistent volumes, which belong to the agent's user.
   std::vector<std::string> empty_external{};  // These may be new. Their storage may keep its owner.
   std::string root{};  // The directory of the volume that has the writable layer. Empty: none.
+  std::vector<std::string> managed{};  // Lists the persistent volumes that the cluster has created.
 };
 
 // The task's external volumes must be attached. Another new persistent volume begins with the files
@@ -63,7 +64,8 @@ Result<void> prepare_secret_files(LaunchOrder& order, const TaskSettings& settin
 // Returns the mount options of a volume in memory. Those for its owner come last.
 std::string tmpfs_options(const VolumeMount& volume, const TaskSpec& task);
 
-// Gives new volumes to the user as which the task runs.
+// Gives new volumes to the user as which the task runs. A confined task without an image also gets
+// the files that its predecessors have written as root.
 Result<void> give_volumes(const PreparedVolumes& volumes, const ContainerPlan& plan);
 
 }  // namespace cluster::agentlib
