@@ -12,6 +12,7 @@
 #include "model/migration.hpp"
 #include "model/service_volumes.hpp"
 #include "operator/requests/request_kinds.hpp"
+#include "pki/authority/documents.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/projects.hpp"
 #include "wire/project_messages.hpp"
@@ -64,6 +65,12 @@ std::string remains_of_project(const ClusterState& state, const std::string& pro
     if (other.name != project && std::ranges::count(other.allow_from, project) > 0)
       return "project " + other.name + " allows connections from it; `cluster projects set " +
              other.name + " --disallow " + project + "` ends that";
+  }
+  const auto authority = pki::Documents::of(state);
+  for (const auto& [id, token] : authority.tokens) {
+    const bool is_used_up = token.info.uses != 0 && token.used_by.size() >= token.info.uses;
+    if (token.info.role.empty() && token.info.project == project && !is_used_up)
+      return "an invitation names it; `cluster join-tokens remove " + id + "` ends that";
   }
   for (const auto& [id, grant] : state.grants()) {
     if (grant.role.empty() && is_in_project(project, grant.job))
