@@ -42,14 +42,7 @@ Op<void> scope_join_token(Call call, wire::AddJoinTokenRequest* request) {
     if (project->role != "*") request->role = project->role;
   }
   // An earlier leader would create a token without rights.
-  for (const Time deadline = call.host().now() + call.timeout();;) {
-    const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
-    if (!status) co_return status.error();
-    if (status->format >= registry::format_of_teams) co_return Result<void>();
-    if (call.host().now() >= deadline) co_return Error{Errc::unsupported, wire::format_is_too_old};
-    const auto slept = co_await call.sleep(authority_poll_interval);
-    if (!slept) co_return slept;
-  }
+  co_return co_await await_format(call, registry::format_of_teams);
 }
 
 Op<NewJoinToken> create_join_token_call(Call call, JoinTokenOptions settings) {

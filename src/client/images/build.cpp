@@ -4,29 +4,20 @@
 #include <utility>
 
 #include "agentlib/built_images/image_transfer.hpp"
+#include "client/jobs/waiting.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "cluster/project_names.hpp"
 #include "model/built_images.hpp"
 #include "registry/state/format.hpp"
 #include "transfers/buildah.hpp"
 #include "wire/image_messages.hpp"
-#include "wire/member_messages.hpp"
 
 namespace cluster::calls {
 namespace {
 
-// Older masters close the connection on `LocateImages`. New ones raise the format in their first
-// seconds.
+// Older masters close the connection on `LocateImages`.
 Result<void> await_image_format(const Call& call) {
-  const Time deadline = call.host().now() + call.timeout() / 2;
-  for (;;) {
-    const auto status = call.ask<wire::MasterStatus>(wire::GetStatus()).get();
-    if (!status) return status.error();
-    if (status->format >= registry::format_of_projects) return {};
-    if (status->format == 0 || call.host().now() >= deadline)
-      return Error{Errc::unsupported, wire::format_is_too_old};
-    if (auto slept = call.sleep(std::chrono::milliseconds(500)).get(); !slept) return slept;
-  }
+  return await_format(call, registry::format_of_projects).get();
 }
 
 // Waits a while for agents, because they reconnect after a failover.

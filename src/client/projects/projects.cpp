@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "client/agents/plain_calls.hpp"
+#include "client/jobs/waiting.hpp"
 #include "client/start.hpp"
 #include "jobfile/job_defaults.hpp"
 #include "model/project_scope.hpp"
@@ -61,10 +62,8 @@ Op<ProjectInfo> get_project(Call call, std::string name) {
 Op<ProjectInfo> change_project(Call call, wire::ChangeProjectRequest request,
                                ChangeOptions options) {
   if (!request.change.default_resources.empty()) {  // An older leader would ignore them.
-    const auto status = co_await call.ask<wire::MasterStatus>(wire::GetStatus());
-    if (!status) co_return status.error();
-    if (status->format < registry::format_of_teams)
-      co_return Error{Errc::unsupported, "default resources need all masters to be upgraded"};
+    const auto ready = co_await await_format(call, registry::format_of_teams);
+    if (!ready) co_return ready.error();
   }
   const auto done = co_await call.change<void>(request, options);
   if (!done) co_return done.error();
