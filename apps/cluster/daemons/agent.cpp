@@ -44,6 +44,8 @@ Result<AgentOptions> agent_of(const AgentCommand& command) {
   auto agent = agent_options_of(command.settings);
   if (!agent) return agent;
   agent->directory = command.directory;
+  agent->confinement.hidden_paths = {command.daemon.security.directory,
+                                     command.daemon.security.key};
   if (command.masters.empty() && !Credentials::exist_in(command.directory)) {
     return Error{Errc::invalid_argument, "--masters is required (see `cluster agent --help`)"};
   }

@@ -15,4 +15,8 @@ net::WebRequest request_for(std::string url);
 // Keeps the request from connecting to these CIDR blocks.
 void block_ranges(net::WebRequest& request, const std::vector<std::string>& ranges);
 
+// Also blocks the addresses that only this machine reaches: loopback, except for the agent's proxy,
+// and the addresses of services.
+void block_ranges_and_machine(net::WebRequest& request, const std::vector<std::string>& ranges);
+
 }  // namespace cluster::agentlib

@@ -339,12 +339,17 @@ Result<void> Downloads::transfer(const Download& download, const std::string& pa
   net::WebRequest request = request_for(download.url);
   if (!etag.empty()) request.headers.push_back("If-None-Match: " + etag);
   request.redirects_max = 10;
-  if (is_confined) block_ranges(request, options_.confinement.blocked_ranges);
+  if (is_confined) block_ranges_and_machine(request, options_.confinement.blocked_ranges);
   request.connect_time_max = std::chrono::seconds(20);
   request.silence_max = std::chrono::seconds(60);
   request.take = take;
   request.has_detailed_errors = true;
   const auto answer = net::send(std::move(request), call.cancel);
+  if (!answer && answer.error().code == Errc::permission) {
+    return Error{Errc::permission,
+                 "a confined task cannot download from metadata services, other tasks, or the "
+                 "loopback interface of its agent"};
+  }
   if (!answer) return answer.error();
   if (auto checked = check_status(*answer); !checked) return checked;
   if (answer->status == 304) {
