@@ -142,7 +142,7 @@ Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& 
     if (!refusal.empty()) return Error{Errc::permission, std::move(refusal)};
   }
   if (!all.some || access.rights_of(request.caller).allows_some(*all.some)) return {};
-  return Error{Errc::permission, access.refusal(request.caller, *all.some, {})};
+  return Error{Errc::permission, access.refusal_without_object(request.caller, *all.some)};
 }
 
 }  // namespace cluster::operators

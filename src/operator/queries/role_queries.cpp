@@ -54,7 +54,7 @@ wire::RoleRows role_rows(const View& view, const registry::CallerRights& rights)
   const Amounts total = total_of_agents(view.state);
   wire::RoleRows response;
   for (auto& [name, row] : roles_of(view.state, held_by_role(view))) {
-    if (!rights.allows(Right::view, {.role = name})) continue;
+    if (!rights.sees_role(name)) continue;
     row.share = share_of(row.used, total);
     response.rows.push_back(std::move(row));
   }

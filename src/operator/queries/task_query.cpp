@@ -75,7 +75,7 @@ Result<const TaskRecord*> task_for(const ClusterState& state, const Caller& call
                                    const TaskKey& key) {
   const registry::AccessControl access(state);
   if (!access.rights_of(caller).allows_some(right)) {
-    return Error{Errc::permission, access.refusal(caller, right, {})};
+    return Error{Errc::permission, access.refusal_without_object(caller, right)};
   }
   const TaskRecord* task = state.find(key);
   if (task == nullptr) {

@@ -108,6 +108,15 @@ std::string CallerRights::only_project() const {
   return only == default_project ? std::string() : std::string(only);
 }
 
+bool CallerRights::sees_role(const std::string& role) const {
+  return allows(Right::view, {.role = role}) || std::ranges::any_of(parts_, [&](const Part& part) {
+           const std::string project(project_of_name(part.grant.job));
+           return !project.empty() && role == (part.grant.role.empty() ? "*" : part.grant.role) &&
+                  allows(Right::view,
+                         {.role = role, .job = project + project_separator, .is_job = true});
+         });
+}
+
 std::optional<TokenParts> parse_token(std::string_view token) {
   if (!token.starts_with(token_start)) return std::nullopt;
   token.remove_prefix(token_start.size());
@@ -184,35 +193,6 @@ CallerRights AccessControl::rights_of(const Caller& caller) const {
     return false;
   });
   return rights;
-}
-
-std::string AccessControl::refusal(const Caller& caller, Right right,
-                                   const AccessObject& object) const {
-  if (allows(caller, right, object)) return "";
-  std::string text = caller.name.empty() ? "without a login, nobody" : caller.name;
-  text += caller.name.empty() ? " has the right \"" : " lacks the right \"";
-  text += std::string(to_string(right)) + "\"";
-  // Whoever may not see a job does not hear whether it exists, and whose it is.
-  const bool has_role =
-      !object.role.empty() && (!object.is_job || allows(caller, Right::view, object));
-  if (has_role) text += " for role " + object.role;
-  if (!object.job.empty()) text += (has_role ? " and job " : " for job ") + object.job;
-  if (!object.user.empty()) text += " as user " + object.user;
-  if (object.is_job && (!has_role || object.role == "*") && !caller.name.empty()) {
-    any_grant(caller, [&](const GrantRecord& grant) {
-      const bool has_other = has_right(grant, right) && !grant.role.empty() && grant.job.empty();
-      if (has_other) text += ", but has it for role " + grant.role;
-      if (has_other && right == Right::run) {
-        text += "; a new job needs `--role " + grant.role + "`, or role = \"" + grant.role +
-                "\" in its file";
-      }
-      return has_other;
-    });
-  }
-  const std::string principal = caller.name.empty() ? "NAME" : caller.name;
-  const std::string project(project_of_name(object.job));
-  return text + "; an admin can give it: cluster rights grant " + principal + " " +
-         std::string(to_string(right)) + (project.empty() ? "" : " --project " + project);
 }
 
 }  // namespace cluster::registry

@@ -26,6 +26,8 @@ class CallerRights {
   bool allows_some(Right) const;
   // Returns the named project to which all rights are limited, or an empty text.
   std::string only_project() const;
+  // True if the caller may see the role's quota and usage, as the members of its projects may.
+  bool sees_role(const std::string& role) const;
   const Caller& caller() const { return caller_; }
   // Returns the rights without those for objects outside this project. Empty: all of them.
   CallerRights within(std::string project) const;
@@ -56,6 +58,8 @@ class AccessControl {
   // Returns why the caller may not do this, and who can change that; "" if it may. The caller must
   // have been identified, also for the functions below.
   std::string refusal(const Caller&, Right, const AccessObject&) const;
+  // Words a denial that names no object, because the request has none or the caller may not see it.
+  std::string refusal_without_object(const Caller&, Right) const;
   bool allows(const Caller&, Right, const AccessObject&) const;
 
   CallerRights rights_of(const Caller&) const;
