@@ -37,6 +37,17 @@ Result<ProjectRecord> implied_project(const ClusterState& state, const Caller& c
                    "`cluster projects create NAME` creates a project in your role"};
 }
 
+// True if the caller would see a project of this name in one of their roles. Others do not learn
+// whether it exists.
+bool could_see_project(const ClusterState& state, const Caller& caller, const std::string& name) {
+  for (const auto& [id, grant] : state.grants()) {
+    if (registry::AccessControl::concerns(grant, caller) &&
+        check_project_right(state, caller, Right::view, {.name = name, .role = grant.role}))
+      return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 std::string take_project(http::HttpRequest& request) {
@@ -61,7 +72,7 @@ Result<ProjectRecord> select_project(const ClusterState& state, const Caller& ca
     project = found.value_or(ProjectRecord{.name = name});
   }
   const auto allowed = check_project_right(state, caller, Right::view, *project);
-  if (!exists && registry::AccessControl(state).rights_of(caller).allows_some(Right::view)) {
+  if (!exists && (allowed || could_see_project(state, caller, name))) {
     return Error{Errc::not_found, "there is no project " + name + "; `cluster projects create " +
                                       name + "` creates it"};
   }

@@ -11,6 +11,7 @@
 #include "base/text/base64.hpp"
 #include "cluster/project_names.hpp"
 #include "model/built_images.hpp"
+#include "model/caller.hpp"
 #include "model/schedule.hpp"
 #include "operator/request.hpp"
 #include "registry/state/projects.hpp"
@@ -77,12 +78,14 @@ std::vector<wire::ImagePeer> ranked_image_peers(const View& view, const std::str
 }  // namespace
 
 wire::AdminBody image_locations(const View& view, const wire::LocateImages& request,
-                                const registry::CallerRights&) {
+                                const registry::CallerRights& rights) {
   if (request.images.size() > wire::located_images_max) {
     return failure(Errc::too_large, "a request locates at most " +
                                         std::to_string(wire::located_images_max) + " images");
   }
-  const auto used = used_image_digests(view);
+  // Only agents need to know which images are unused, and it would reveal what other teams run.
+  const bool sees_use = is_agent(rights.caller()) || rights.allows(Right::view, {});
+  const auto used = sees_use ? used_image_digests(view) : std::nullopt;
   std::map<std::string, std::vector<wire::ImagePeer>> peers;  // By name.
   wire::ImageLocations response;
   for (const std::string& image : request.images) {

@@ -84,9 +84,10 @@ RequestNeeds needs_for(const Context& context, const wire::ReadTaskInput& read) 
   const TaskRecord* task = context.state.find(TaskKey{jobs_framework(), TaskId(read.task)});
   const Caller& caller = context.request.caller;
   if (task == nullptr ? is_agent(caller) : may_be_agent(caller, task->agent.value())) return {};
+  // The id names the job, so the denial is the same for a hidden task and a missing one.
+  const JobId job = task != nullptr && task->job ? task->job->job : job_of_task_id(read.task);
   return needs("read the inputs of task " + read.task, Right::output,
-               task != nullptr && task->job ? registry::object_of(context.state, task->job->job)
-                                            : AccessObject());
+               registry::object_of(context.state, job));
 }
 
 wire::AdminBody upload_chunk_of(const ClusterState& state, const JobRecord& job,
@@ -156,8 +157,8 @@ void locate_images(const Call& call, const wire::LocateImages&) { call.query(); 
 RequestNeeds needs_for(const Context& context, const wire::HoldImage& hold) {
   const auto project = registry::find_project(context.state.tables(), hold.project);
   return needs("keep images for project " + hold.project, Right::run,
-               project && project->name != default_project
-                   ? registry::object_of(*project)
+               hold.project != default_project
+                   ? registry::object_of(project.value_or(ProjectRecord{.name = hold.project}))
                    : AccessObject{.role = "*", .job = "*", .is_job = true});
 }
 
