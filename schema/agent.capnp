@@ -100,6 +100,7 @@ struct AccessQuestion {
   job @10 :Text;                  # Not empty: it concerns stored data of this job and role.
   role @11 :Text;
   isFilter @12 :Bool;
+  storedVolume @13 :Text;         # Not empty: it concerns this volume, which has `role`.
 }
 
 struct AccessVerdict {

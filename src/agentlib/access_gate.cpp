@@ -1,5 +1,6 @@
 #include "agentlib/access_gate.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -17,9 +18,10 @@ constexpr const char* undecided_refusal =
 
 std::string key_of(const wire::AccessQuery& question) {
   std::string key(to_string(question.right));
-  for (const std::string* part : {&question.framework.value(), &question.task.value(),
-                                  &question.reader.value(), &question.volume, &question.job,
-                                  &question.role, &question.caller.token, &question.caller.name}) {
+  for (const std::string* part :
+       {&question.framework.value(), &question.task.value(), &question.reader.value(),
+        &question.volume, &question.job, &question.role, &question.stored_volume,
+        &question.caller.token, &question.caller.name}) {
     key += '\n' + *part;
   }
   for (const std::string& group : question.caller.groups) key += '\n' + group;
@@ -34,14 +36,10 @@ AccessGate::AccessGate(runtime::Host& host, Master master, std::vector<NodeId> r
       removed_members_(std::move(removed_members)),
       alarm_(host.make_alarm([this] { give_up(host_.now()); })) {}
 
-void AccessGate::check(const Caller& caller, Right right, const TaskKey& task, OnVerdict on_verdict,
-                       const TaskId& reader, const std::string& volume) {
-  wire::AccessQuery question{.right = right,
-                             .caller = caller,
-                             .framework = task.framework,
-                             .task = task.task,
-                             .reader = reader,
-                             .volume = volume};
+void AccessGate::check(const Caller& caller, Right right, const TaskKey& task,
+                       OnVerdict on_verdict) {
+  wire::AccessQuery question{
+      .right = right, .caller = caller, .framework = task.framework, .task = task.task};
   check(std::move(question), std::move(on_verdict));
 }
 
@@ -75,6 +73,27 @@ void AccessGate::check(wire::AccessQuery question, OnVerdict on_verdict) {
   open_[++last_id_] = {
       .key = key, .until = now + answer_time_max, .on_verdict = std::move(on_verdict)};
   set_alarm();
+}
+
+void AccessGate::check_all(std::vector<wire::AccessQuery> queries,
+                           std::function<void(const Result<Refusals>&)> on_checked) {
+  if (queries.empty()) return on_checked(Refusals());
+  struct Verdicts {
+    Refusals refusals;
+    std::size_t missing;
+    std::function<void(const Result<Refusals>&)> on_complete;
+  };
+  const auto verdicts = std::make_shared<Verdicts>(
+      Verdicts{Refusals(queries.size()), queries.size(), std::move(on_checked)});
+  for (std::size_t i = 0; i < queries.size(); ++i) {
+    check(std::move(queries[i]), [verdicts, i](std::string refusal) {
+      verdicts->refusals[i] = std::move(refusal);
+      if (--verdicts->missing > 0) return;
+      const auto undecided = std::ranges::find_if(verdicts->refusals, is_undecided);
+      if (undecided == verdicts->refusals.end()) return verdicts->on_complete(verdicts->refusals);
+      verdicts->on_complete(Error{Errc::unreachable, *undecided});
+    });
+  }
 }
 
 // A question without an id only asks whether there are permissions.

@@ -39,11 +39,12 @@ class AccessGate {
   AccessGate(runtime::Host&, Master, std::vector<NodeId> removed_members = {});
 
   // Says whether the caller may do this with a task, or with the whole agent if `task` is empty.
-  // Calls `on_verdict` once, perhaps inside this call, unless the gate is destroyed first. For
-  // `reader` and `volume`, see `AccessQuery`.
-  void check(const Caller&, Right, const TaskKey& task, OnVerdict on_verdict,
-             const TaskId& reader = {}, const std::string& volume = {});
+  // Calls `on_verdict` once, perhaps inside this call, unless the gate is destroyed first.
+  void check(const Caller&, Right, const TaskKey& task, OnVerdict on_verdict);
   void check(wire::AccessQuery, OnVerdict on_verdict);  // The gate sets the id.
+  // Yields a refusal or "" for each query. Fails with `unreachable` if no master decides one.
+  using Refusals = std::vector<std::string>;
+  void check_all(std::vector<wire::AccessQuery>, std::function<void(const Result<Refusals>&)>);
   // True if the caller was refused only because no master has answered.
   static bool is_undecided(const std::string& refusal);
 

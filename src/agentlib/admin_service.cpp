@@ -71,19 +71,34 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
     questions_ += 1;
     return history_.serve(caller, decoded->body, answerer(session, decoded->id));
   }
+  if (OwnedRequests::covers(decoded->body)) {
+    auto carry_out = [this, session, body = decoded->body](const OwnedRequests::Answer& respond) {
+      if (!sessions_.contains(session)) return;
+      questions_ += 1;
+      if (!copies_.operations().serve(session, body, respond)) monitor_.serve(body, respond);
+    };
+    return owned_.authorise(caller, decoded->body, lifeline_.guard(std::move(carry_out)),
+                            answerer(session, decoded->id));
+  }
   // The later messages about this command need the same.
   if (const auto* start = decoded->body.get_if<wire::StartExec>()) {
     started_[session].emplace(start->session, need);
   }
   if (need.is_met) return serve(session, decoded->id, decoded->body);
-  gate_.check(caller, need.right, need.task,
+  wire::AccessQuery query{.right = need.right,
+                          .caller = caller,
+                          .framework = need.task.framework,
+                          .task = need.task.task,
+                          .reader = need.reader,
+                          .volume = need.volume,
+                          .job = need.job};
+  gate_.check(std::move(query),
               lifeline_.guard([this, session, id = decoded->id,
                                body = std::move(decoded->body)](const std::string& refusal) {
                 if (!sessions_.contains(session)) return;
                 if (refusal.empty()) return serve(session, id, body);
                 refuse(session, id, Errc::permission, refusal);
-              }),
-              need.reader, need.volume);
+              }));
 }
 
 AdminService::Need AdminService::need_of(runtime::SessionId session,
@@ -140,9 +155,13 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
             .is_met = caller != sessions_.end() && is_agent(caller->second)};
   }
   if (body.is<wire::GetHostPaths>()) return {Right::run, {}};
-  const bool only_shows =
-      body.is<wire::GetMetrics, wire::GetUsage, wire::GetVolumes, wire::GetNames>();
-  return {only_shows ? Right::view : Right::agents, {}};
+  if (const auto* get = body.get_if<wire::GetNames>()) {
+    // "*" asks for the traffic of all services.
+    return {.right = Right::view,
+            .task = {},
+            .job = rules::is_scoped_id(get->service) ? get->service : ""};
+  }
+  return {body.is<wire::GetMetrics>() ? Right::view : Right::agents, {}};
 }
 
 void AdminService::ask(const wire::AdminBody& body, OnAnswer on_answer) {

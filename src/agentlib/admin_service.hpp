@@ -19,6 +19,7 @@
 #include "agentlib/history/history_service.hpp"
 #include "agentlib/launcher.hpp"
 #include "agentlib/monitor/task_monitor.hpp"
+#include "agentlib/owned_requests.hpp"
 #include "agentlib/volumes/volume_copies.hpp"
 #include "cluster/metrics.hpp"
 #include "runtime/host.hpp"
@@ -74,8 +75,9 @@ class AdminService final : public relay::ClientHandler {
   struct Need {
     Right right = Right::view;
     TaskKey task;
-    TaskId reader{};  // See `AccessQuery`, also for `volume`.
+    TaskId reader{};  // See `AccessQuery`, also for `volume` and `job`.
     std::string volume{};
+    std::string job{};
     bool is_met = false;  // Nothing more is asked, so the copy survives a change of masters.
     bool outlives_session = false;  // A command goes on without the session for a while.
   };
@@ -127,6 +129,7 @@ class AdminService final : public relay::ClientHandler {
   std::uint64_t questions_ = 0;
   std::uint64_t garbage_ = 0;
   HistoryService history_{host_, gate_, monitor_, directory_, is_open_};
+  OwnedRequests owned_{host_, gate_, directory_};
   relay::Acceptor connections_{host_, *this};
   runtime::Lifeline lifeline_;
 };

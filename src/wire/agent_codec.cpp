@@ -140,6 +140,7 @@ void write_message(agent::AgentMessage::Builder out, const AccessQuery& message)
   body.setJob(to_text(message.job));
   body.setRole(to_text(message.role));
   body.setIsFilter(message.is_filter);
+  body.setStoredVolume(to_text(message.stored_volume));
   body.setVolume(to_text(message.volume));
 }
 void write_message(agent::AgentMessage::Builder out, const AccessVerdict& message) {
@@ -255,7 +256,8 @@ AccessQuery read_access_query(Decoding& decoding, agent::AccessQuestion::Reader 
           .volume = from_text(in.getVolume()),
           .job = from_text(in.getJob()),
           .role = from_text(in.getRole()),
-          .is_filter = in.getIsFilter()};
+          .is_filter = in.getIsFilter(),
+          .stored_volume = from_text(in.getStoredVolume())};
 }
 
 AgentExecutorMessage read_executor_message(Decoding& decoding,

@@ -169,6 +169,9 @@ struct AccessQuery {
   std::string job{};
   std::string role{};
   bool is_filter = false;  // The caller has not named this object, so a refusal is not audited.
+  // The caller wants to see or manage this volume, which has `role`, or to see any (`any_job`).
+  // Older masters require `right` for the whole cluster.
+  std::string stored_volume{};
   friend bool operator==(const AccessQuery&, const AccessQuery&) = default;
 };
 inline constexpr const char* any_job = "*";  // Asks whether the caller has the right for anything.

@@ -164,25 +164,14 @@ void HistoryService::search(const SharedQuery& query) {
 
 void HistoryService::check(const SharedQuery& query, std::vector<wire::AccessQuery> objects,
                            std::function<void(const Refusals&)> on_checked) {
-  if (objects.empty()) return on_checked({});
-  struct Verdicts {
-    Refusals refusals;
-    std::size_t missing;
-    std::function<void(const Refusals&)> on_complete;
-  };
-  const auto verdicts = std::make_shared<Verdicts>(
-      Verdicts{Refusals(objects.size()), objects.size(), std::move(on_checked)});
-  for (std::size_t i = 0; i < objects.size(); ++i) {
-    objects[i].caller = query->caller;
-    objects[i].right = query->right;
-    gate_.check(std::move(objects[i]), lifeline_.guard([query, verdicts, i](std::string refusal) {
-      verdicts->refusals[i] = std::move(refusal);
-      if (--verdicts->missing > 0) return;
-      const auto undecided = std::ranges::find_if(verdicts->refusals, AccessGate::is_undecided);
-      if (undecided == verdicts->refusals.end()) return verdicts->on_complete(verdicts->refusals);
-      query->answer(Error{Errc::unreachable, *undecided});
-    }));
+  for (wire::AccessQuery& object : objects) {
+    object.caller = query->caller;
+    object.right = query->right;
   }
+  gate_.check_all(std::move(objects),
+                  lifeline_.guard([query, on_checked](const Result<Refusals>& refusals) {
+                    refusals ? on_checked(*refusals) : query->answer(refusals.error());
+                  }));
 }
 
 void HistoryService::run(const SharedQuery& query, std::function<Continuation()> work) {

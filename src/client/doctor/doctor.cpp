@@ -195,7 +195,14 @@ Op<std::vector<Finding>> diagnose_cluster(Call call, DiagnoseOptions query) {
   if (auto ended = call.ended()) co_return *ended;
   if (!examined && seen.refusal.empty()) seen.interruption = examined.error().context;
   take_members_from_directories(seen);
+  const bool is_filtered = examined && !std::exchange(seen.refusal, {}).empty();
   std::vector<Finding> findings = diagnose(seen);
+  if (is_filtered) {
+    findings.push_back(
+        {.severity = FindingSeverity::advice,
+         .what = "Only the masters, the agents and the services that you may see were examined.",
+         .todo = {"An operator's `cluster doctor` also examines the rest."}});
+  }
   if (!examined || !seen.leader) co_return findings;
   const auto advice = co_await advise_sizes(call);
   if (advice) findings.insert(findings.end(), advice->begin(), advice->end());

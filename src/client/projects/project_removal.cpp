@@ -164,8 +164,24 @@ Result<void> release_project(const Call& call, bool deletes) {
                                   [](const auto& one) { return one.answer.rows.empty(); })) {
     return {};
   }
-  return send_removals(call, {wire::ChangeProjectRequest{.name = call.project(),
-                                                         .action = wire::ProjectAction::release}});
+  const wire::ChangeProjectRequest release{.name = call.project(),
+                                           .action = wire::ProjectAction::release};
+  const auto released = send_removals(call, {release});
+  // A member of this project alone deletes its data, and the name stays reserved for the team.
+  return !released && released.error().code == Errc::permission ? Result<void>() : released;
+}
+
+// Lists omit what the caller may not see, and that data would stay unnoticed.
+Result<void> check_may_delete_data(const Call& call) {
+  for (const Right right : {Right::run, Right::view, Right::secrets}) {
+    const wire::CheckAccess check{.right = right,
+                                  .object = {.job = call.project() + project_separator}};
+    const auto access = call.ask<wire::AccessAnswer>(check).get();
+    if (!access) return access.error();
+    if (!access->refusal.empty())
+      return Error{Errc::permission, "to delete volumes, " + access->refusal};
+  }
+  return {};
 }
 
 Result<void> remove_project_call(const Call& unscoped, const std::string& name,
@@ -174,9 +190,10 @@ Result<void> remove_project_call(const Call& unscoped, const std::string& name,
   const Call call = unscoped.with_project(name);
   const auto access = call.ask<wire::AccessAnswer>(wire::CheckAccess{.right = Right::agents}).get();
   if (!access) return access.error();
-  const bool may_release = access->refusal.empty();
-  if (removal.volumes && !may_release)
-    return Error{Errc::permission, "to delete volumes, " + access->refusal};
+  const bool may_release = removal.volumes || access->refusal.empty();
+  if (removal.volumes && !access->refusal.empty()) {
+    if (auto allowed = check_may_delete_data(call); !allowed) return allowed;
+  }
   if (auto noted = remember_kept_volumes(call); !noted) return noted;
   const wire::ChangeProjectRequest close{.name = name, .action = wire::ProjectAction::remove};
   if (auto closed = call.change<void>(close, options).get(); !closed) return closed;

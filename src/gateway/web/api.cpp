@@ -108,7 +108,10 @@ Result<void> WebApi::admit(const WebRoute& route, const WebCall& call) const {
   if (!route.right || checks_own_permission(route.handler)) return {};
   const registry::AccessControl access(parts_.registry.state());
   if (!route.is_cluster_wide && access.rights_of(call.caller).allows_some(*route.right)) return {};
-  std::string why = access.refusal(call.caller, *route.right, {});
+  if (route.other_right && access.allows(call.caller, *route.other_right, {})) return {};
+  std::string why = route.is_cluster_wide
+                        ? access.refusal(call.caller, *route.right, {})
+                        : access.refusal_without_object(call.caller, *route.right);
   if (why.empty()) return {};
   if (route.uses_client()) {
     constexpr std::size_t audited_path_max = 200;
@@ -286,7 +289,7 @@ void WebApi::change(const WebRoute& route, const WebCall& call) {
   const registry::CallerRights rights = access.rights_of(call.caller);
   // Nobody without any right makes the master read a job file.
   if (!rights.allows_some(Right::view) && !rights.allows_some(Right::run)) {
-    return call.refuse(Errc::permission, access.refusal(call.caller, Right::run, {}));
+    return call.refuse(Errc::permission, access.refusal_without_object(call.caller, Right::run));
   }
   // Parsing a large job file would stall the node thread.
   const auto shared = std::make_shared<const WebCall>(call);

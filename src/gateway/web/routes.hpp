@@ -77,8 +77,9 @@ struct WebRoute {
 
   // The caller needs at least this. The operator's request checks it for its role and job.
   std::optional<Right> right{};
-  bool is_cluster_wide = false;  // A grant for a role or job is not enough.
-  std::string_view requests{};   // The operators' requests that it offers: `wire::AdminBodies`.
+  bool is_cluster_wide = false;        // A grant for a role or job is not enough.
+  std::optional<Right> other_right{};  // A cluster-wide grant of this one replaces `right`.
+  std::string_view requests{};  // The operators' requests that it offers: `wire::AdminBodies`.
 
   bool needs_leader = true;  // Other masters redirect.
   WebHandler handler = WebHandler::change;

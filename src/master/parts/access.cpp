@@ -11,6 +11,7 @@
 #include "registry/state/access_objects.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/task_volumes.hpp"
+#include "registry/state/volume_access.hpp"
 #include "registry/state/volume_sets.hpp"
 #include "wire/spec_codec.hpp"
 
@@ -35,6 +36,8 @@ bool is_same_token(const std::string& a, const std::string& b) {
 
 std::string text_of(const wire::AccessQuery& question, const AgentId& agent) {
   const std::string right(to_string(question.right));
+  if (question.right == Right::agents && !question.stored_volume.empty())
+    return "manage volume " + question.stored_volume + " on agent " + agent.value();
   if (question.task.empty()) return right + " on agent " + agent.value();
   return right + " on task " + question.task.value() + " of framework " +
          question.framework.value();
@@ -59,7 +62,24 @@ std::string refusal_of(const registry::AccessControl& access, const Caller& call
                        const AccessObject& object) {
   if (access.allows(caller, right, object)) return "";
   const bool is_seen = access.allows(caller, Right::view, object);
-  return access.refusal(caller, right, is_seen ? object : AccessObject());
+  return is_seen ? access.refusal(caller, right, object)
+                 : access.refusal_without_object(caller, right);
+}
+
+std::string refusal_for_volume(const ClusterState& state, const Caller& caller,
+                               const wire::AccessQuery& question) {
+  const registry::AccessControl access(state);
+  const std::string& volume = question.stored_volume;
+  if (question.right == Right::view) {
+    if (volume == wire::any_job && access.rights_of(caller).allows_some(Right::view)) return "";
+    return refusal_of(access, caller, Right::view,
+                      registry::object_of_volume(state, volume, question.role));
+  }
+  for (const auto& need : registry::needs_to_manage_volume(state, caller, volume, question.role)) {
+    const std::string refusal = access.refusal(caller, need.right, need.object);
+    if (!refusal.empty()) return "to manage the volume " + volume + ", " + refusal;
+  }
+  return "";
 }
 
 AccessObject object_in_question(const ClusterState& state, const wire::AccessQuery& question) {
@@ -154,8 +174,15 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
       access.rights_of(*caller).allows_some(question.right))
     return verdict;
   const AccessObject object = object_in_question(parts.state, question);
-  verdict.refusal =
-      caller ? refusal_of(access, *caller, question.right, object) : caller.error().context;
+  if (!caller) {
+    verdict.refusal = caller.error().context;
+  } else if (!question.stored_volume.empty()) {
+    verdict.refusal = refusal_for_volume(parts.state, *caller, question);
+  } else if (question.task.empty() && question.job.empty() && !is_for_any_job) {
+    verdict.refusal = access.refusal(*caller, question.right, object);
+  } else {
+    verdict.refusal = refusal_of(access, *caller, question.right, object);
+  }
   if (question.is_filter) return verdict;
   if (!verdict.refusal.empty()) {
     parts.refusals.record(at, caller ? *caller : shown, text_of(question, agent), verdict.refusal,

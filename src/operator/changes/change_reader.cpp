@@ -101,7 +101,7 @@ class ChangeReader::Rows {
   }
 
   void add(const RoleName& name) {
-    if (!may_see({.role = name.value()})) return;
+    if (!rights_.sees_role(name.value())) return;
     const auto row = roles().find(name);
     if (row == roles().end()) return remove(name);
     put(name, row->second);
@@ -139,7 +139,8 @@ class ChangeReader::Rows {
   void add(const ServiceName& name) {
     const DocumentRecord* document = state_.documents().get(document_of_service(name.value()));
     if (document == nullptr) {
-      return may_see(registry::object_of(JobId(name.value()))) ? remove(name) : give_up();
+      return may_see(registry::object_in_project(state_.tables(), name.value())) ? remove(name)
+                                                                                 : give_up();
     }
     auto record = parse_service_record(document->value.view());
     if (!record) return;

@@ -3,6 +3,7 @@
 #include "operator/queries/standing.hpp"
 #include "registry/state/access_objects.hpp"
 #include "registry/state/project_gate.hpp"
+#include "registry/state/volume_access.hpp"
 #include "registry/state/volume_sets.hpp"
 
 namespace cluster::operators {
@@ -55,10 +56,10 @@ wire::ServiceRows service_rows(const View& view, const wire::GetServices& reques
     response.unassigned = unassigned_volumes(view.live);
   }
   for (const auto& [name, document] : view.state.documents) {
-    if (const auto owner = request.volumes ? service_of_volumes(name) : std::nullopt) {
-      if (!rights.allows(Right::view, registry::object_of(JobId(*owner)))) continue;
+    if (request.volumes && service_of_volumes(name)) {
       auto volumes = parse_service_volumes(document.value.view());
-      if (volumes) response.volumes.push_back(*std::move(volumes));
+      if (volumes && rights.allows(Right::view, registry::object_of_volumes(view.state, *volumes)))
+        response.volumes.push_back(*std::move(volumes));
       continue;
     }
     const auto service = service_of_document(name);

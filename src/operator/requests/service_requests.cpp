@@ -10,6 +10,8 @@
 #include "registry/state/format.hpp"
 #include "registry/state/quota_rules.hpp"
 #include "registry/state/task_inputs.hpp"
+#include "registry/state/task_volumes.hpp"
+#include "registry/state/volume_access.hpp"
 #include "schedules/times.hpp"
 #include "services/capacity_check.hpp"
 #include "services/changes.hpp"
@@ -196,8 +198,17 @@ void release_group_volume(const Call& call, const VolumeHome& home) {
 }
 
 RequestNeeds needs_for(const Context& context, const wire::ChangeServiceRequest& change) {
-  if (is_about_group_volume(change))
-    return needs("forget volume " + change.volume.volume, Right::agents);
+  if (is_about_group_volume(change)) {
+    return {.what = "forget volume " + change.volume.volume,
+            .needs = registry::needs_to_manage_volume(context.state, context.request.caller,
+                                                      change.volume.volume, "")};
+  }
+  if (services::changes_volumes(change.action)) {
+    ServiceVolumes left = registry::find_service_volumes(context.state, change.name);
+    left.service = change.name;
+    return needs(audit_text(change), Right::run,
+                 registry::object_of_volumes(context.state.tables(), left));
+  }
   RequestNeeds all = needs(audit_text(change), Right::run,
                            registry::object_of_service(context.state, change.name));
   if (change.action != wire::ServiceAction::rollback) return all;

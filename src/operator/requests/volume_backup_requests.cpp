@@ -1,5 +1,6 @@
 // Requests that record and list backups of volumes. One document of bounded size has all records.
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "operator/backup_schedule.hpp"
 #include "operator/requests/request_kinds.hpp"
 #include "registry/state/access_objects.hpp"
+#include "registry/state/volume_access.hpp"
 #include "wire/backup_messages.hpp"
 
 namespace cluster::operators {
@@ -85,8 +87,23 @@ RequestNeeds needs_for(const Context& context, const wire::RecordVolumeBackupsRe
       !rows.empty() && std::ranges::all_of(rows, [&](const VolumeBackupInfo& row) {
         return row.is_dump && row.service == rows.front().service;
       });
-  if (!is_one_dump) return needs(what, Right::agents);
-  return needs(what, Right::exec, registry::object_of_service(context.state, rows.front().service));
+  const ClusterState& state = context.state;
+  if (is_one_dump)
+    return needs(what, Right::exec, registry::object_of_service(state, rows.front().service));
+  const Caller& caller = context.request.caller;
+  if (rows.empty() || rows.size() > backup_changes_max ||
+      registry::AccessControl(state).allows(caller, Right::agents, {}))
+    return needs(what, Right::agents);
+  RequestNeeds all{.what = what};
+  for (const VolumeBackupInfo& row : rows) {
+    std::ranges::copy(registry::needs_to_manage_volume(state, caller, row.name, row.role),
+                      std::back_inserter(all.needs));
+    if (row.service.empty()) continue;
+    AccessObject service = registry::object_of_service(state, row.service);
+    if (service.role.empty()) service.role = row.role;
+    all.needs.push_back({row.is_dump ? Right::exec : Right::run, std::move(service)});
+  }
+  return all;
 }
 
 void record_volume_backups(const Call& call, const wire::RecordVolumeBackupsRequest& request) {
@@ -101,14 +118,24 @@ void record_volume_backups(const Call& call, const wire::RecordVolumeBackupsRequ
     row.created_by = call.request.who;
     if (row.is_dump || row.role.empty())
       row.role = registry::object_of_service(call.state, row.service).role;
+    if (row.role.empty() || (row.role == all_roles && !project_of_name(row.name).empty()))
+      row.role = registry::object_in_project(call.state.tables(), row.name).role;
     change.removed.push_back(row);  // A file may have been written again.
   }
-  const auto make = [change](const DocumentRecord* known) -> Result<ChangedDocument> {
+  // Outside projects, several roles may have volumes of the same name.
+  const auto may_forget = [rights =
+                               registry::AccessControl(call.state).rights_of(call.request.caller)](
+                              const VolumeBackupInfo& row) {
+    return row.is_dump || rights.allows(Right::agents, {}) ||
+           rights.allows(Right::run, object_of_backup(row));
+  };
+  const auto make = [change, may_forget](const DocumentRecord* known) -> Result<ChangedDocument> {
     auto records = decode_volume_backups(known);
     if (!records) return records.error();
     for (const VolumeBackupInfo& removed : change.removed) {
-      std::erase_if(records->rows,
-                    [&](const VolumeBackupInfo& row) { return is_same_backup(row, removed); });
+      std::erase_if(records->rows, [&](const VolumeBackupInfo& row) {
+        return is_same_backup(row, removed) && may_forget(row);
+      });
     }
     records->rows.insert(records->rows.begin(), change.added.begin(), change.added.end());
     trim_volume_backups(records->rows);

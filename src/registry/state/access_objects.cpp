@@ -70,7 +70,8 @@ std::optional<AccessObject> find_service(const Tables& tables, const std::string
 template <class Tables>
 AccessObject job_or_service(const Tables& tables, const JobId& id) {
   if (const JobRecord* job = tables.jobs.get(id)) return object_of(job->spec);
-  return find_service(tables, id.value()).value_or(object_of(id));
+  const auto service = find_service(tables, id.value());
+  return service ? *service : object_in_project(tables, id.value());
 }
 
 }  // namespace
@@ -91,7 +92,8 @@ AccessObject object_of_schedule(const ClusterState& state, const std::string& na
   const DocumentRecord* document = state.documents().get(document_of_schedule(name));
   const auto schedule = document == nullptr ? Result<ScheduleRecord>(ScheduleRecord())
                                             : parse_schedule_record(document->value.view());
-  return document != nullptr && schedule ? object_of(*schedule) : object_of(JobId(name));
+  return document != nullptr && schedule ? object_of(*schedule)
+                                         : object_in_project(state.tables(), name);
 }
 
 AccessObject with_role(const ClusterState& state, AccessObject object) {

@@ -43,8 +43,17 @@ AccessObject object_of(const Tables& tables, const std::optional<JobRef>& job,
 // The same without the role of a job.
 AccessObject object_of(const std::optional<JobRef>&, const FrameworkRecord* framework);
 
-// These return an object without a role for something unknown: only grants for every role concern
-// it.
+// Returns the object of a name that has no record: it has the role of its project, if any.
+template <class Tables>
+AccessObject object_in_project(const Tables& tables, const std::string& name) {
+  AccessObject object{.job = name, .is_job = true};
+  if (const std::string_view project = project_of_name(name); !project.empty())
+    object.role = find_project(tables, project).value_or(ProjectRecord()).role;
+  return object;
+}
+
+// For something unknown outside a project, these return an object without a role: only grants for
+// every role concern it.
 AccessObject object_of(const ClusterState&, const FrameworkId&);
 AccessObject object_of(const ClusterState&, const TaskKey&);  // Also searches the history.
 // The job with this id, or else the service with this name.
@@ -62,10 +71,7 @@ AccessObject with_role(const ClusterState&, AccessObject);
 AccessObject object_of_secret(const std::string& name);
 template <class Tables>
 AccessObject object_of_secret(const Tables& tables, const std::string& name) {
-  AccessObject object = object_of_secret(name);
-  if (object.is_job)
-    object.role = find_project(tables, project_of_name(name)).value_or(ProjectRecord()).role;
-  return object;
+  return project_of_name(name).empty() ? object_of_secret(name) : object_in_project(tables, name);
 }
 
 // A right that somebody needs, and what for.

@@ -68,8 +68,9 @@ TEST_CASE("an agent asks its master about a caller once in a while", "[agentlib]
     CHECK(*world.check(bob) == "bob may not");
     CHECK(world.questions.size() == 1);
     // An agent that copies files for a task is judged on its own.
-    world.gate.check(
-        bob, Right::output, key_of("t"), [](const std::string&) {}, TaskId("reader"));
+    wire::AccessQuery for_reader = world.questions[0];
+    for_reader.reader = TaskId("reader");
+    world.gate.check(for_reader, [](const std::string&) {});
     REQUIRE(world.questions.size() == 2);
     CHECK(world.questions[1].reader == TaskId("reader"));
     const auto other = world.check(bob, Right::exec);

@@ -55,7 +55,7 @@ VolumeProcedure::VolumeProcedure(wire::StartVolumeOperation request, OperationCh
 }
 
 Result<void> VolumeProcedure::run() {
-  Result<void> result;
+  Result<void> result = check_roles();
   switch (request_.kind) {
     case VolumeOperationKind::copy: result = copy(); break;
     case VolumeOperationKind::backup:
@@ -196,7 +196,8 @@ Result<void> VolumeProcedure::take_snapshots() {
   if (!done) return done;
   const auto held = options_.hold(sources_, IfInUse::share);
   if (!held) return held.error();
-  done = finish_snapshots(mirrors, held->runs);
+  done = check_roles();
+  if (done) done = finish_snapshots(mirrors, held->runs);
   resume_tasks(held->runs);  // The supervisor has done this, unless it was killed.
   return done;
 }
@@ -270,6 +271,20 @@ Result<void> VolumeProcedure::hold_exclusively(const std::vector<std::string>& v
   auto held = options_.hold(volumes, request_.stops_tasks ? IfInUse::stop_tasks : IfInUse::fail);
   if (!held) return held.error();
   held_ = *std::move(held);
+  return check_roles();
+}
+
+Result<void> VolumeProcedure::check_roles() {
+  if (request_.kind > VolumeOperationKind::restore) return {};
+  for (const auto* volumes : {&sources_, &targets_}) {
+    for (const std::string& volume : *volumes) {
+      const auto identity = read_identity(directory_, volume);
+      const std::string role = identity ? identity->role : "";
+      if (roles_.try_emplace(volume, role).first->second == role) continue;
+      return Error{Errc::conflict, "the volume " + volume +
+                                       " was created, removed or assigned meanwhile; try again"};
+    }
+  }
   return {};
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -61,6 +62,9 @@ class VolumeProcedure {
   // Passes the part's data to `write`, and then verifies its size and checksum.
   Result<void> receive(const wire::VolumePart&, const std::function<Result<void>(ByteView)>& write);
   Result<void> hold_exclusively(const std::vector<std::string>& volumes);
+  // Fails if a volume has got another role since the first call, because the caller's permission
+  // was checked for the earlier one.
+  Result<void> check_roles();
   Result<void> switch_targets();
   Result<void> may_write(std::uint64_t bytes) const;
   Result<Command> start(const char* way, std::vector<std::string> arguments,
@@ -74,6 +78,7 @@ class VolumeProcedure {
   std::vector<std::string> sources_;
   std::vector<std::string> targets_;          // The names in `staging_`, one for each part.
   std::vector<std::uint64_t> superseded_by_;  // Of the targets, when the operation began.
+  std::map<std::string, std::string> roles_;
   std::string staging_;
   HeldVolumes held_;
 };

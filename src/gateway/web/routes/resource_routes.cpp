@@ -135,11 +135,13 @@ void add_volume_routes(RouteTable& table) {
   table
       .post("volume-backups/{name}/forget", "forget_volume_backup", "Remove the record of a backup")
       .note("A dump needs `exec` for its service instead.")
-      .needs(Right::agents)
+      .needs(Right::run)
+      .or_everywhere(Right::agents)
       .offers("recordVolumeBackups")
       .calls();
   table.post("volumes/{volume}/remove", "remove_volume", "Delete a volume")
-      .needs(Right::agents)
+      .needs(Right::run)
+      .or_everywhere(Right::agents)
       .offers("removeVolume")
       .calls("agent");
   table.post("volumes/{volume}/assign", "assign_volume", "Give a volume to a role")
@@ -150,11 +152,13 @@ void add_volume_routes(RouteTable& table) {
       .needs(Right::agents)
       .calls("agent");
   table.post("volumes/{source}/snapshot", "snapshot_volumes", "Take a snapshot")
-      .needs(Right::agents)
+      .needs(Right::run)
+      .or_everywhere(Right::agents)
       .offers("startVolumeOperation stepVolumeOperation")
       .calls("name agent");
   table.post("volumes/{volume}/copy", "copy_volume", "Copy a volume")
-      .needs(Right::agents)
+      .needs(Right::run)
+      .or_everywhere(Right::agents)
       .calls("to force agent");
   const auto change = [&](const char* path, const char* id, const char* summary) -> RouteTable& {
     return table.post(path, id, summary).needs(Right::run).guarded(key_and_revision);

@@ -15,6 +15,7 @@ RouteTable& RouteTable::takes(RouteParameter parameter) {
 
 RouteTable& RouteTable::note(Text description) { return set(&WebRoute::description, description); }
 RouteTable& RouteTable::needs(Right right) { return set(&WebRoute::right, right); }
+RouteTable& RouteTable::or_everywhere(Right right) { return set(&WebRoute::other_right, right); }
 RouteTable& RouteTable::needs_everywhere(Right right) {
   return needs(right).set(&WebRoute::is_cluster_wide, true);
 }

@@ -32,6 +32,7 @@ class RouteTable {
   RouteTable& note(Text description);
   RouteTable& needs(Right);
   RouteTable& needs_everywhere(Right);
+  RouteTable& or_everywhere(Right);
   RouteTable& offers(Text requests);
   RouteTable& without_leader();
   RouteTable& takes(RouteParameter);
