@@ -25,7 +25,7 @@ type JoinTokenOptions struct {
 	Kind IdentityKind `json:"kind"`
 	// Required for the kind `user`: the name in certificates.
 	User string `json:"user"`
-	// Granted to that user at the login: "admin", "view" ...
+	// The user gets these at the login: "admin", "view" ... Agents can get only "ingress".
 	Rights []string `json:"rights"`
 	// Nil: 86400 s.
 	Lifetime *time.Duration `json:"lifetime"`

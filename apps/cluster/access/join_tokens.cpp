@@ -108,7 +108,8 @@ void add_join_tokens(CliCommand program) {
       .shows_default();
   create.option("name", options->token.user, "The user's name");
   create
-      .option("--rights", options->token.rights, "A permission that the user gets; may be repeated")
+      .option("--rights", options->token.rights,
+              "A permission that the user gets, or `ingress` for agents; may be repeated")
       .one_at_a_time();
   create
       .option("--role", options->token.role,
@@ -128,6 +129,7 @@ void add_join_tokens(CliCommand program) {
   tokens.footer(
       "Examples:\n"
       "  cluster join-tokens create agent --uses 20 --for 1h\n"
+      "  cluster join-tokens create agent --rights ingress\n"
       "  cluster join-tokens create master\n"
       "  cluster join-tokens create user alice --rights developer --project shop");
 }

@@ -33,8 +33,9 @@ struct IdentityInfo {
 
 struct JoinTokenOptions {
   IdentityKind kind = IdentityKind::agent;
-  std::string user{};                 // Required for the kind `user`: the name in certificates.
-  std::vector<std::string> rights{};  // Granted to that user at the login: "admin", "view" ...
+  std::string user{};  // Required for the kind `user`: the name in certificates.
+  // The user gets these at the login: "admin", "view" ... Agents can get only "ingress".
+  std::vector<std::string> rights{};
   Duration lifetime = std::chrono::hours(24);
   std::uint32_t uses = 1;             // How many may join with it, at most 1,000; 0: any number.
   std::vector<Endpoint> addresses{};  // Where newcomers reach masters. Default: the members'.

@@ -98,7 +98,8 @@ namespace cluster {
 Op<CallerInfo> Client::who_am_i() const { return calls::start(*this, calls::get_caller); }
 
 Op<PermissionCheck> Client::check_permission(std::string right, PermissionOptions scope) const {
-  const bool is_cluster_wide = right == "keys" || right == "members" || right == "permissions";
+  const bool is_cluster_wide =
+      right == "keys" || right == "members" || right == "permissions" || right == "ingress";
   if (!project_.empty() && !is_cluster_wide)
     scope.job = qualified_name(project_, scope.job.empty() ? "*" : scope.job);
   return calls::start(*this, calls::check_own_permission, std::move(right), std::move(scope));

@@ -33,7 +33,8 @@ Response<wire::AuthorityAnswer> read_authority(const Call& call, wire::GetAuthor
 
 // Limits the rights to the role and the project, in the same way as `Client::grant`.
 Op<void> scope_join_token(Call call, wire::AddJoinTokenRequest* request) {
-  if (request->project.empty() && !request->rights.empty()) request->project = call.project();
+  if (request->project.empty() && !request->rights.empty() && request->kind == IdentityKind::user)
+    request->project = call.project();
   if (request->project.empty() && request->role.empty()) co_return Result<void>();
   request->scoped_rights.swap(request->rights);
   if (request->role.empty()) {

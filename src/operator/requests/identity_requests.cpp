@@ -46,17 +46,18 @@ std::string problem_of_join_token(const wire::AddJoinTokenRequest& add, const Gr
     return "a join token lasts from one second to ten years";
   if (add.uses > join_token_uses_max)
     return "a join token has at most 1,000 uses; 0 allows any number";
-  if (add.kind != IdentityKind::user)
-    return add.user.empty() && grant.rights.empty()
-               ? ""
-               : "only a token for a user has a name and rights";
-  if (!pki::is_user_name(add.user))
+  const bool is_for_ingress =
+      add.kind == IdentityKind::agent && add.rights == std::vector<std::string>{"ingress"};
+  if (add.kind != IdentityKind::user &&
+      (!add.user.empty() || (!grant.rights.empty() && !is_for_ingress)))
+    return "only a token for a user has a name and rights, except `--rights ingress` for agents";
+  if (add.kind == IdentityKind::user && !pki::is_user_name(add.user))
     return "a token for a user needs a name of 1 to 64 letters, digits, '.', '-' or '_', other "
            "than 'master'";
   if (grant.rights.empty()) return "";
   if (state.grants().empty())
     return "permissions are off, so a token cannot grant rights; see `cluster rights --help`";
-  return problem_of(grant);
+  return is_for_ingress ? "" : problem_of(grant);
 }
 
 std::string join_token_text(const wire::AddJoinTokenRequest& add) {
@@ -65,15 +66,17 @@ std::string join_token_text(const wire::AddJoinTokenRequest& add) {
 }
 
 RequestNeeds needs_for(const Context&, const wire::AddJoinTokenRequest& add) {
-  return needs(join_token_text(add), right_over(add.kind));
+  return needs(join_token_text(add),
+               add.rights.empty() ? right_over(add.kind) : Right::permissions);
 }
 
 void add_join_token(const Call& call, const wire::AddJoinTokenRequest& add) {
   if (!can_change_authority(call) || !call.is_valid(problem_of_token_scope(add))) return;
   const bool is_scoped = !add.scoped_rights.empty();
   // A master of an earlier version would grant the rights for the whole cluster, and knows no
-  // `host`.
-  const bool is_new = is_scoped || std::ranges::count(add.rights, "host") > 0;
+  // `host` and `ingress`.
+  const bool is_new = is_scoped || std::ranges::count(add.rights, "host") > 0 ||
+                      std::ranges::count(add.rights, "ingress") > 0;
   if (is_new && !call.has_format(registry::format_of_teams)) return;
   const pki::JoinTokenRecord token{.info = {.id = pki::id_of(add.hash),
                                             .kind = add.kind,

@@ -52,7 +52,7 @@ struct Application {
     }
     if (!identity) return identity.error();
     if (identity->info.name.empty()) return AddMember{*parse_endpoint(applicant.request.endpoint)};
-    if (auto grant = missing_grant(token)) return *std::move(grant);
+    if (auto grant = missing_grant(token, identity->info)) return *std::move(grant);
     identity->token = applicant.token;
     return certify(*std::move(identity), "join with token " + token.id);
   }
@@ -87,8 +87,10 @@ struct Application {
                      identity.info.name + "`"};
   }
 
-  std::optional<ClusterCommand> missing_grant(const JoinTokenInfo& token) const {
+  std::optional<ClusterCommand> missing_grant(JoinTokenInfo token,
+                                              const IdentityInfo& holder) const {
     if (state.grants().empty()) return std::nullopt;  // A login must not turn permissions on.
+    if (holder.kind == IdentityKind::agent) token.user = "agent:" + holder.name;
     GrantRecord grant = grant_of(token);
     grant.rights.clear();
     if (const GrantRecord* present = state.grants().get(grant.id)) grant = *present;

@@ -27,7 +27,8 @@ class ClusterCalls(Caller):
         right "agents", and all others "permissions".
 
         `user`: Required for the kind `user`: the name in certificates.
-        `rights`: Granted to that user at the login: "admin", "view" ...
+        `rights`: The user gets these at the login: "admin", "view" ... Agents can get only
+        "ingress".
         `uses`: How many may join with it, at most 1,000; 0: any number.
         `addresses`: Where newcomers reach masters. Default: the members'.
         `role`: Limits the rights to this role and its subroles.

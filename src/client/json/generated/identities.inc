@@ -15,7 +15,8 @@ static void describe(Type& type, const JoinTokenOptions& plain) {
   set_record(type, "JoinTokenOptions", "");
   add(type, plain.kind, "kind", "");
   add(type, plain.user, "user", "Required for the kind `user`: the name in certificates.");
-  add(type, plain.rights, "rights", "Granted to that user at the login: \"admin\", \"view\" ...");
+  add(type, plain.rights, "rights",
+      "The user gets these at the login: \"admin\", \"view\" ... Agents can get only \"ingress\".");
   add(type, plain.lifetime, "lifetime", "");
   add(type, plain.uses, "uses", "How many may join with it, at most 1,000; 0: any number.");
   add(type, plain.addresses, "addresses", "Where newcomers reach masters. Default: the members'.");
