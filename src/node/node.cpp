@@ -49,6 +49,11 @@ Result<Node> Node::open(Runtime& runtime, NodeOptions options) {
   }
   Node result(impl);
   if (const auto& wanted = impl->options.ingress) {
+    bool uses_tls = false;
+    runtime::run_on_node(impl->outer, [&] { uses_tls = impl->outer.transport().uses_tls(); });
+    if (wanted->acme && !uses_tls)
+      return Error{Errc::invalid_argument,
+                   "`ingress.acme` sends keys to the masters, so the node needs TLS"};
     impl->ingress = std::make_unique<node::IngressRunner>(result.client(), *std::move(ingress),
                                                           wanted->on_listening);
     // This takes over the HAProxy of a killed node. `follow` logs a failure, and tries again.
