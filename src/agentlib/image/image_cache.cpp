@@ -153,6 +153,9 @@ Result<std::string> ImageCache::resolve(const std::string& text, const std::stop
   }
   const RegistryWait wait{.host = name->host, .silence_max = options_.resolve_time_max};
   auto digest = watch_.run(wait, cancel, [&](const std::stop_token& stop) -> Result<std::string> {
+    // Tasks pull a pinned image by its digest, to which the rules for its tag do not apply.
+    const auto accepted = check_image_policy(skopeo_options(*name, *login), *name, stop);
+    if (!accepted) return accepted.error();
     std::string published = ask_version(*name, access_to(*name, *login), stop);
     if (!published.empty()) return published;
     return inspect_digest(skopeo_options(*name, *login), *name, stop);
@@ -249,7 +252,11 @@ Result<Image> ImageCache::pull(const ImageName& name, const std::string& shown,
   ImageName exact = name;  // The tag may move between the two requests.
   if (!published.empty()) exact.digest = published;
   auto opened = watch_.run(progress->wait, call.cancel, [&](const std::stop_token& stop) {
-    return SkopeoImage::open(skopeo_options(name, login), exact, stop);
+    const SkopeoOptions options = skopeo_options(name, login);
+    // Rules and signatures may name the tag, and `open` checks only the digest.
+    const bool has_tag = name.is_remote() && name.digest.empty();
+    const auto accepted = has_tag ? check_image_policy(options, name, stop) : Result<void>();
+    return accepted ? SkopeoImage::open(options, exact, stop) : accepted.error();
   });
   if (!opened) return std::move(opened).error();
   const std::shared_ptr<SkopeoImage> source = *std::move(opened);

@@ -187,6 +187,19 @@ std::string encode_image_description(const Image& image) {
                       {"architecture", image.config.architecture}});
 }
 
+bool accepts_every_image(std::string_view policy) {
+  const auto accepts = [](const Json& requirements) {
+    return requirements.is_array() && requirements.size() == 1 &&
+           text_of(member(requirements.front(), "type")) == "insecureAcceptAnything";
+  };
+  const Json root = parse(policy);
+  if (root.size() != (root.contains("transports") ? 2u : 1u)) return false;
+  for (const Json& scopes : member(root, "transports")) {
+    if (!std::all_of(scopes.begin(), scopes.end(), accepts)) return false;
+  }
+  return accepts(member(root, "default"));
+}
+
 std::string encode_skopeo_request(
     std::string_view method,
     const std::vector<std::variant<std::string, std::uint64_t>>& arguments) {

@@ -33,6 +33,9 @@ Result<ImageConfig> decode_image_config(std::string_view json);
 // Returns the output of `BuiltinCommand::describe_image`. Its "config" is that of an OCI image.
 std::string encode_image_description(const Image&);
 
+// Returns true if a containers-policy.json is valid and has no requirement that an image can fail.
+bool accepts_every_image(std::string_view policy);
+
 // A message of `skopeo experimental-image-proxy`.
 struct SkopeoReply {
   std::string error;         // Empty: the request succeeded.

@@ -10,6 +10,7 @@
 #include <cstring>
 
 #include "agentlib/container/remove_tree.hpp"
+#include "agentlib/files/whole_file.hpp"
 #include "base/bytes/sha256.hpp"
 #include "base/text/lower_case.hpp"
 
@@ -17,6 +18,7 @@ namespace cluster::agentlib {
 
 namespace {
 
+constexpr const char* image_policy_path = "/etc/containers/policy.json";
 constexpr std::size_t message_size_max = 64 << 10;
 constexpr std::size_t document_size_max = 8 << 20;  // Limits manifests and configurations.
 
@@ -27,6 +29,9 @@ Errc kind_of_answer(std::string answer) {
     return std::any_of(texts.begin(), texts.end(),
                        [&](const char* text) { return answer.find(text) != std::string::npos; });
   };
+  // A cached image must not replace a rejected one, as it does after errors of the registry.
+  if (says({"image rejected", "rejected by policy", "trust policy", "signature was required"}))
+    return Errc::invalid_argument;
   if (says({"toomanyrequests", "too many requests", "timeout", "connection refused", "no such host",
             "connection reset", "no route", "unreachable", "unexpected eof", "status 5",
             "service unavailable", "bad gateway", "x509", "tls:"})) {
@@ -48,16 +53,26 @@ Errc kind_of_answer(std::string answer) {
 
 Error abandoned_pull() { return {Errc::cancelled, "the pull was cancelled"}; }
 
+// A policy that cannot be read still counts, and then rejects every image.
+bool has_image_policy() { return ::access(image_policy_path, F_OK) == 0; }
+
+Error error_of_skopeo(const std::string& answer) {
+  const std::size_t message = answer.find("msg=");  // The time and the log level come first.
+  return {kind_of_answer(answer), message == answer.npos ? answer : answer.substr(message + 4)};
+}
+
 SubprocessOptions skopeo_command(const SkopeoOptions& options, const std::string& temporary,
                                  const std::vector<std::string>& command) {
   std::vector<std::string> arguments = {"skopeo", "--tmpdir", temporary};
   // The operator's rules about signatures apply if there are any.
-  if (::access("/etc/containers/policy.json", R_OK) != 0) arguments.push_back("--insecure-policy");
+  if (!has_image_policy()) arguments.push_back("--insecure-policy");
   arguments.insert(arguments.end(), command.begin(), command.end());
   if (!options.auth_file.empty()) {
     arguments.insert(arguments.end(), {"--authfile", options.auth_file});
   }
-  if (options.may_lack_tls) arguments.push_back("--tls-verify=false");
+  if (options.may_lack_tls)
+    arguments.push_back(command.front() == "copy" ? "--src-tls-verify=false"
+                                                  : "--tls-verify=false");
   // Without these it would use the credentials and settings of the agent's user.
   return {.arguments = std::move(arguments),
           .environment = {{"HOME", options.directory},
@@ -97,16 +112,45 @@ Result<std::string> skopeo_output(const SkopeoOptions& options,
   if (!process) return std::move(process).error();
   auto text = read_image_document((*process)->output(), cancel);
   if (!text) return text;
-  if (auto ended = (*process)->finish(); !ended) {
-    const std::string& answer = ended.error().context;
-    const std::size_t message = answer.find("msg=");  // The time and the log level come first.
-    return Error{kind_of_answer(answer),
-                 message == answer.npos ? answer : answer.substr(message + 4)};
-  }
+  if (auto ended = (*process)->finish(); !ended) return error_of_skopeo(ended.error().context);
   return text;
 }
 
+// `skopeo copy` applies the policy before it copies the first layer, so it is killed at that point.
+// If a version reports its progress in other words, the copy completes and its exit code decides.
+Result<void> begin_image_copy(const SkopeoOptions& options, const ImageName& name,
+                              const std::string& temporary, const std::stop_token& cancel) {
+  auto process = Subprocess::start(
+      skopeo_command(options, temporary, {"copy", to_string(name), "dir:" + temporary + "/copy"}));
+  if (!process) return std::move(process).error();
+  const ByteSource source = read_from((*process)->output());
+  for (std::string progress = "\n"; progress.find("\nCopying blob ") == progress.npos;) {
+    char buffer[256];
+    const auto count = source(buffer, sizeof buffer, cancel);
+    if (!count) return count.error();
+    if (*count == 0) {
+      const auto ended = (*process)->finish();
+      return ended ? ended : error_of_skopeo(ended.error().context);
+    }
+    progress.append(buffer, *count);
+  }
+  return {};
+}
+
 }  // namespace
+
+Result<void> check_image_policy(const SkopeoOptions& options, const ImageName& name,
+                                const std::stop_token& cancel) {
+  if (!has_image_policy() || accepts_every_image(read_file(image_policy_path).value_or("")))
+    return {};
+  std::string temporary = options.directory + "/XXXXXX";
+  if (::mkdtemp(temporary.data()) == nullptr) return system_error("create " + temporary, errno);
+  const auto begun = begin_image_copy(options, name, temporary, cancel);
+  remove_tree(temporary);
+  if (begun || begun.error().code != Errc::invalid_argument) return begun;
+  return Error{Errc::invalid_argument, std::string("the agent's policy ") + image_policy_path +
+                                           " does not accept it: " + begun.error().context};
+}
 
 Result<std::string> inspect_digest(const SkopeoOptions& options, const ImageName& name,
                                    const std::stop_token& cancel) {
@@ -147,6 +191,11 @@ Result<std::shared_ptr<SkopeoImage>> SkopeoImage::open(const SkopeoOptions& opti
                                        remove_tree(temporary);
                                      });
   if (auto read = image->read_all(options.auth_file, cancel); !read) return std::move(read).error();
+  // The digest ties the check to the manifest that was read, even if a tag has moved since.
+  ImageName exact = name;
+  if (name.is_remote()) exact.digest = image->digest();
+  if (auto accepted = check_image_policy(options, exact, cancel); !accepted)
+    return accepted.error();
   return image;
 }
 

@@ -35,6 +35,11 @@ Result<std::string> inspect_digest(const SkopeoOptions& options, const ImageName
 Result<std::string> inspect_config(const SkopeoOptions& options, const ImageName& name,
                                    const std::stop_token& cancel);
 
+// Fails with `invalid_argument` if the machine's signature policy rejects the image. The image
+// proxy of older skopeo versions, such as Debian 12's, ignores the policy.
+Result<void> check_image_policy(const SkopeoOptions& options, const ImageName& name,
+                                const std::stop_token& cancel);
+
 // One image, opened for reading. Several threads may read its layers at once.
 class SkopeoImage {
  public:
