@@ -115,6 +115,10 @@ struct LogOptions {
   std::size_t scrub_bytes_per_second = 4 << 20;
   // Entries of at least this many bytes are sent and stored compressed; 0: none.
   std::size_t compress_min = 0;
+  // The journal allocates this much disk space in advance and reuses it, and snapshots get space of
+  // their own, so the log continues on a full disk (docs/journal.md). It is 0 or at least 64 MiB,
+  // and needs a journal that this log does not share.
+  std::uint64_t reserved_bytes = 0;
 };
 
 // Names the leader. A term has one leader, and terms only grow. `is_self` becomes true once this

@@ -13,6 +13,13 @@ constexpr std::size_t mark_bytes = 256u << 10;
 // Bytes written at once before others have their turn.
 constexpr std::size_t write_bytes_max = 256u << 10;
 constexpr std::uint64_t space_min = 16u << 20;  // A journal frees this much at once.
+// An entry may take a whole block, so small entries need marks to bound the space that is kept.
+constexpr std::uint64_t mark_entries = 256;
+
+// Limits `bytes` to a fraction of the reserve, so that the journal can cycle within it.
+std::uint64_t within_reserve(std::uint64_t bytes, const LogOptions& options, unsigned divisor) {
+  return options.reserved_bytes == 0 ? bytes : std::min(bytes, options.reserved_bytes / divisor);
+}
 // Reading a smaller snapshot takes no noticeable time, so it need not yield.
 constexpr std::size_t aside_bytes_min = 1u << 20;
 
@@ -180,6 +187,9 @@ void Applier::pass(const LogEntry& entry) {
   }
   bool is_far = marks_.empty() || bytes_ - marks_.back().bytes >=
                                       std::min<std::size_t>(mark_bytes, policy_.keep_bytes / 8);
+  if (!is_far && runner_.options().reserved_bytes != 0) {
+    is_far = at_.end.value() - marks_.back().end.value() >= mark_entries;
+  }
   if (is_far) marks_.push_back(Mark{at_.end, at_.term, bytes_});
 }
 
@@ -262,7 +272,8 @@ bool Applier::wants_snapshot() const {
 // is not written again for less than its own size, unless the disk's limit demands it.
 std::uint64_t Applier::space_between_snapshots() const {
   const std::uint64_t last = offered_.empty() ? 0 : offered_.back().size;
-  return std::min(std::max<std::uint64_t>({policy_.after_bytes, last, space_min}),
+  const std::uint64_t usual = within_reserve(policy_.after_bytes, runner_.options(), 4);
+  return std::min(std::max<std::uint64_t>({usual, last, space_min}),
                   runner_.options().store_bytes_max / 4);
 }
 
@@ -322,12 +333,14 @@ void Applier::end_snapshot(const Place& at, std::uint64_t bytes,
   std::uint64_t term = 0;
   const std::optional<SnapshotOffered> fetched = note_offered(*made);
   const std::uint64_t space = space_between_snapshots();
-  const std::uint64_t kept_space = std::min(std::max<std::uint64_t>(space / 2, policy_.keep_bytes),
-                                            runner_.options().store_bytes_max / 8);
+  const std::uint64_t kept_space = std::min(
+      std::max<std::uint64_t>(space / 2, within_reserve(policy_.keep_bytes, runner_.options(), 8)),
+      runner_.options().store_bytes_max / 8);
   auto is_needed = [&](const Mark& mark) {
     return fetched && mark.end > fetched->end &&
            bytes - mark.bytes < fetched->size + policy_.after_bytes &&
-           store_.space(mark.end, at.end) <= 2 * space;
+           store_.space(mark.end, at.end) <=
+               std::max(space, within_reserve(2 * space, runner_.options(), 4));
   };
   auto is_kept = [&](const Mark& mark) {
     return mark.bytes + policy_.keep_bytes > bytes && store_.space(mark.end, at.end) <= kept_space;

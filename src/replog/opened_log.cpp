@@ -9,6 +9,10 @@
 namespace cluster::replog {
 namespace {
 
+// Four segments hold the entries between two snapshots and those that are kept before them.
+constexpr std::uint64_t reserved_bytes_min = 64 << 20;
+constexpr std::uint64_t reserve_to_snapshot_ratio = 16;
+
 Result<void> complete_options(LogOptions& options) {
   if (auto checked = complete_founding(options); !checked) return checked;
   auto wrong = [](std::string what) { return Error{Errc::invalid_argument, std::move(what)}; };
@@ -17,6 +21,13 @@ Result<void> complete_options(LogOptions& options) {
   }
   if (options.entry_size_max == 0 || options.entry_size_max > entry_size_limit) {
     return wrong("entry_size_max must be from 1 to " + std::to_string(entry_size_limit));
+  }
+  if (options.reserved_bytes != 0 && (options.reserved_bytes < reserved_bytes_min ||
+                                      options.reserved_bytes > options.store_bytes_max)) {
+    return wrong("the log's reserve (reserved_bytes) must be 0, or from 64 MiB to store_bytes_max");
+  }
+  if (options.reserved_bytes != 0 && options.store != StoreKind::journal) {
+    return wrong("reserved_bytes needs StoreKind::journal");
   }
   if (options.heartbeat_interval <= Duration::zero()) {
     return wrong("heartbeat_interval is not positive");
@@ -30,7 +41,10 @@ Result<DriverSnapshots> recover_snapshots(runtime::Host& host, const LogOptions&
   if (options.state_machine == nullptr) return snapshots;
   const std::string directory = options.directory + "/snapshots";
   Disks* disks = host.disks();
-  auto files = disks != nullptr ? disks->open_snapshots(directory) : open_snapshot_files(directory);
+  auto files =
+      disks != nullptr
+          ? disks->open_snapshots(directory)
+          : open_snapshot_files(directory, options.reserved_bytes / reserve_to_snapshot_ratio);
   if (!files) return std::move(files).error();
   snapshots.files = *std::move(files);
   if (recovered.configuration.is_witness(self)) return snapshots;  // It has no state to restore.
@@ -59,7 +73,7 @@ Result<std::unique_ptr<Store>> open_store_of(runtime::Host& host, const LogOptio
     prepare_on = [&host](Callback step) { host.post_background(std::move(step)); };
   }
   return open_store(options.directory, identity, options.store, options.store_bytes_max,
-                    std::move(prepare_on));
+                    std::move(prepare_on), options.reserved_bytes);
 }
 
 Result<OpenedLog> recover(runtime::Host& host, std::shared_ptr<Store> store,
@@ -85,6 +99,9 @@ Result<OpenedLog> open_directory(runtime::Host& host, LogOptions& options) {
 Result<OpenedLog> recover_log(runtime::Host& host, std::shared_ptr<Store> store,
                               LogOptions& options, std::size_t window_bytes) {
   if (auto checked = complete_options(options); !checked) return std::move(checked).error();
+  if (options.reserved_bytes != 0) {
+    return Error{Errc::invalid_argument, "reserved_bytes needs a log with a directory of its own"};
+  }
   return recover(host, std::move(store), options, window_bytes);
 }
 

@@ -50,6 +50,9 @@ Keeper::Keeper(Folder& folder, KeeperOptions options, std::uint64_t first_ready,
       spares_(std::move(spares)),
       bytes_(bytes) {
   for (std::uint64_t at = first_ready; at <= last; ++at) ready_.push_back(at);
+  // XFS clears a range by releasing its blocks first, and another writer could take them.
+  can_clear_ = options_.reserved_bytes == 0;
+  fill_reserve();
   bool has_thread = options_.has_thread && !options_.prepare_on;
   if (has_thread) thread_ = std::thread([this] { run(); });
 }
@@ -236,7 +239,9 @@ Result<void> Keeper::retire(Old old) {
     spares = spares_.size();
   }
   const std::string name = segment_name(old.sequence);
-  const bool is_kept = spares < spares_kept && old.bytes == options_.segment_bytes;
+  const bool is_kept =
+      (spares < spares_kept || spares * options_.segment_bytes < options_.reserved_bytes) &&
+      old.bytes == options_.segment_bytes;
   const std::string spare = std::string(spare_beginning) + name;
   auto done = is_kept ? folder_.rename(name, spare) : folder_.remove(name);
   if (done) done = folder_.sync();
@@ -248,6 +253,30 @@ Result<void> Keeper::retire(Old old) {
     bytes_ -= old.bytes;
   }
   return {};
+}
+
+// A log also runs without its reserve, so a failure only postpones this until the next segment.
+void Keeper::fill_reserve() {
+  const std::uint64_t size = options_.segment_bytes;
+  std::unique_lock lock(mutex_);
+  while (bytes_ < options_.reserved_bytes && bytes_ + size <= options_.bytes_max) {
+    const std::string name = new_spare_name();
+    lock.unlock();
+    const auto file = folder_.create(name);
+    if (!file || !(*file)->reserve(size) || (*file)->size() != size) {
+      return static_cast<void>(folder_.remove(name));
+    }
+    lock.lock();
+    spares_.push_back(name);
+    bytes_ += size;
+  }
+}
+
+std::string Keeper::new_spare_name() {
+  for (;;) {
+    std::string name = std::string(spare_beginning) + "new-" + std::to_string(++spares_named_);
+    if (std::ranges::count(spares_, name) == 0) return name;
+  }
 }
 
 Result<void> Keeper::begin_making() {
@@ -265,7 +294,7 @@ Result<void> Keeper::begin_making() {
                        " bytes (LogOptions::store_bytes_max): take a snapshot or truncate, so that "
                        "old entries can go, or start this member with a higher limit"};
     } else {
-      making.name = std::string(spare_beginning) + "new-" + std::to_string(++spares_named_);
+      making.name = new_spare_name();
       bytes_ += making.bytes;
       is_new = true;
     }
@@ -277,7 +306,9 @@ Result<void> Keeper::begin_making() {
     std::lock_guard lock(mutex_);
     bytes_ += making.bytes - had;
   }
-  auto reserved = file ? (*file)->reserve(making.bytes) : Result<void>(file.error());
+  auto reserved = file ? Result<void>() : Result<void>(file.error());
+  // On a full disk, XFS refuses to allocate even the blocks that a file already has.
+  if (file && (*file)->size() < making.bytes) reserved = (*file)->reserve(making.bytes);
   if (!reserved) {
     // Release the space: do not fill a full disk further.
     static_cast<void>(folder_.remove(making.name));
@@ -341,6 +372,7 @@ Result<void> Keeper::finish_making() {
   if (done) done = folder_.sync();
   if (!done) return done;
   last_ += 1;
+  fill_reserve();
   std::lock_guard lock(mutex_);
   ready_.push_back(last_);
   return {};

@@ -40,6 +40,7 @@ struct KeeperOptions {
   std::uint64_t bytes_max = 0;
   bool has_thread = true;
   std::function<void(Callback)> prepare_on;  // Runs the steps instead of the keeper's own thread.
+  std::uint64_t reserved_bytes = 0;          // Spares are added until all files have this size.
 };
 
 class Keeper {
@@ -78,6 +79,8 @@ class Keeper {
   bool has_work() const;  // Requires `mutex_`.
   Result<void> step();    // Requires `work_mutex_`.
   Result<void> retire(Old);
+  void fill_reserve();
+  std::string new_spare_name();  // Requires both mutexes.
   Result<void> begin_making();
   Result<void> make_something(std::uint64_t bytes);
   Result<void> zero_some(Making&);

@@ -19,7 +19,8 @@ struct JournalOptions {
   bool has_thread = true;
   // If set, prepares segments there, in small steps, and the store has no thread.
   std::function<void(Callback)> prepare_on;
-  std::uint64_t seed = 0;  // Seed of the segments' nonces; 0: from the system.
+  std::uint64_t seed = 0;            // Seed of the segments' nonces; 0: from the system.
+  std::uint64_t reserved_bytes = 0;  // See `LogOptions`.
 };
 
 // Opens or creates the store of an open directory, and keeps the directory. Fails with `corrupt`,

@@ -14,6 +14,7 @@ namespace cluster::replog {
 // `bytes_max` is too small.
 Result<std::unique_ptr<Store>> open_store(const std::string& directory, const Identity& expected,
                                           StoreKind, std::uint64_t bytes_max,
-                                          std::function<void(Callback)> prepare_on = {});
+                                          std::function<void(Callback)> prepare_on = {},
+                                          std::uint64_t reserved_bytes = 0);
 
 }  // namespace cluster::replog

@@ -1,6 +1,7 @@
 #include "replog/storage/snapshot_files.hpp"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,6 +14,7 @@
 #include "base/bytes/crc32c.hpp"
 #include "base/text/hex.hpp"
 #include "replog/storage/disk_error.hpp"
+#include "replog/storage/snapshot_reserve.hpp"
 
 namespace cluster::replog {
 namespace {
@@ -20,7 +22,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // A file contains the payload, its description as an encoded message, a checksum of each block of
-// the payload, and the trailer.
+// the payload, and the trailer. Surplus checksums are padding.
 constexpr std::size_t block_size = 256u << 10;
 constexpr char snapshot_magic[8] = {'c', 'l', 's', 'n', 'a', 'p', '0', '1'};
 
@@ -158,14 +160,15 @@ Result<Bytes> read_payload(const File& file, const std::string& path, const Cont
 
 class Sink final : public SnapshotSink {
  public:
-  Sink(std::string directory, std::string path, SnapshotOffered about)
+  Sink(std::string directory, std::string path, SnapshotOffered about, SnapshotReserve reserve)
       : directory_(std::move(directory)),
         path_(std::move(path)),
         writing_(path_ + ".writing"),
         about_(std::move(about)),
-        file_(writing_, O_WRONLY | O_CREAT | O_TRUNC) {}
+        reserve_(std::move(reserve)),
+        file_(writing_, reserve_.take(writing_) ? O_WRONLY : O_WRONLY | O_CREAT | O_TRUNC) {}
   ~Sink() override {
-    if (!is_finished_) ::unlink(writing_.c_str());
+    if (!is_finished_) reserve_.give_back(writing_);
   }
 
   bool is_open() const { return file_.is_open(); }
@@ -194,6 +197,8 @@ class Sink final : public SnapshotSink {
     about_.checksum = checksum_;
     if (in_block_ != 0) end_block();
     Bytes head = encode(Envelope{.cluster = ClusterUid(1), .from = NodeId(1), .message = about_});
+    const std::uint64_t end = size_ + head.size() + blocks_.size() * 4 + sizeof(Trailer);
+    if (auto fitted = fit_file_to(end); !fitted) return std::move(fitted).error();
     Trailer trailer{.payload_size = size_,
                     .head_size = static_cast<std::uint32_t>(head.size()),
                     .blocks = static_cast<std::uint32_t>(blocks_.size()),
@@ -205,7 +210,11 @@ class Sink final : public SnapshotSink {
     for (ByteView part : {head.view(), blocks, raw(trailer)}) {
       if (auto written = file_.write(part); !written) return std::move(written).error();
     }
-    if (::fdatasync(file_.fd()) != 0) return failed("sync", writing_);
+    if (::fdatasync(file_.fd()) != 0) {
+      Error error = failed("sync", writing_);
+      ::unlink(writing_.c_str());  // A file whose sync has failed is never reused.
+      return error;
+    }
     if (::rename(writing_.c_str(), path_.c_str()) != 0) return failed("rename", writing_);
     is_finished_ = true;
     if (auto synced = sync_directory(directory_); !synced) return std::move(synced).error();
@@ -213,6 +222,23 @@ class Sink final : public SnapshotSink {
   }
 
  private:
+  // The trailer must end the file, and a reused file may be longer. Truncation releases its
+  // reserve, so the snapshot is padded if space is short.
+  Result<void> fit_file_to(std::uint64_t end) {
+    struct stat info {};
+    if (::fstat(file_.fd(), &info) != 0) return failed("examine", writing_);
+    const auto size = static_cast<std::uint64_t>(info.st_size);
+    if (size <= end) return {};
+    // Each read of a snapshot also reads its padding.
+    constexpr std::uint64_t padding_max = 16 << 20;
+    if (size - end <= padding_max && !reserve_.has_free_space()) {
+      blocks_.resize(blocks_.size() + (size - end + 3) / 4);
+    } else if (::ftruncate(file_.fd(), static_cast<off_t>(end)) != 0) {
+      return failed("truncate", writing_);
+    }
+    return {};
+  }
+
   void end_block() {
     blocks_.push_back(std::exchange(block_, 0));
     in_block_ = 0;
@@ -222,6 +248,7 @@ class Sink final : public SnapshotSink {
   std::string path_;
   std::string writing_;
   SnapshotOffered about_;
+  SnapshotReserve reserve_;
   File file_;
   std::uint64_t size_ = 0;
   std::uint32_t checksum_ = 0;
@@ -257,13 +284,15 @@ class FileReader final : public SnapshotReader {
 
 class DirectoryFiles final : public SnapshotFiles {
  public:
-  explicit DirectoryFiles(std::string directory) : directory_(std::move(directory)) {}
+  explicit DirectoryFiles(std::string directory, std::uint64_t reserved_bytes = 0)
+      : directory_(std::move(directory)), reserve_(directory_, reserved_bytes) {}
 
   Result<std::vector<SnapshotOffered>> recover() override {
     std::error_code ignored;
     for (const auto& entry : fs::directory_iterator(directory_, ignored)) {
-      if (entry.path().extension() != ".snapshot") fs::remove(entry.path(), ignored);
+      if (entry.path().extension() != ".snapshot") reserve_.give_back(entry.path().string());
     }
+    reserve_.fill();
     return list();
   }
 
@@ -288,7 +317,7 @@ class DirectoryFiles final : public SnapshotFiles {
   }
 
   Result<std::unique_ptr<SnapshotSink>> create(const SnapshotOffered& about) override {
-    auto sink = std::make_unique<Sink>(directory_, path_of(about.id), about);
+    auto sink = std::make_unique<Sink>(directory_, path_of(about.id), about, reserve_);
     if (!sink->is_open()) return failed("create", sink->writing());
     return std::unique_ptr<SnapshotSink>(std::move(sink));
   }
@@ -324,8 +353,9 @@ class DirectoryFiles final : public SnapshotFiles {
     for (std::uint64_t id : wanted) kept.push_back(path_of(id));
     for (std::size_t i = count; i < all.size(); ++i) {
       const std::string& path = std::get<2>(all[i]);
-      if (std::find(kept.begin(), kept.end(), path) == kept.end()) fs::remove(path, ignored);
+      if (std::find(kept.begin(), kept.end(), path) == kept.end()) reserve_.give_back(path);
     }
+    reserve_.fill();
   }
 
  private:
@@ -334,11 +364,13 @@ class DirectoryFiles final : public SnapshotFiles {
   }
 
   std::string directory_;
+  SnapshotReserve reserve_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<SnapshotFiles>> open_snapshot_files(const std::string& directory) {
+Result<std::unique_ptr<SnapshotFiles>> open_snapshot_files(const std::string& directory,
+                                                           std::uint64_t reserved_bytes) {
   std::error_code failure;
   bool is_new = fs::create_directories(directory, failure);
   if (failure) {
@@ -350,7 +382,8 @@ Result<std::unique_ptr<SnapshotFiles>> open_snapshot_files(const std::string& di
     std::string parent = fs::absolute(fs::path(directory)).parent_path().string();
     if (auto synced = sync_directory(parent); !synced) return std::move(synced).error();
   }
-  return std::unique_ptr<SnapshotFiles>(std::make_unique<DirectoryFiles>(directory));
+  return std::unique_ptr<SnapshotFiles>(
+      std::make_unique<DirectoryFiles>(directory, reserved_bytes));
 }
 
 Result<std::vector<SnapshotOffered>> list_snapshots(const std::string& directory) {

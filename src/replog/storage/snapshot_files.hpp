@@ -43,8 +43,10 @@ class SnapshotFiles {
   virtual void keep_newest(std::size_t count, const std::vector<std::uint64_t>& wanted) = 0;
 };
 
-// Stores snapshots as files in `directory`, which is created if it is missing.
-Result<std::unique_ptr<SnapshotFiles>> open_snapshot_files(const std::string& directory);
+// Stores snapshots as files in `directory`, which is created if it is missing. `reserved_bytes` are
+// allocated in advance for each file.
+Result<std::unique_ptr<SnapshotFiles>> open_snapshot_files(const std::string& directory,
+                                                           std::uint64_t reserved_bytes = 0);
 
 // Returns the sound snapshots in `directory`, newest first, or none if the directory does not
 // exist. Reads them completely and changes nothing.
