@@ -203,16 +203,15 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
     network = std::make_unique<proxy::TaskNetwork>(
         proxy::TaskNetworkSetup{.agent_directory = AgentParts::directory(*started),
                                 .agent = started->id().value(),
-                                .mtu = with.network.mtu},
+                                .mtu = with.network.mtu,
+                                .respects_firewall = with.network.respects_firewall},
         outer.logger());
   }
   runtime::run_on_node(outer, [&] {
     agent = std::make_shared<Agent>(*std::move(started));
-    if (!options.is_member) {
-      with.masters = AgentParts::masters(*agent);
-      follow_masters(with.masters);
-      AgentParts::on_masters(*agent, [this](const auto& masters) { follow_masters(masters); });
-    }
+    with.masters = AgentParts::masters(*agent);
+    follow_masters(with.masters);
+    AgentParts::on_masters(*agent, [this](const auto& masters) { follow_masters(masters); });
     if (has_services) {
       const auto attribute = [&with](const char* name) {
         const auto found = with.attributes.find(name);

@@ -99,6 +99,10 @@ void add_agent_network(CliCommand command, TaskNetworkOptions& options) {
               0, 65000)
       .under(group);
   command
+      .flag("--respect-firewall", options.respects_firewall,
+            "Do not open published ports in a firewall whose forward policy is drop")
+      .under(group);
+  command
       .option("--bridge-range", options.bridge_range,
               "The addresses of tasks with the network mode bridge")
       .shows_default()

@@ -3,6 +3,7 @@
 #include <sstream>
 #include <vector>
 
+#include "agentlib/container/network_plugins.hpp"
 #include "proxy/network/filter_rules.hpp"
 #include "proxy/network/machine_links.hpp"
 
@@ -13,24 +14,53 @@ bool mentions(const std::string& text, const std::string& part) {
   return text.find(part) != text.npos;
 }
 
-// A connection to a published port whose instance is on another machine has no address of the
-// subnet yet. It is recognized by its translated destination in the range.
-std::string set_iptables_exceptions(const SubnetAddress& subnet, const std::string& range,
-                                    bool is_wanted) {
+std::size_t count_mentions(const std::string& text, const std::string& part) {
+  std::size_t count = 0;
+  for (auto at = text.find(part); at != text.npos; at = text.find(part, at + 1)) ++count;
+  return count;
+}
+
+struct ForwardMatch {
+  std::string iptables;
+  std::string nft;
+};
+
+// The two lists differ in length, by which an agent recognizes the rules of the other setting.
+std::vector<ForwardMatch> forward_matches(const std::string& subnet, const std::string& range,
+                                          bool respects_firewall) {
+  const ForwardMatch outbound{"-s " + subnet, "ip saddr " + subnet};
+  // A connection to a published port whose instance is on another machine has no address of the
+  // subnet yet. It is recognized by its translated destination in the range.
+  if (!respects_firewall) {
+    return {outbound,
+            {"-d " + subnet, "ip daddr " + subnet},
+            {"-m conntrack --ctstate DNAT --ctreplsrc " + range,
+             "ct status dnat ct reply ip saddr " + range}};
+  }
+  const std::string bridge(agentlib::task_bridge);
+  const ForwardMatch known{"-m conntrack --ctstate ESTABLISHED,RELATED",
+                           "ct state established,related"};
+  return {outbound,
+          {"-s " + range + " -d " + subnet, "ip saddr " + range + " ip daddr " + subnet},
+          {"-i " + bridge + " -d " + range, "iifname \"" + bridge + "\" ip daddr " + range},
+          {known.iptables + " -d " + subnet, known.nft + " ip daddr " + subnet},
+          {known.iptables + " --ctreplsrc " + range, known.nft + " ct reply ip saddr " + range}};
+}
+
+std::string set_iptables_exceptions(const SubnetAddress& subnet,
+                                    const std::vector<ForwardMatch>& matches) {
   const std::string mark = network_table_name(subnet.address);
   std::string listing;
   run_network_tool("iptables", {"--wait", "5", "-S", "FORWARD"}, {}, &listing);
-  if (mentions(listing, mark) == is_wanted) return {};
-  if (is_wanted && !mentions(listing, "-P FORWARD DROP")) return {};
+  if (count_mentions(listing, mark) == matches.size()) return {};
+  if (!matches.empty() && !mentions(listing, "-P FORWARD DROP")) return {};
   std::string rules = "*filter\n";
   std::istringstream lines(listing);
   for (std::string line; std::getline(lines, line);) {
     if (mentions(line, mark)) rules += "-D" + line.substr(2) + "\n";
   }
-  for (const std::string& match : {"-s " + subnet.text(), "-d " + subnet.text(),
-                                   "-m conntrack --ctstate DNAT --ctreplsrc " + range}) {
-    if (is_wanted)
-      rules += "-A FORWARD " + match + " -m comment --comment " + mark + " -j ACCEPT\n";
+  for (const ForwardMatch& match : matches) {
+    rules += "-A FORWARD " + match.iptables + " -m comment --comment " + mark + " -j ACCEPT\n";
   }
   return run_network_tool("iptables-restore", {"--noflush", "--wait=5"}, rules + "COMMIT\n");
 }
@@ -59,14 +89,14 @@ std::vector<std::string> forward_chains(bool only_dropping) {
   return chains;
 }
 
-std::string set_nft_exceptions(const SubnetAddress& subnet, const std::string& range,
-                               bool is_wanted) {
+std::string set_nft_exceptions(const SubnetAddress& subnet,
+                               const std::vector<ForwardMatch>& matches) {
   const std::string mark = "comment \"" + network_table_name(subnet.address) + "\"";
   std::string commands;
-  for (const std::string& chain : forward_chains(is_wanted)) {
+  for (const std::string& chain : forward_chains(!matches.empty())) {
     std::string listing;
     if (!run_network_tool("nft", {"--handle", "list chain " + chain}, {}, &listing).empty() ||
-        mentions(listing, mark) == is_wanted) {
+        count_mentions(listing, mark) == matches.size()) {
       continue;
     }
     std::istringstream lines(listing);
@@ -74,10 +104,8 @@ std::string set_nft_exceptions(const SubnetAddress& subnet, const std::string& r
       if (!mentions(line, mark)) continue;
       commands += "delete rule " + chain + line.substr(line.rfind('#') + 1) + "\n";
     }
-    if (!is_wanted) continue;
-    for (const std::string& match : {"ip saddr " + subnet.text(), "ip daddr " + subnet.text(),
-                                     "ct status dnat ct reply ip saddr " + range}) {
-      commands += "add rule " + chain + " " + match + " accept " + mark + "\n";
+    for (const ForwardMatch& match : matches) {
+      commands += "add rule " + chain + " " + match.nft + " accept " + mark + "\n";
     }
   }
   return commands.empty() ? commands : run_network_tool("nft", {"-f", "-"}, commands);
@@ -85,17 +113,18 @@ std::string set_nft_exceptions(const SubnetAddress& subnet, const std::string& r
 
 }  // namespace
 
-std::string add_forward_exceptions(const AgentNetwork& network) {
+std::string add_forward_exceptions(const AgentNetwork& network, bool respects_firewall) {
   SubnetAddress range{.address = network.subnet, .bits = network.range_bits};
   range.address = range.first();
-  const std::string of_iptables = set_iptables_exceptions(subnet_of(network), range.text(), true);
-  const std::string of_nft = set_nft_exceptions(subnet_of(network), range.text(), true);
+  const auto matches = forward_matches(subnet_of(network).text(), range.text(), respects_firewall);
+  const std::string of_iptables = set_iptables_exceptions(subnet_of(network), matches);
+  const std::string of_nft = set_nft_exceptions(subnet_of(network), matches);
   return of_iptables.empty() ? of_nft : of_iptables;
 }
 
 void remove_forward_exceptions(const SubnetAddress& subnet) {
-  set_iptables_exceptions(subnet, {}, false);
-  set_nft_exceptions(subnet, {}, false);
+  set_iptables_exceptions(subnet, {});
+  set_nft_exceptions(subnet, {});
 }
 
 }  // namespace cluster::proxy

@@ -12,8 +12,9 @@
 namespace cluster::proxy {
 
 // Adds missing exceptions to the forward chains with the policy `drop`, of iptables and nftables.
+// With `respects_firewall` they accept no connections from outside the task network.
 // Blocks. Returns what went wrong, or nothing.
-std::string add_forward_exceptions(const AgentNetwork&);
+std::string add_forward_exceptions(const AgentNetwork&, bool respects_firewall);
 void remove_forward_exceptions(const SubnetAddress&);
 
 }  // namespace cluster::proxy

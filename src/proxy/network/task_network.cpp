@@ -126,7 +126,8 @@ bool TaskNetwork::repair_other_rules() {
     configure();
   }
   const wire::NetworkRow* own = view_.find_agent(setup_.agent);
-  if (own != nullptr && !has_failed_) problem += add_forward_exceptions(own->network);
+  if (own != nullptr && !has_failed_)
+    problem += add_forward_exceptions(own->network, setup_.respects_firewall);
   warn(problem);
   warn(cni.problem);
   return problem.empty() && cni.is_complete;
@@ -210,7 +211,7 @@ void TaskNetwork::configure_links(const wire::NetworkRow& own,
   for (const NetworkPeer& peer : peers) {
     if (!peer.problem.empty()) warn("no route to agent " + peer.row->agent + ": " + peer.problem);
   }
-  if (!links_) warn(add_forward_exceptions(own.network));
+  if (!links_) warn(add_forward_exceptions(own.network, setup_.respects_firewall));
   const std::string problem = apply_links(plan, directory_);
   warn(problem);
   links_ = std::move(plan);

@@ -26,6 +26,7 @@ struct TaskNetworkSetup {
   std::string agent_directory{};
   std::string agent{};
   std::uint32_t mtu = 0;  // See `TaskNetworkOptions`.
+  bool respects_firewall = false;
 };
 
 // Only for root. Every call blocks, also the destructor.
