@@ -6,6 +6,7 @@
 
 #include "agentlib/container/confinement.hpp"
 #include "agentlib/container/host_features.hpp"
+#include "agentlib/container/stored_support.hpp"
 #include "agentlib/container/subordinate_ids.hpp"
 #include "agentlib/copied_directory.hpp"
 #include "agentlib/files/subprocess.hpp"
@@ -93,6 +94,7 @@ AgentNetwork add_network_features(const AgentOptions& options, const AgentId& ag
   };
   NetworkSupport found{.missing = why_no("network.none")};
   if (found.missing.empty()) found = find_network_support(options, agent, why_no("network.bridge"));
+  host = reconcile_host_support(options.directory, std::move(host));
   host.features.push_back(
       {"network.cluster", found.maps_ports ? why_no("network.bridge") : found.missing});
   host.features.push_back({need_of_task_address, found.missing});

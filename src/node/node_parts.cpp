@@ -242,11 +242,12 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
   return {};
 }
 
-// A node that is no member learns of new masters through its agent.
+// A node learns of new masters through its agent. A member's proxy needs them if its log stops.
 void Node::Impl::follow_masters(const std::vector<Endpoint>& masters) {
   if (is_closed || masters.empty()) return;
-  options.agent->masters = masters;
   if (services) services->set_masters(masters);
+  if (options.is_member) return;
+  options.agent->masters = masters;
   if (socket) socket->set_masters(masters);
   if (backend != nullptr) backend->set_masters(masters);
 }

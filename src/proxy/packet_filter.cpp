@@ -5,8 +5,10 @@
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netlink.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/time.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstddef>
@@ -87,12 +89,20 @@ Result<void> change_packet_rules(const std::string& directory, const std::string
                                  std::vector<std::string> wrapper) {
   const std::string program = agentlib::find_program("nft");
   if (program.empty()) return Error{Errc::unsupported, "nft is not installed (package nftables)"};
+  std::string path = directory + "/" + commands_name;
+  agentlib::OwnedFile memory;
   if (const int error = agentlib::write_file(directory, commands_name, commands, {})) {
-    return Error{Errc::storage,
-                 "cannot write " + directory + "/" + commands_name + ": " + std::strerror(error)};
+    // The rules must follow the cluster's tasks on a full disk too.
+    memory = agentlib::OwnedFile(::memfd_create("rules", MFD_CLOEXEC));
+    if (!memory || agentlib::write_all(memory.get(), commands) != 0 ||
+        ::lseek(memory.get(), 0, SEEK_SET) != 0) {
+      return Error{Errc::storage, "cannot write " + path + ": " + std::strerror(error)};
+    }
+    path = "/proc/self/fd/0";
   }
-  wrapper.insert(wrapper.end(), {program, "-f", directory + "/" + commands_name});
-  auto started = agentlib::Subprocess::start({.arguments = std::move(wrapper)});
+  wrapper.insert(wrapper.end(), {program, "-f", path});
+  auto started =
+      agentlib::Subprocess::start({.arguments = std::move(wrapper), .input = memory.get()});
   return started ? (*started)->finish() : std::move(started).error();
 }
 

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <atomic>
+#include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "client.hpp"
@@ -44,6 +46,20 @@ LogLevel level_of(const std::string& name) {
   return LogLevel::info;
 }
 
+// Waits like `SignalWait::wait`, but returns none once the directory has room for the log again.
+std::optional<int> wait_for_space(SignalWait& signals, const std::string& directory,
+                                  const std::atomic<bool>& is_asked_to_stop) {
+  constexpr std::uint64_t bytes_needed = 32 << 20;
+  while (!is_asked_to_stop) {
+    const int signal = signals.wait(std::chrono::seconds(3));
+    if (signal != 0 || is_asked_to_stop) return signal;
+    std::error_code error;
+    const auto space = std::filesystem::space(directory, error);
+    if (error || space.available >= bytes_needed) return std::nullopt;
+  }
+  return 0;
+}
+
 }  // namespace
 
 void add_daemon_security(CliCommand command, DaemonOptions& options) {
@@ -79,6 +95,13 @@ void add_log_level(CliCommand command, std::string& level) {
       .shows_default();
 }
 
+void add_log_reserve(CliCommand command, std::uint64_t& bytes, const std::string& default_text) {
+  command.size("--log-reserve", bytes,
+               "Disk space that the master allocates in advance, to continue on a full disk: 0, or "
+               "at least 64MiB; default: " +
+                   default_text);
+}
+
 void add_dns_option(CliCommand command, std::string& listen) {
   command.option("--dns", listen,
                  "HOST:PORT at which to answer DNS queries about services, as `cluster dns` does");
@@ -111,17 +134,22 @@ int run_daemon(NodeOptions options, const DaemonOptions& daemon) {
   options.machine_providers = [directory](const std::string& name) {
     return find_machine_provider(directory, name);
   };
+  const bool has_both_parts = options.is_member && options.agent;
   auto node = Node::open(runtime, std::move(options));
   if (!node) return fail(node.error());
 
-  std::atomic<bool> kill_tasks = false, failed = false;
+  std::atomic<bool> kill_tasks = false, failed = false, is_asked_to_stop = false,
+                    lacks_space = false;
   node->on_stop_requested([&](bool kill) {
     kill_tasks = kill;
+    is_asked_to_stop = true;
     signals.wake();
   });
   node->on_failed([&](const Error& error) {
-    logger.error("cannot go on", "why", error.message());
-    failed = true;
+    lacks_space = has_both_parts && error.code == Errc::disk_full;
+    failed = !lacks_space;
+    logger.error(failed ? "cannot go on" : "the master waits for disk space; the agent continues",
+                 "why", error.message());
     signals.wake();
   });
   // This client has its own runtime, so that large lists of instances do not delay the node.
@@ -141,6 +169,11 @@ int run_daemon(NodeOptions options, const DaemonOptions& daemon) {
   }
   int signal = signals.wait();
   if (failed) return 1;
+  if (signal == 0 && lacks_space) {
+    const auto ended = wait_for_space(signals, directory, is_asked_to_stop);
+    if (!ended) return daemon_must_reopen;
+    signal = *ended;
+  }
   dns.reset();
   logger.info("stopping", "why", signal == 0 ? "asked by an operator" : "signal", "kill_tasks",
               kill_tasks.load());

@@ -37,6 +37,12 @@ void add_dns_option(CliCommand, std::string& listen);
 // `listen` is HOST:PORT, and replaces the address in the options.
 Result<DnsServer> start_dns(const Client&, const std::string& listen, DnsServerOptions = {});
 
+void add_log_reserve(CliCommand, std::uint64_t& bytes, const std::string& default_text);
+
+// `run_daemon` returns this if the master stopped on a full disk, its agent continued, and there is
+// free space again. The caller then runs the node again.
+inline constexpr int daemon_must_reopen = -1;
+
 // Runs a node until it fails, gets SIGTERM or SIGINT, or an operator stops it. Returns the exit
 // code.
 int run_daemon(NodeOptions, const DaemonOptions&);

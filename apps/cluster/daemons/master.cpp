@@ -48,6 +48,7 @@ struct MasterCommand {
   std::uint32_t job_history = 0;
   Duration election_timeout = master_election_timeout;
   std::uint64_t snapshot_entries = SnapshotPolicy{}.after_entries;
+  std::uint64_t log_reserve = 0;
   Duration digest_interval = std::chrono::seconds(60);
 };
 
@@ -204,6 +205,7 @@ Result<NodeOptions> master_of(const MasterCommand& command) {
   master.secrets_key_file = secrets_key_of(command);
   master.is_secrets_key_optional = command.secrets_key.empty();
   master.log.snapshots.after_entries = command.snapshot_entries;
+  master.log.reserved_bytes = command.log_reserve;
   master.log.catch_up_bytes_per_second = master_catch_up_rate;
   master.log.election_timeout = command.election_timeout;
   master.log.heartbeat_interval =
@@ -285,6 +287,7 @@ void add_master(CliCommand program) {
   command.duration("--election-timeout", options->election_timeout,
                    "How long a leader may be silent before the other masters elect a new one",
                    {.least = election_timeout_min});
+  add_log_reserve(command, options->log_reserve, "0");
   command
       .number("--snapshot-entries", options->snapshot_entries,
               "Take a snapshot of the cluster's state, which replaces its "

@@ -19,6 +19,16 @@ namespace {
 
 std::string option_name_in(const std::string& word) { return word.substr(0, word.find('=')); }
 
+constexpr std::uint64_t log_reserve_min = 64 << 20;
+
+std::uint64_t log_reserve_of(const MachineDirectory& directory, const MachineSettings& settings) {
+  if (settings.log_reserve != MachineSettings::by_disk_size) return settings.log_reserve;
+  std::error_code ignored;
+  const std::uint64_t capacity = std::filesystem::space(directory.path(), ignored).capacity;
+  if (capacity < log_reserve_min * 3 / 2) return 0;
+  return capacity < 16 * log_reserve_min ? log_reserve_min : 2 * log_reserve_min;
+}
+
 Result<NodeOptions> machine_node_options(const MachineDirectory& directory,
                                          const MachineSettings& settings,
                                          const Credentials& credentials) {
@@ -49,6 +59,7 @@ Result<NodeOptions> machine_node_options(const MachineDirectory& directory,
   if (!provider) return std::move(provider).error();
   node.listen = {host, settings.port};
   node.members.voters = settings.voters;
+  node.log.reserved_bytes = log_reserve_of(directory, settings);
   node.log.catch_up_bytes_per_second = master_catch_up_rate;
   node.log.election_timeout = master_election_timeout;
   node.gateway = mesos_gateway({.listen = {host, settings.http_port},
@@ -94,6 +105,7 @@ void add_machine_settings(CliCommand command, MachineSettings& settings) {
   command.duration("--agent-timeout", settings.agent_timeout,
                    "How long an agent may be silent before its tasks are rescheduled",
                    {.least = agent_timeout_min});
+  add_log_reserve(command, settings.log_reserve, "128MiB, less on a disk below 1GiB");
   add_agent_settings(command, settings.agent);
   command.flag("--ingress", settings.runs_ingress,
                "Route external traffic to services. The other ingress options imply it, and "
@@ -145,6 +157,10 @@ Result<void> check_machine_settings(const MachineSettings& settings, bool is_mas
                                     bool checks_ports) {
   if (settings.no_agent && !is_master)
     return Error{Errc::invalid_argument, "--no-agent is only for masters"};
+  if (settings.log_reserve != 0 && (settings.log_reserve < log_reserve_min ||
+                                    (settings.log_reserve > LogOptions().store_bytes_max &&
+                                     settings.log_reserve != MachineSettings::by_disk_size)))
+    return Error{Errc::invalid_argument, "--log-reserve: write 0, or from 64MiB to 64GiB"};
   for (const std::string& host : {settings.advertise, settings.listen}) {
     if (std::ranges::count(host, ':') != 1 && !host.starts_with('[')) continue;
     return Error{
@@ -184,13 +200,17 @@ Result<void> check_machine_ingress(const MachineDirectory& directory,
 
 int run_machine(MachineDirectory& directory, MachineSettings settings) {
   if (auto marked = directory.mark_running(); !marked) return fail(marked.error());
-  const auto credentials = Credentials::open(directory.path());
-  if (!credentials) return fail(credentials.error());
-  auto node = machine_node_options(directory, settings, *credentials);
-  if (!node) return fail(node.error());
-  if (!settings.runs_ingress) stop_ingress_proxy(directory.ingress_path());
-  settings.daemon.security.managed = credentials->tls();
-  return run_daemon(*std::move(node), settings.daemon);
+  for (;;) {
+    const auto credentials = Credentials::open(directory.path());
+    if (!credentials) return fail(credentials.error());
+    auto node = machine_node_options(directory, settings, *credentials);
+    if (!node) return fail(node.error());
+    if (!settings.runs_ingress) stop_ingress_proxy(directory.ingress_path());
+    settings.daemon.security.managed = credentials->tls();
+    const int code = run_daemon(*std::move(node), settings.daemon);
+    if (code != daemon_must_reopen) return code;
+    settings.daemon.on_open = nullptr;
+  }
 }
 
 void add_node(CliCommand program) {

@@ -17,6 +17,8 @@
 namespace cluster::app {
 
 struct MachineSettings {
+  static constexpr std::uint64_t by_disk_size = UINT64_MAX;
+
   std::string advertise;
   std::string listen;  // Empty: all addresses.
   std::uint16_t port = 7001;
@@ -25,6 +27,7 @@ struct MachineSettings {
   bool no_agent = false;
   std::uint32_t voters = 3;
   Duration agent_timeout = std::chrono::seconds(15);
+  std::uint64_t log_reserve = by_disk_size;
   AgentSettings agent;
   bool runs_ingress = false;
   IngressSettings ingress{.prefix = "--ingress-"};

@@ -69,10 +69,9 @@ int write_file(const std::string& directory, const std::string& name, std::strin
   // same file.
   std::string draft = path + "." + std::to_string(::getpid()) + ".draft";
   int file = ::open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-  if (file < 0) return errno;
-  int error = write_all(file, content);
+  int error = file < 0 ? errno : write_all(file, content);
   if (error == 0 && mode.durable && ::fsync(file) != 0) error = errno;
-  if (::close(file) != 0 && error == 0) error = errno;
+  if (file >= 0 && ::close(file) != 0 && error == 0) error = errno;
   if (error == 0) {
     if (mode.exclusive) {
       error = rename_exclusively(draft, path);
@@ -81,6 +80,10 @@ int write_file(const std::string& directory, const std::string& name, std::strin
     }
   }
   if (error != 0) ::unlink(draft.c_str());
+  // An agent that restarts on a full disk writes many files that it already has.
+  const bool is_full = error == ENOSPC || error == EDQUOT;
+  if (is_full && !mode.durable && !mode.exclusive && read_file(path, content.size()) == content)
+    return 0;
   if (error == 0 && mode.durable) error = sync_directory(directory);
   return error;
 }

@@ -75,8 +75,11 @@ Result<void> remove_volume(const std::string& directory, const std::string& name
   // From now on, a new task with this name gets a new volume.
   const std::string doomed = directory + "/removed,";  // No volume can have this name.
   remove_tree(doomed);                                 // Left by an earlier attempt.
-  if (std::rename((directory + "/" + name).c_str(), doomed.c_str()) != 0) {
-    const int code = errno;
+  const std::string path = directory + "/" + name;
+  int code = std::rename(path.c_str(), doomed.c_str()) == 0 ? 0 : errno;
+  // Even a new name may need a block.
+  if ((code == ENOSPC || code == EDQUOT) && remove_tree(path)) code = 0;
+  if (code != 0) {
     if (code == ENOENT && forget_volume(directory, name)) return remove_identity(directory, name);
     if (code == ENOENT) return Error{Errc::not_found, "this agent has no volume " + name};
     return Error{Errc::storage, "cannot remove the volume " + name + ": " + std::strerror(code)};

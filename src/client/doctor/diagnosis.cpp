@@ -195,13 +195,12 @@ void look_at_node(const SeenDirectory& directory, std::vector<Finding>& findings
 }
 
 void look_at_directory(const SeenDirectory& directory, std::vector<Finding>& findings) {
-  if (directory.bytes_free != 0 && directory.bytes_free < free_min) {
-    findings.push_back(
-        {.severity = FindingSeverity::broken,
-         .what = fmt::format(
-             "The disk of {} has {} MiB left. A node whose disk is full stops for good.",
-             directory.path, directory.bytes_free >> 20),
-         .todo = {"Make room on it, before anything is started there."}});
+  if (directory.bytes_free && *directory.bytes_free < free_min) {
+    findings.push_back({.severity = FindingSeverity::broken,
+                        .what = fmt::format("The disk of {} has {} MiB left. On a full disk, a "
+                                            "master stops once its reserve is used up.",
+                                            directory.path, *directory.bytes_free >> 20),
+                        .todo = {"Make room on it, before anything is started there."}});
   }
   if (directory.node) return look_at_node(directory, findings);
   if (directory.problem && directory.problem->code == Errc::not_found) {

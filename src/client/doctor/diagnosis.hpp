@@ -30,7 +30,7 @@ struct SeenDirectory {
   Position chosen_end;  // Everything before this position was decided.
   Position end;         // Entries up to here may have been decided.
   std::vector<MemberInfo> members;
-  std::uint64_t bytes_free = 0;  // Free space on the directory's disk. 0: not known.
+  std::optional<std::uint64_t> bytes_free{};  // Free space on the directory's disk, if known.
 };
 
 struct SeenMember {

@@ -37,7 +37,7 @@ std::vector<MemberInfo> members_of(const replog::Configuration& configuration) {
 SeenDirectory read_node_directory(const std::string& path) {
   SeenDirectory seen{.path = path};
   struct statvfs disk {};
-  if (::statvfs(path.c_str(), &disk) == 0) {
+  if (::statvfs(path.c_str(), &disk) == 0 && disk.f_blocks != 0) {
     seen.bytes_free = std::uint64_t{disk.f_bavail} * disk.f_frsize;
   }
   seen.node = ask_local_node(path);
