@@ -81,14 +81,12 @@ void add_ca(CliCommand program) {
     const CliCommand command =
         parent.add(name, help, [options, action] { return run_ca(*options, action); });
     command.json(options->json);
+    command.flag("--pem", options->pem, "Print the trusted CA certificates, for HTTPS clients");
     add_client(command, options->client);
     return command;
   };
   const CliCommand ca = add(program, "ca", "Show or rotate the cluster's own CA", show_ca);
-  for (const CliCommand& command :
-       {ca, add(ca, "show", "Show it (the default subcommand)", show_ca)}) {
-    command.flag("--pem", options->pem, "Print the trusted CA certificates, for HTTPS clients");
-  }
+  add(ca, "show", "Show it (the default subcommand)", show_ca);
   const CliCommand set = add(ca, "set", "Set the lifetime of certificates", set_ca);
   set.duration("--lifetime", options->settings.certificate_lifetime,
                "How long new certificates are valid", {.least = std::chrono::seconds(4)});
