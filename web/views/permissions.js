@@ -32,6 +32,7 @@ const RIGHTS = [
   ["secrets", "store and use secrets"],
   ["agents", "drain agents, and set the weights and quotas of roles"],
   ["members", "change the masters"],
+  ["ingress", "read all routes, and share ACME certificates"],
   ["permissions", "change grants and tokens"],
 ];
 
