@@ -36,7 +36,7 @@ class Customer(threading.Thread):
     def request(self, method: str, path: str, body: str | None = None) -> str:
         connection = http.client.HTTPConnection(self.url.removeprefix("http://"), timeout=5)
         try:
-            connection.request(method, path, body)
+            connection.request(method, path, body, {"Host": f"{self.project}.test"})
             response = connection.getresponse()
             text = response.read().decode()
             if response.status >= 400:
@@ -88,11 +88,15 @@ def output_of(command: str) -> str:
     return subprocess.run(command.split(), stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
+def deploy_arguments(project: str, images: str) -> list[str]:
+    return ["--wait=5m", "--project", project, "--var", f"IMAGES={images}", "--var", f"PORT={PORTS[project]}",
+            str(shop_images.SHOP / "compose.yaml")]
+
+
 def deploy(shop: local_mesos.Operator, project: str, images: str, expected: str) -> str:
     """Returns the shop's URL. `expected` is the outcome for each of its services."""
     began = time.monotonic()
-    output = shop.run("deploy", "--json", "--wait=5m", "--project", project, "--var", f"IMAGES={images}",
-                      "--var", f"PORT={PORTS[project]}", str(shop_images.SHOP / "compose.yaml"))
+    output = shop.run("deploy", "--json", *deploy_arguments(project, images))
     events = [json.loads(line) for line in output.splitlines()]
     for event in events:
         print(f"  {event['name'] or project}: {event['text']}")
@@ -198,6 +202,8 @@ def run(build: pathlib.Path, cache: installation.Cache) -> None:
         for where in ("one machine", "three machines"):
             print(f"\non {where}", flush=True)
             machines.run_apart(__file__, str(build), images, where)
+        print("\nas a developer under a quota", flush=True)
+        machines.run_apart(str(pathlib.Path(__file__).with_name("compose_team.py")), str(build), images)
 
 
 def end(*_: object) -> None:

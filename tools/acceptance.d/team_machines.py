@@ -7,6 +7,7 @@ from __future__ import annotations
 import collections.abc
 import contextlib
 import copy
+import json
 import os
 import pathlib
 import signal
@@ -39,13 +40,16 @@ class TeamCluster(local_mesos.Servers):
         home.mkdir()
         return {"PATH": os.environ["PATH"], "HOME": str(home)}
 
-    def create(self, options: str) -> None:
-        """Every node gets `options`."""
+    def create(self, options: str, has_ingress: bool = False) -> None:
+        """Every node gets `options`. With `has_ingress`, the agents serve routes at port 80."""
         reader = manual_setup.Reader()
         reader.type(self.network["master-1"], f"cluster create --no-agent {options}")
         self.admin.run("login", reader.tokens["user"])
         for number in machines.MACHINES[1:]:
             reader.type(self.network[f"master-{number}"], f"cluster join TOKEN --as master --no-agent {options}")
+        if has_ingress:
+            reader.tokens["agent"] = self.admin.run("join-tokens", "create", "--rights", "ingress", "--uses", "3").strip()
+            options += " --ingress"
         for number in machines.MACHINES:
             agent = self.network[f"agent-{number}"]
             agent.run("umount /sys/fs/cgroup")  # This uncovers the cgroups, so that the limits of tasks apply.
@@ -54,10 +58,9 @@ class TeamCluster(local_mesos.Servers):
     def invite(self, *projects: str) -> None:
         """Makes alice a developer of these new projects, each with a quota, and logs her in."""
         for project in projects:
-            self.admin.run("projects", "create", project, "--role", project)
-            self.admin.run("quota", "set", project, "--limit", QUOTA)
-            self.admin.run("rights", "grant", "alice", "developer", "--project", project)
-        local_mesos.Operator(self).run("login", self.admin.run("join-tokens", "create", "user", "alice").strip())
+            team = json.loads(self.admin.run("teams", "create", project, "--limit", QUOTA, "--member", "alice", "--json"))
+            if invitation := team["members"][0]["invitation"]:
+                local_mesos.Operator(self).run("login", invitation)
 
     def leader(self) -> str:
         def ask() -> str:
