@@ -734,7 +734,30 @@ struct AdminMessage {
     setApi @162 :SetApi;
     setJobNetwork @163 :SetJobNetwork;
     holdImage @164 :HoldImage;
+    getHostPrivileges @165 :Void;
+    setHostPolicy @166 :SetHostPolicy;
+    hostPrivileges @167 :HostPrivilegeRows;
   }
+}
+
+struct SetHostPolicy {
+  isEnforced @0 :Bool;
+}
+
+struct PrivilegedWorkload {
+  kind @0 :Text;
+  name @1 :Text;
+  privileges @2 :List(Text);
+}
+
+struct HostPrivilegeReport {
+  isEnforced @0 :Bool;
+  workloads @1 :List(PrivilegedWorkload);
+  grants @2 :List(Text);
+}
+
+struct HostPrivilegeRows {
+  report @0 :HostPrivilegeReport;
 }
 
 struct PutUploadChunk {

@@ -101,6 +101,7 @@ struct AccessQuestion {
   role @11 :Text;
   isFilter @12 :Bool;
   storedVolume @13 :Text;         # Not empty: it concerns this volume, which has `role`.
+  entersTask @14 :Bool;
 }
 
 struct AccessVerdict {

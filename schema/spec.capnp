@@ -98,6 +98,7 @@ struct JobInfo {                  # ours
   service @4 :Text;               # The job is a version of this service.
   version @5 :UInt32;
   settings @6 :Text;              # JSON: src/model/job_settings.hpp
+  hostNetworkStages @7 :List(Text); # Only requests have it.
 
   enum Kind {
     batch @0;

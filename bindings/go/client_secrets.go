@@ -137,6 +137,25 @@ func (c *Client) CheckPermission(
 	return invoke[PermissionCheck](ctx, c, "check_permission", given)
 }
 
+// HostPrivileges lists the workloads that have host privileges, and the grants that lack the right
+// "host".
+func (c *Client) HostPrivileges(ctx context.Context) (HostPrivilegeReport, error) {
+	given := arguments{}
+	return invoke[HostPrivilegeReport](ctx, c, "host_privileges", given)
+}
+
+// EnforceHostPrivileges turns enforcement of the right "host" on or off. Existing jobs keep running
+// as they are.
+func (c *Client) EnforceHostPrivileges(
+	ctx context.Context,
+	enforced bool,
+	options ...ChangeOptions,
+) error {
+	given := withOptions(arguments{"enforced": enforced}, options)
+	_, err := invoke[any](ctx, c, "enforce_host_privileges", given)
+	return err
+}
+
 // Audit lists who changed what, and what was refused, from the oldest record to the newest.
 func (c *Client) Audit(ctx context.Context, options ...AuditOptions) ([]AuditEntry, error) {
 	given := withOptions(arguments{}, options)

@@ -25,6 +25,24 @@ type GrantRecord struct {
 	SetBy string `json:"set_by"`
 }
 
+// An active workload whose tasks have privileges on their machines.
+type PrivilegedWorkload struct {
+	// "job", "service", "schedule" or "framework".
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+	// The settings that need the right "host": "network.mode = host". With only "confined = false", it
+	// asks for no privilege, and deploying it again under enforcement can confine it.
+	Privileges []string `json:"privileges"`
+}
+
+type HostPrivilegeReport struct {
+	// False: whoever may run a task may give it host privileges.
+	IsEnforced bool                 `json:"is_enforced"`
+	Workloads  []PrivilegedWorkload `json:"workloads"`
+	// The ids of the grants that allow running code, but not "host".
+	Grants []string `json:"grants"`
+}
+
 // A row of the audit trail.
 type AuditEntry struct {
 	// Log position of the entry.

@@ -115,7 +115,8 @@ type JobSpec struct {
 	// The project of the job and of all plain names in it. Default: that of the client.
 	Project string `json:"project"`
 	// In a project, only the stages with these names keep the network mode `host`. For the others it
-	// means the project's network. A job file lists those for which it sets `host` explicitly.
+	// means the project's network. A job file lists those for which it sets `host` explicitly. The
+	// leader likewise gives confined stages a network of their own, unless they are listed.
 	HostNetworkStages []string `json:"host_network_stages"`
 }
 

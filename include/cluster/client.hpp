@@ -568,6 +568,11 @@ class Client {
   // Says whether the caller has one right, such as "kill", and why not.
   Op<PermissionCheck> check_permission(
       std::string right, PermissionOptions scope = defaults_of<PermissionOptions>()) const;
+  // Lists the workloads that have host privileges, and the grants that lack the right "host".
+  Op<HostPrivilegeReport> host_privileges() const;
+  // Turns enforcement of the right "host" on or off. Existing jobs keep running as they are.
+  Op<void> enforce_host_privileges(bool enforced,
+                                   ChangeOptions options = defaults_of<ChangeOptions>()) const;
   // Lists who changed what, and what was refused, from the oldest record to the newest.
   Op<std::vector<AuditEntry>> audit(AuditOptions filter = defaults_of<AuditOptions>()) const;
 

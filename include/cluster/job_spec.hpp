@@ -122,6 +122,7 @@ struct JobSpec {
   std::string project{};
   // In a project, only the stages with these names keep the network mode `host`. For the others it
   // means the project's network. A job file lists those for which it sets `host` explicitly.
+  // The leader likewise gives confined stages a network of their own, unless they are listed.
   std::vector<std::string> host_network_stages{};
 
   // Parses a job file in TOML or JSON. Errors begin with "FILE:LINE:COLUMN: ".

@@ -18,6 +18,7 @@ constexpr const char* undecided_refusal =
 
 std::string key_of(const wire::AccessQuery& question) {
   std::string key(to_string(question.right));
+  if (question.enters_task) key += " inside";
   for (const std::string* part :
        {&question.framework.value(), &question.task.value(), &question.reader.value(),
         &question.volume, &question.job, &question.role, &question.stored_volume,

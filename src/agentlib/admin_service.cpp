@@ -91,7 +91,8 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
                           .task = need.task.task,
                           .reader = need.reader,
                           .volume = need.volume,
-                          .job = need.job};
+                          .job = need.job,
+                          .enters_task = need.enters_task};
   gate_.check(std::move(query),
               lifeline_.guard([this, session, id = decoded->id,
                                body = std::move(decoded->body)](const std::string& refusal) {
@@ -135,7 +136,8 @@ AdminService::Need AdminService::need_of(runtime::SessionId session,
     const bool only_reads = start->kind == wire::ExecKind::read_files;
     return {.right = only_reads ? Right::output : Right::exec,
             .task = {start->framework, start->task},
-            .outlives_session = start->kind == wire::ExecKind::input};
+            .outlives_session = start->kind == wire::ExecKind::input,
+            .enters_task = only_reads};
   }
   if (const auto* write = body.get_if<wire::WriteExec>()) return of_command(write->session);
   if (const auto* read = body.get_if<wire::ReadExec>()) return of_command(read->session);

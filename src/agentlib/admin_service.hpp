@@ -80,6 +80,7 @@ class AdminService final : public relay::ClientHandler {
     std::string job{};
     bool is_met = false;  // Nothing more is asked, so the copy survives a change of masters.
     bool outlives_session = false;  // A command goes on without the session for a while.
+    bool enters_task = false;       // See `AccessQuery`.
   };
 
   Need need_of(runtime::SessionId session, const wire::AdminBody& body) const;

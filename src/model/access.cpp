@@ -77,6 +77,12 @@ bool is_for_permissions(const GrantRecord& grant) {
          });
 }
 
+bool has_right_of_format_11(const std::vector<std::string>& rights) {
+  return std::find_first_of(rights.begin(), rights.end(),
+                            right_names.begin() + static_cast<std::size_t>(Right::host),
+                            right_names.end()) != rights.end();
+}
+
 std::string problem_of(const GrantRecord& grant) {
   std::string problem = problem_of_text("the principal", grant.principal, 1);
   if (problem.empty()) problem = problem_of_text("the role", grant.role, 0);

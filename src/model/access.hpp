@@ -65,6 +65,9 @@ std::string grant_id(const GrantRecord&);
 // A grant for the whole cluster that includes the right `permissions`.
 bool is_for_permissions(const GrantRecord&);
 
+// True if masters know one of these rights only from format 11 of the state on.
+bool has_right_of_format_11(const std::vector<std::string>& rights);
+
 // Returns what is wrong with the grant, or "".
 std::string problem_of(const GrantRecord&);
 

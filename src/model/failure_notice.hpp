@@ -34,7 +34,8 @@ struct FailureNotice {
   std::string url{};
   std::string body{};        // A `FailureReport` as JSON.
   WallTime failing_since{};  // When the first call failed; 0: none has.
-  CLUSTER_FIELDS(id, url, body, failing_since)
+  bool is_confined = false;  // The URL must not lead to a machine-local address.
+  CLUSTER_FIELDS(id, url, body, failing_since, is_confined | named("confined"))
   friend bool operator==(const FailureNotice&, const FailureNotice&) = default;
 };
 

@@ -85,8 +85,8 @@ Result<JobSpec> qualified(JobSpec job, const std::string& scope) {
       stage.settings.network.mode = NetworkMode::cluster;
   }
   job.project.clear();
-  job.host_network_stages.clear();
   if (project->empty()) return job;
+  job.host_network_stages.clear();
   const auto with_prefix = [&](const std::string& name) {
     return name.empty() || is_in_project(*project, name) ? name
                                                          : *project + project_separator + name;

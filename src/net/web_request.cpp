@@ -111,6 +111,8 @@ struct WebTransfers::Transfer {
     set(CURLOPT_USERAGENT, "libcluster");
     set(CURLOPT_OPENSOCKETFUNCTION, open_socket);
     set(CURLOPT_OPENSOCKETDATA, this);
+    // The connection of an earlier request may lead to any address.
+    if (request.is_blocked) set(CURLOPT_FRESH_CONNECT, 1L);
     set(CURLOPT_ERRORBUFFER, details);
     set(CURLOPT_HEADERFUNCTION, take_header);
     set(CURLOPT_HEADERDATA, this);

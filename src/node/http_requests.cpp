@@ -4,6 +4,7 @@
 #include <system_error>
 #include <utility>
 
+#include "agentlib/files/web_request.hpp"
 #include "net/threads/thread.hpp"
 #include "net/web_request.hpp"
 
@@ -15,15 +16,18 @@ using services::HttpRequest;
 
 constexpr long connections_max = 200;
 
-net::WebRequest to_request(HttpRequest question) {
+net::WebRequest to_request(HttpRequest question, const std::vector<std::string>& blocked_ranges) {
   const bool is_post = !question.json_body.empty();
-  return {.url = std::move(question.url),
-          .body = std::move(question.json_body),
-          .headers = is_post ? std::vector<std::string>{"Content-Type: application/json"}
-                             : std::vector<std::string>(),
-          .uses_proxies = false,
-          .time_max = question.timeout,
-          .body_size_max = 4u << 20};
+  net::WebRequest request{
+      .url = std::move(question.url),
+      .body = std::move(question.json_body),
+      .headers = is_post ? std::vector<std::string>{"Content-Type: application/json"}
+                         : std::vector<std::string>(),
+      .uses_proxies = false,
+      .time_max = question.timeout,
+      .body_size_max = 4u << 20};
+  if (question.is_remote_only) agentlib::block_ranges_and_machine(request, blocked_ranges);
+  return request;
 }
 
 }  // namespace
@@ -86,7 +90,7 @@ Error HttpRequests::serve() {
     }
     for (Request& request : fresh) {
       (*transfers)
-          ->begin(to_request(std::move(request.question)),
+          ->begin(to_request(std::move(request.question), blocked_ranges_),
                   [this, done = std::move(request.done)](Result<net::WebAnswer> got) {
                     if (!got) return finish(done, std::move(got).error());
                     finish(done, HttpAnswer{got->status, std::move(got->body)});

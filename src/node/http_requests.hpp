@@ -26,6 +26,9 @@ class HttpRequests {
   HttpRequests& operator=(const HttpRequests&) = delete;
   ~HttpRequests();  // Abandons open requests: their `done` may or may not be called.
 
+  // Requests with `is_remote_only` also avoid these CIDR blocks. Call it before the first `send`.
+  void set_blocked_ranges(std::vector<std::string> ranges) { blocked_ranges_ = std::move(ranges); }
+
   // See `services::HttpClient`. Node thread only.
   void send(services::HttpRequest, Done done);
   // Returns `send` as a function, which must not be called after this object's end.
@@ -46,6 +49,7 @@ class HttpRequests {
   void finish(Done, Result<services::HttpAnswer>);
 
   runtime::Host& host_;
+  std::vector<std::string> blocked_ranges_;
   std::atomic<bool> is_ending_ = false;
   std::thread thread_;
 

@@ -84,6 +84,7 @@ MasterNode::~MasterNode() {
 }
 
 void MasterNode::begin(const MasterNodeOptions& options) {
+  http_.set_blocked_ranges(options.blocked_ranges);
   job_tuning_.job_history = options.job_history;
   secret_box_ = options.secrets;
   master_ = std::make_unique<master::MasterDriver>(

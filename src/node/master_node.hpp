@@ -58,6 +58,7 @@ struct MasterNodeOptions {
   std::uint32_t job_history = 0;
   std::string secrets_key_file{};
   std::function<std::shared_ptr<MachineProvider>(const std::string&)> machine_providers{};
+  std::vector<std::string> blocked_ranges{};  // The URLs of confined jobs must not lead there.
 };
 
 class MasterNode {

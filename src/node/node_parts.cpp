@@ -118,6 +118,9 @@ Result<void> Node::Impl::open_log(const LogOptions& log) {
                                  .version = options.version,
                                  .offer_timeout = options.offer_timeout,
                                  .job_history = options.job_history};
+  const AgentOptions machine = options.agent.value_or(AgentOptions());
+  member.blocked_ranges = machine.confinement.blocked_ranges;
+  if (machine.network.range != "none") member.blocked_ranges.push_back(machine.network.range);
   if (!options.secrets_key_file.empty()) {
     auto keys = net::open_secret_keys(options.secrets_key_file, options.is_secrets_key_optional);
     if (!keys) return std::move(keys).error();

@@ -5,6 +5,7 @@
 
 #include "base/check.hpp"
 #include "cluster/text.hpp"
+#include "model/host_privileges.hpp"
 #include "schedules/times.hpp"
 
 namespace cluster::notices {
@@ -25,7 +26,10 @@ FailureNotice notice_of(const JobRecord& job) {
                        .message = job.message.substr(0, message_size_max),
                        .submitted_at = utc_text(job.submitted_at),
                        .ended_at = utc_text(job.ended_at)};
-  return {.id = report.id, .url = spec.settings.on_failure, .body = to_json(report)};
+  return {.id = report.id,
+          .url = spec.settings.on_failure,
+          .body = to_json(report),
+          .is_confined = has_confined_stage(spec)};
 }
 
 // Returns the position with which `notice_of` ends the id.

@@ -45,7 +45,10 @@ void NoticeManager::call(const FailureNotice& notice) {
         core_.on_answer({.now = host_.now(), .wall = host_.wall_now()}, id, answer);
         set_alarm();
       });
-  if (http_) return http_({.url = notice.url, .json_body = notice.body}, on_answer);
+  if (http_)
+    return http_(
+        {.url = notice.url, .json_body = notice.body, .is_remote_only = notice.is_confined},
+        on_answer);
   on_answer(Error{Errc::unsupported, "this master sends no HTTP requests"});
 }
 

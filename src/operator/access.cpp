@@ -7,9 +7,11 @@
 #include "model/api_setting.hpp"
 #include "model/caller.hpp"
 #include "operator/changes/instance_waits.hpp"
+#include "operator/host_admission.hpp"
 #include "operator/migration/permissions.hpp"
 #include "operator/project_admission.hpp"
 #include "operator/queries/queries.hpp"
+#include "operator/requests/guard.hpp"
 #include "operator/requests/request_kinds.hpp"
 #include "registry/client/remote_keys.hpp"
 #include "wire/admin_messages.hpp"
@@ -119,6 +121,7 @@ RequestNeeds needs_of(const Request& request, const ClusterState& state) {
   RequestNeeds all =
       kind != nullptr ? kind->needs({request, state}) : request.body.visit(Table{request, state});
   add_project_needs(all, state);
+  add_host_needs(all, request.body, state);
   return all;
 }
 
@@ -132,14 +135,17 @@ Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& 
   if (impersonated_caller(request.caller))
     request.who = caller->name.empty() ? caller->from : caller->name;
   request.caller = *std::move(caller);
+  if (const auto receipt = receipt_of(request, request.caller))
+    request.fingerprint = receipt->request;
   assign_project_roles(request, state);
+  request.was_admitted = true;
   const registry::AccessControl access(state);
   if (request.caller.is_trusted || !access.is_enforced()) return {};
 
   const RequestNeeds all = needs_of(request, state);
   for (const registry::AccessNeed& need : all.needs) {
     std::string refusal = access.refusal(request.caller, need.right, need.object);
-    if (!refusal.empty()) return Error{Errc::permission, std::move(refusal)};
+    if (!refusal.empty()) return Error{Errc::permission, need.cause + refusal};
   }
   if (!all.some || access.rights_of(request.caller).allows_some(*all.some)) return {};
   return Error{Errc::permission, access.refusal_without_object(request.caller, *all.some)};

@@ -9,6 +9,7 @@
 #include "base/task/spec_rules.hpp"
 #include "cluster/project_names.hpp"
 #include "model/project_scope.hpp"
+#include "operator/host_admission.hpp"
 #include "operator/migration/admission.hpp"
 #include "registry/state/projects.hpp"
 #include "wire/access_messages.hpp"
@@ -34,9 +35,9 @@ void assign_role(JobSpec& job, const ClusterState& state) {
 }
 
 // Every job that is submitted, deployed, scheduled or planned passes through here, possibly twice.
-void complete_job(JobSpec& job, [[maybe_unused]] const Request& request,
-                  const ClusterState& state) {
+void complete_job(JobSpec& job, const Request& request, const ClusterState& state) {
   assign_role(job, state);
+  apply_confinement(job, request, state);
 }
 
 // A removed project returns with its role.

@@ -27,7 +27,9 @@ struct Request {
   // actions use nothing but `Call::propose` and `Call::change_document`.
   bool is_dry_run = false;
   wire::ChangeGuard guard{};
-  AgentId at_agent{};  // See `wire::AdminMessage`.
+  AgentId at_agent{};                          // See `wire::AdminMessage`.
+  bool was_admitted = false;                   // Admission has completed the body.
+  std::optional<std::uint64_t> fingerprint{};  // Identifies the body as it was sent, for receipts.
 };
 
 struct RequestLimits {

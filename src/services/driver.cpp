@@ -1,4 +1,5 @@
 #include "services/driver.hpp"
+#include "registry/state/host_policy.hpp"
 
 #include <unordered_map>
 #include <utility>
@@ -9,6 +10,7 @@ ServiceManager::ServiceManager(runtime::Host& host, const ClusterState& state,
                                master::MasterDriver& master, ServiceSurroundings surroundings,
                                ServiceTuning tuning)
     : host_(host),
+      state_(state),
       master_(master),
       surroundings_(std::move(surroundings)),
       core_(state, host.now(), host.logger().with_part("services"), tuning),
@@ -77,7 +79,9 @@ void ServiceManager::ask(const ApprovalRequest& request) {
     return core_.on_approval(host_.now(), request,
                              Error{Errc::unsupported, "this master sends no HTTP requests"});
   }
-  surroundings_.http({.url = request.url, .json_body = request.body},
+  surroundings_.http({.url = request.url,
+                      .json_body = request.body,
+                      .is_remote_only = registry::is_confined_service(state_, request.service)},
                      lifeline_.guard([this, request](const Result<HttpAnswer>& answer) {
                        core_.on_approval(host_.now(), request, answer);
                        set_alarm();

@@ -53,6 +53,7 @@ class ServiceManager {
   void set_alarm() { alarm_->set(core_.deadline()); }
 
   runtime::Host& host_;
+  const ClusterState& state_;
   master::MasterDriver& master_;
   const ServiceSurroundings surroundings_;
   ServiceCore core_;

@@ -15,6 +15,7 @@ struct HttpRequest {
   std::string url{};        // "http://..." or "https://...".
   std::string json_body{};  // Empty: GET; otherwise POST.
   Duration timeout = std::chrono::seconds(5);
+  bool is_remote_only = false;  // The URL must not lead to loopback or a metadata service.
 };
 struct HttpAnswer {
   int status = 0;

@@ -5,6 +5,7 @@
 
 #include "base/task/task_ports.hpp"
 #include "master/agent_token.hpp"
+#include "registry/state/host_policy.hpp"
 #include "services/changes.hpp"
 #include "services/instances.hpp"
 
@@ -146,7 +147,8 @@ void ScalingManager::begin(const std::string& name, master::Timestamp at,
         host_.post(lifeline_.guard([this, name, samples = std::move(samples)]() mutable {
           decide(name, std::move(samples));
         }));
-      }));
+      }),
+      registry::is_confined_service(state_, name));
 }
 
 void ScalingManager::decide(const std::string& name, std::vector<ScalingSample> samples) {

@@ -49,6 +49,7 @@ struct ScalingSources::Round {
   std::vector<ScalingSample> samples;
   Done done;
   std::size_t open = 1;
+  bool is_confined = false;
 
   void add(std::size_t rule, double value) {
     samples[rule].value += value;
@@ -88,10 +89,11 @@ ScalingSources::ScalingSources(runtime::Host& host, HttpClient http, std::string
 
 void ScalingSources::measure(const ScalingSettings& settings,
                              std::vector<MeasuredInstance> instances,
-                             std::shared_ptr<GrowthRates> rates, Done done) {
+                             std::shared_ptr<GrowthRates> rates, Done done, bool is_confined) {
   rates->forget_before(host_.now() - counters_kept);
   auto round = std::make_shared<Round>();
   round->rules = settings.rules;
+  round->is_confined = is_confined;
   round->samples.resize(settings.rules.size());
   round->rates = std::move(rates);
   round->done = std::move(done);
@@ -105,12 +107,13 @@ void ScalingSources::measure(const ScalingSettings& settings,
     const ScalingRule& rule = round->rules[i];
     if (rule.metric == ScalingMetric::prometheus) {
       ++round->open;
-      get(query_address(rule.url, rule.query), [this, round, i](const Result<std::string>& body) {
-        const auto value = body ? read_query_response(*body) : Result<double>(body.error());
-        if (value) round->add(i, "", *value, host_.now());
-        if (!value) round->fail(i, value.error().context);
-        round->close();
-      });
+      get(query_address(rule.url, rule.query), is_confined,
+          [this, round, i](const Result<std::string>& body) {
+            const auto value = body ? read_query_response(*body) : Result<double>(body.error());
+            if (value) round->add(i, "", *value, host_.now());
+            if (!value) round->fail(i, value.error().context);
+            round->close();
+          });
     } else if (rule.metric == ScalingMetric::service && rule.url.empty()) {
       ask_instances(round, i);
     } else if (rule.metric == ScalingMetric::service) {
@@ -177,21 +180,26 @@ void ScalingSources::ask_instances(const std::shared_ptr<Round>& round, std::siz
 void ScalingSources::ask_page(const std::shared_ptr<Round>& round, std::size_t rule,
                               const std::string& url, std::string part) {
   ++round->open;
-  get(url, [this, round, rule, part = std::move(part)](const Result<std::string>& page) {
-    const auto selector = parse_selector(round->rules[rule].query);
-    const auto value = !page       ? Result<double>(page.error())
-                       : !selector ? Result<double>(selector.error())
-                                   : sum_of_metric(*page, *selector);
-    if (value) round->add(rule, part, *value, host_.now());
-    if (!value) round->fail(rule, value.error().context);
-    round->close();
-  });
+  const bool is_remote_only = round->is_confined && !round->rules[rule].url.empty();
+  get(url, is_remote_only,
+      [this, round, rule, part = std::move(part)](const Result<std::string>& page) {
+        const auto selector = parse_selector(round->rules[rule].query);
+        const auto value = !page       ? Result<double>(page.error())
+                           : !selector ? Result<double>(selector.error())
+                                       : sum_of_metric(*page, *selector);
+        if (value) round->add(rule, part, *value, host_.now());
+        if (!value) round->fail(rule, value.error().context);
+        round->close();
+      });
 }
 
-void ScalingSources::get(std::string url,
+void ScalingSources::get(std::string url, bool is_remote_only,
                          std::function<void(const Result<std::string>& body)> done) {
   if (!http_) return done(Error{Errc::unsupported, "this master cannot send HTTP requests"});
-  http_({.url = std::move(url), .json_body = {}, .timeout = source_patience},
+  http_({.url = std::move(url),
+         .json_body = {},
+         .timeout = source_patience,
+         .is_remote_only = is_remote_only},
         lifeline_.guard([done = std::move(done)](const Result<HttpAnswer>& answer) {
           if (!answer) return done(answer.error());
           if (answer->status / 100 == 2) return done(answer->body);

@@ -60,7 +60,7 @@ class ScalingSources {
   // Calls `done` once with a sample for each rule, after some seconds at most, and perhaps inside
   // this call. Of many instances, only some are asked. `rates` belongs to the service.
   void measure(const ScalingSettings&, std::vector<MeasuredInstance>, std::shared_ptr<GrowthRates>,
-               Done done);
+               Done done, bool is_confined = false);
 
  private:
   struct Round;
@@ -69,7 +69,8 @@ class ScalingSources {
   void ask_instances(const std::shared_ptr<Round>&, std::size_t rule);
   void ask_page(const std::shared_ptr<Round>&, std::size_t rule, const std::string& url,
                 std::string part);
-  void get(std::string url, std::function<void(const Result<std::string>& body)> done);
+  void get(std::string url, bool is_remote_only,
+           std::function<void(const Result<std::string>& body)> done);
 
   runtime::Host& host_;
   const HttpClient http_;

@@ -51,6 +51,22 @@ struct CheckAccess {
   friend bool operator==(const CheckAccess&, const CheckAccess&) = default;
 };
 
+// Masters know these two once the state has format 11. The responses are HostPrivilegeRows and
+// Done.
+struct GetHostPrivileges {
+  friend bool operator==(const GetHostPrivileges&, const GetHostPrivileges&) = default;
+};
+struct SetHostPolicy {
+  bool is_enforced = false;
+  CLUSTER_FIELDS(is_enforced)
+  friend bool operator==(const SetHostPolicy&, const SetHostPolicy&) = default;
+};
+struct HostPrivilegeRows {
+  HostPrivilegeReport report;
+  CLUSTER_FIELDS(report)
+  friend bool operator==(const HostPrivilegeRows&, const HostPrivilegeRows&) = default;
+};
+
 // Stores a secret for tasks. The value must not appear in any log or list.
 struct SetSecretRequest {
   std::string name;
@@ -136,10 +152,13 @@ using AccessRequests =
                Named<"removeToken", RemoveTokenRequest>, ReadOnly<"checkAccess", CheckAccess>,
                Named<"setSecret", SetSecretRequest>, Named<"resealSecret", ResealSecretRequest>,
                Named<"removeSecret", RemoveSecretRequest>, ReadOnly<"getSecrets", GetSecrets>,
-               ReadOnly<"getAudit", GetAudit>, ReadOnly<"getAcmeSecret", GetAcmeSecret>>;
+               ReadOnly<"getAudit", GetAudit>, ReadOnly<"getAcmeSecret", GetAcmeSecret>,
+               ReadOnly<"getHostPrivileges", GetHostPrivileges>,
+               Named<"setHostPolicy", SetHostPolicy>>;
 using AccessAnswers = NamedTypes<Named<"access", AccessRows>, Named<"newToken", TokenAnswer>,
                                  Named<"accessAnswer", AccessAnswer>, Named<"secrets", SecretRows>,
-                                 Named<"audit", AuditRows>, Named<"acmeSecret", AcmeSecret>>;
+                                 Named<"audit", AuditRows>, Named<"acmeSecret", AcmeSecret>,
+                                 Named<"hostPrivileges", HostPrivilegeRows>>;
 template <In<AccessRequests, AccessAnswers> T>
 inline constexpr bool is_admin_body<T> = true;
 

@@ -141,6 +141,7 @@ void write_message(agent::AgentMessage::Builder out, const AccessQuery& message)
   body.setRole(to_text(message.role));
   body.setIsFilter(message.is_filter);
   body.setStoredVolume(to_text(message.stored_volume));
+  body.setEntersTask(message.enters_task);
   body.setVolume(to_text(message.volume));
 }
 void write_message(agent::AgentMessage::Builder out, const AccessVerdict& message) {
@@ -257,7 +258,8 @@ AccessQuery read_access_query(Decoding& decoding, agent::AccessQuestion::Reader 
           .job = from_text(in.getJob()),
           .role = from_text(in.getRole()),
           .is_filter = in.getIsFilter(),
-          .stored_volume = from_text(in.getStoredVolume())};
+          .stored_volume = from_text(in.getStoredVolume()),
+          .enters_task = in.getEntersTask()};
 }
 
 AgentExecutorMessage read_executor_message(Decoding& decoding,

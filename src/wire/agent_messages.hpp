@@ -172,6 +172,7 @@ struct AccessQuery {
   // The caller wants to see or manage this volume, which has `role`, or to see any (`any_job`).
   // Older masters require `right` for the whole cluster.
   std::string stored_volume{};
+  bool enters_task = false;  // The request reads files with the privileges of the task.
   friend bool operator==(const AccessQuery&, const AccessQuery&) = default;
 };
 inline constexpr const char* any_job = "*";  // Asks whether the caller has the right for anything.

@@ -9,6 +9,7 @@
 #include "client.hpp"
 #include "cluster/client/json.hpp"
 #include "cluster/client/listings.hpp"
+#include "cluster/text.hpp"
 #include "listing.hpp"
 #include "operating/change_output.hpp"
 #include "text.hpp"
@@ -23,6 +24,7 @@ struct RightsOptions {
   std::string principal;
   std::vector<std::string> rights;
   GrantOptions scope;
+  bool off = false;
 };
 
 // Says why the caller may not see everybody's grants; empty if they may.
@@ -99,6 +101,50 @@ int cmd_can_i(const RightsOptions& options) {
   return check->is_allowed ? 0 : 1;
 }
 
+int print_host_privileges(const Client& client, bool json) {
+  const auto report = client.host_privileges().get();
+  if (!report) return fail(report.error());
+  if (json) {
+    std::printf("%s\n", record_to_json(*report, 2).c_str());
+    return 0;
+  }
+  std::string text =
+      fmt::format("The permission host is {}enforced.\n", report->is_enforced ? "" : "not ");
+  if (!report->workloads.empty()) text += "\nThese have host privileges:\n";
+  for (const PrivilegedWorkload& one : report->workloads)
+    text += fmt::format("  {} {}: {}\n", one.kind, one.name, fmt::join(one.privileges, ", "));
+  if (!report->grants.empty())
+    text += fmt::format("\nThese grants lack it:\n  {}\n", fmt::join(report->grants, "\n  "));
+  std::fputs(for_terminal(text).c_str(), stdout);
+  return 0;
+}
+
+int cmd_host_privileges(const RightsOptions& options) {
+  auto client = CliClient::open(options.client);
+  return client ? print_host_privileges(**client, options.json) : fail(client.error());
+}
+
+int cmd_enforce(const RightsOptions& options) {
+  auto client = CliClient::open(options.client);
+  if (!client) return fail(client.error());
+  const auto done = (*client)->enforce_host_privileges(!options.off, options.change).get();
+  return done ? print_host_privileges(**client, options.json) : fail(done.error());
+}
+
+void add_host_commands(CliCommand rights, const std::shared_ptr<RightsOptions>& options) {
+  const CliCommand list = rights.add("host", "List the jobs and users that rely on host privileges",
+                                     [options] { return cmd_host_privileges(*options); });
+  const CliCommand enforce =
+      rights.add("enforce", "Require the permission host for host privileges",
+                 [options] { return cmd_enforce(*options); });
+  enforce.flag("--off", options->off, "Turn enforcement off again");
+  add_change_options(enforce, options->change, false);
+  for (const CliCommand& command : {list, enforce}) {
+    command.json(options->json);
+    add_client(command, options->client);
+  }
+}
+
 constexpr const char* rights_help =
     "view, output, run, run-as, host, kill, exec, framework, keys, secrets, agents, members, "
     "permissions; or viewer, developer, operator, admin";
@@ -141,6 +187,7 @@ void add_rights(CliCommand program) {
               "With run-as: only as this user of the machines; may be repeated")
       .one_at_a_time();
   revoke.option("rights", options->rights, "Which; default: all of this grant");
+  add_host_commands(rights, options);
   rights.footer(
       "Examples:\n"
       "  cluster rights grant alice admin                   # the first: permissions begin\n"

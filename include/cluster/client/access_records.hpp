@@ -28,6 +28,26 @@ struct GrantRecord {
   friend bool operator==(const GrantRecord&, const GrantRecord&) = default;
 };
 
+// An active workload whose tasks have privileges on their machines.
+struct PrivilegedWorkload {
+  std::string kind{};  // "job", "service", "schedule" or "framework".
+  std::string name{};
+  // The settings that need the right "host": "network.mode = host". With only "confined = false",
+  // it asks for no privilege, and deploying it again under enforcement can confine it.
+  std::vector<std::string> privileges{};
+  CLUSTER_FIELDS(kind, name, privileges)
+  friend bool operator==(const PrivilegedWorkload&, const PrivilegedWorkload&) = default;
+};
+
+struct HostPrivilegeReport {
+  bool is_enforced = false;  // False: whoever may run a task may give it host privileges.
+  std::vector<PrivilegedWorkload> workloads{};
+  std::vector<std::string>
+      grants{};  // The ids of the grants that allow running code, but not "host".
+  CLUSTER_FIELDS(is_enforced, workloads, grants)
+  friend bool operator==(const HostPrivilegeReport&, const HostPrivilegeReport&) = default;
+};
+
 // A row of the audit trail.
 struct AuditEntry {
   std::uint64_t position = 0;  // Log position of the entry.

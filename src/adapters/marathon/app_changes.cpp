@@ -13,6 +13,7 @@
 #include "adapters/marathon/path_id.hpp"
 #include "adapters/marathon/service_ports.hpp"
 #include "base/task/spec_rules.hpp"
+#include "model/host_privileges.hpp"
 #include "model/image_pins.hpp"
 
 namespace cluster::marathon {
@@ -71,10 +72,19 @@ bool forces_pull(const Json& definition) {
          text.find("\"forcePull\":true") != text.npos;
 }
 
+bool names_host_network(const Json& definition) {
+  const auto is = [&](const char* path, const char* mode) {
+    const Json::json_pointer place(path);
+    return definition.contains(place) && definition.at(place) == mode;
+  };
+  return is("/networks/0/mode", "host") || is("/container/docker/network", "HOST");
+}
+
 bool has_same_tasks(const App& current, const JobSpec& job) {
   if (current.job == nullptr) return false;
   StageSpec stage = job.stages.front();
   stage.instances = current.job->spec.stages.front().instances;
+  if (has_confined_stage(current.job->spec)) confine_stage(stage, false);
   return stage == current.job->spec.stages.front();
 }
 
@@ -290,6 +300,11 @@ class Planner {
               const std::set<std::uint32_t>& assigned) {
     ConvertedService service = convert(target, definition, current, assigned);
     tolerate(service.findings);
+    // Clients send back the mode "host" that responses show for an app without networks.
+    const bool is_confined =
+        current != nullptr && current->job != nullptr && has_confined_stage(current->job->spec);
+    if (!is_confined && names_host_network(definition))
+      service.job.host_network_stages = {service.job.stages.front().name};
     if (current != nullptr && loses_volumes(*current, definition, service.job.stages.front())) {
       service.findings.push_back({"/container/volumes",
                                   "would begin empty, because a single instance that is bound to a "

@@ -119,10 +119,6 @@ bool is_within_paths(const std::string& path, const std::vector<std::string>& di
   });
 }
 
-bool is_time_zone_mount(const VolumeMount& mount) {
-  return mount.map_ids && (mount.source == "/etc/localtime" || mount.source == "/etc/timezone");
-}
-
 std::vector<std::string> unmarked_host_paths(std::vector<std::string> host_paths) {
   for (std::string& path : host_paths) {
     if (path.ends_with(map_ids_mark)) path.resize(path.size() - map_ids_mark.size());

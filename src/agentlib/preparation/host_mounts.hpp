@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "base/task/time_zone_mount.hpp"
 #include "cluster/result.hpp"
 #include "cluster/task_settings.hpp"
 
@@ -40,8 +41,6 @@ void revoke_host_paths(const std::string& directory, const std::string& project)
 // Resolves the symlinks in the part of an absolute path that exists.
 std::string real_host_path(const std::string& path);
 bool is_within_paths(const std::string& path, const std::vector<std::string>& directories);
-// True for the machine's time zone, which every such mount may read.
-bool is_time_zone_mount(const VolumeMount&);
 
 // Returns the paths without the suffix ":map-ids", by which the operator allows `map_ids` there.
 std::vector<std::string> unmarked_host_paths(std::vector<std::string> host_paths);

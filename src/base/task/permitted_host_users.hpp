@@ -34,11 +34,15 @@ inline Result<std::string> drop_forbidden_host_users(const Client& client, JobSp
   for (StageSpec& stage : job.stages) {
     if (!stage.settings.host_users) continue;
     const PermissionOptions scope{.role = stage.settings.role, .job = job.name, .user = "root"};
-    const auto check = client.check_permission("run-as", scope).get();
-    if (!check) return check.error();
-    const std::string why = check->is_allowed
-                                ? why_no_host_users(client)
-                                : "host_users needs the permission run-as for the user root";
+    std::string why;
+    for (const std::string right : {"run-as", "host"}) {
+      const auto check = client.check_permission(right, scope).get();
+      if (!check) return check.error();
+      if (check->is_allowed) continue;
+      why = "host_users needs the permission " + right +
+            (right == "host" ? "" : " for the user root");
+    }
+    if (why.empty()) why = why_no_host_users(client);
     if (why.empty()) continue;
     stage.settings.host_users = false;
     warning =

@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "client/access/host_privileges.hpp"
 #include "client/agents/plain_calls.hpp"
 #include "client/start.hpp"
 #include "operator/queries/group_names.hpp"
@@ -38,6 +39,7 @@ Op<PermissionCheck> check_own_permission(Call call, std::string name, Permission
   if (!right) co_return right.error();
   const wire::CheckAccess query{
       .right = *right, .object = {.role = scope.role, .job = scope.job, .user = scope.user}};
+  if (*right == Right::host) co_return co_await check_host_right(call, query.object);
   const auto answer = co_await call.ask<wire::AccessAnswer>(query);
   if (!answer) co_return answer.error();
   co_return PermissionCheck{.is_allowed = answer->refusal.empty(),

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/access/host_privileges.hpp"
 #include "client/backups/backup_schedule.hpp"
 #include "client/doctor/directories.hpp"
 #include "client/history/size_advice.hpp"
@@ -204,6 +205,8 @@ Op<std::vector<Finding>> diagnose_cluster(Call call, DiagnoseOptions query) {
          .todo = {"An operator's `cluster doctor` also examines the rest."}});
   }
   if (!examined || !seen.leader) co_return findings;
+  const auto policy = co_await advise_host_enforcement(call);
+  if (policy) findings.insert(findings.end(), policy->begin(), policy->end());
   const auto advice = co_await advise_sizes(call);
   if (advice) findings.insert(findings.end(), advice->begin(), advice->end());
   co_return findings;

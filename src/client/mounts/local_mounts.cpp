@@ -9,6 +9,7 @@
 #include "agentlib/image/image_name.hpp"
 #include "agentlib/preparation/host_mounts.hpp"
 #include "base/task/task_needs.hpp"
+#include "client/access/host_privileges.hpp"
 #include "cluster/project_names.hpp"
 #include "model/colocation.hpp"
 #include "transfers/local_paths.hpp"
@@ -85,7 +86,7 @@ std::map<std::string, std::string> host_sources_of(const std::vector<JobSpec*>& 
   for (const JobSpec* job : jobs) {
     for (const StageSpec& stage : job->stages) {
       for (const VolumeMount& mount : stage.settings.volumes) {
-        if (mount.kind == VolumeKind::host && !agentlib::is_time_zone_mount(mount))
+        if (mount.kind == VolumeKind::host && !is_time_zone_mount(mount))
           sources.emplace(mount.source, job->name);
       }
     }
@@ -181,7 +182,13 @@ Result<std::vector<std::string>> resolve_local_mounts(
   if (host_sources_of(jobs).empty()) return std::vector<std::string>();
   std::vector<std::string> own = mounts.paths;
   if (mounts.directory.size() > 1) own.push_back(mounts.directory);
-  const auto agents = find_local_agents(call);
+  const auto host =
+      check_host_right(call, {.job = qualified_name(mounts.project, jobs.front()->name)}).get();
+  if (!host) return host.error();
+  const auto agents =
+      host->is_allowed
+          ? find_local_agents(call)
+          : Result<LocalAgents>(LocalAgents{.why_remote = "you lack the right \"host\""});
   if (!agents) return agents.error();
   for (const JobSpec* job : jobs) {
     if (auto noted = note_data_places(*agents, *job, mounts.directory, own, project_notes); !noted)
@@ -200,7 +207,8 @@ Result<std::vector<std::string>> resolve_local_mounts(
   if (!notes) return notes;
   for (const std::string& path : volumes)
     project_notes[std::string(mount_note_prefix) + path] = "volume";
-  for (std::string& note : *notes) note.insert(0, "the cluster is remote, so ");
+  for (std::string& note : *notes)
+    note.insert(0, (host->is_allowed ? "the cluster is remote" : agents->why_remote) + ", so ");
   for (const auto& [source, job] : host_sources_of(jobs)) {
     notes->push_back(job + " mounts " + source +
                      " of its agent's machine, which needs `--host-path " + source +

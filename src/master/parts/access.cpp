@@ -6,10 +6,12 @@
 #include "base/bytes/sha256.hpp"
 #include "master/parts/sessions.hpp"
 #include "model/caller.hpp"
+#include "model/host_privileges.hpp"
 #include "model/service_volumes.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/access_objects.hpp"
 #include "registry/state/format.hpp"
+#include "registry/state/host_policy.hpp"
 #include "registry/state/task_volumes.hpp"
 #include "registry/state/volume_access.hpp"
 #include "registry/state/volume_sets.hpp"
@@ -91,6 +93,20 @@ AccessObject object_in_question(const ClusterState& state, const wire::AccessQue
     return has_job ? registry::object_of(state, JobId(question.job)) : AccessObject();
   const AccessObject task = registry::object_of(state, TaskKey{question.framework, question.task});
   return has_job && task.job.empty() ? registry::object_of(JobId(question.job)) : task;
+}
+
+// A caller who enters a task gets its privileges. A request without a task can enter any.
+std::string refusal_of_entry(const ClusterState& state, const Caller& caller,
+                             const wire::AccessQuery& question, const AccessObject& object) {
+  const TaskKey task{question.framework, question.task};
+  // After the end of a task, the agent reads only its sandbox.
+  const bool reads_as_task = question.enters_task && state.find(task) != nullptr;
+  if (question.right != Right::exec && !reads_as_task) return "";
+  if (!registry::enforces_host_privileges(state.tables())) return "";
+  std::string refusal = registry::AccessControl(state).refusal(caller, Right::host, object);
+  if (refusal.empty() || question.task.empty()) return refusal;
+  const auto privileges = registry::host_privileges_of_task(state, task);
+  return privileges.empty() ? "" : host_privileges_text(privileges) + refusal;
 }
 
 // True if the caller is the agent of a living task that is to get the files of `question.task`.
@@ -183,6 +199,8 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
   } else {
     verdict.refusal = refusal_of(access, *caller, question.right, object);
   }
+  if (caller && verdict.refusal.empty())
+    verdict.refusal = refusal_of_entry(parts.state, *caller, question, object);
   if (question.is_filter) return verdict;
   if (!verdict.refusal.empty()) {
     parts.refusals.record(at, caller ? *caller : shown, text_of(question, agent), verdict.refusal,

@@ -1,11 +1,13 @@
-// The rights that frameworks need: to subscribe, to run tasks as a named user, and to use secrets.
+// The rights that frameworks need: to subscribe, and for the settings of their tasks.
 #include <utility>
 
 #include "master/parts/access.hpp"
 #include "master/parts/frameworks.hpp"
 #include "master/parts/sessions.hpp"
+#include "model/host_privileges.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/access_objects.hpp"
+#include "registry/state/host_policy.hpp"
 
 namespace cluster::master {
 namespace {
@@ -44,6 +46,13 @@ void Frameworks::set_caller(Framework& link, Caller shown, Caller caller) const 
   link.caller = std::move(caller);
 }
 
+bool Frameworks::lacks_host_right(const FrameworkId& id) const {
+  const ClusterState& state = parts_.state;
+  return id != jobs_framework() && registry::enforces_host_privileges(state.tables()) &&
+         !registry::AccessControl(state).allows(caller_of(id), Right::host,
+                                                registry::object_of(state, id));
+}
+
 std::string Frameworks::refusal_of_launch(const FrameworkId& id,
                                           const TaskSettings& settings) const {
   const auto needs = registry::needs_of(settings, registry::object_of(parts_.state, id));
@@ -52,7 +61,15 @@ std::string Frameworks::refusal_of_launch(const FrameworkId& id,
     std::string refusal = access.refusal(caller_of(id), need.right, need.object);
     if (!refusal.empty()) return refusal;
   }
-  return "";
+  if (!lacks_host_right(id)) return "";
+  // An executor that is not stored yet has just passed this check itself.
+  const TaskKey executor{id, TaskId(settings.executor)};
+  const auto privileges = parts_.state.find(executor) != nullptr
+                              ? registry::host_privileges_of_task(parts_.state, executor)
+                              : host_privileges_of(settings);
+  if (privileges.empty()) return "";
+  return host_privileges_text(privileges) +
+         access.refusal(caller_of(id), Right::host, registry::object_of(parts_.state, id));
 }
 
 void Frameworks::check_rights(Timestamp at, Effects& effects) {

@@ -17,6 +17,7 @@
 #include "master/parts/validation.hpp"
 #include "master/parts/volume_claims.hpp"
 #include "master/saturating.hpp"
+#include "model/host_privileges.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/holdings.hpp"
 #include "registry/state/quota_rules.hpp"
@@ -353,19 +354,23 @@ void Offers::refuse_all(Timestamp at, const FrameworkId& framework, const wire::
 
 // Moves the task's resources from the offers to the task. For the allocator, the framework holds
 // the unreserved ones all the time.
-void Offers::launch(Timestamp at, Accepted& from, const Bytes& bytes, const TaskDetails& details,
+void Offers::launch(Timestamp at, Accepted& from, const Bytes& sent, const TaskDetails& details,
                     Effects& effects) {
-  const auto spec = wire::decode_task_spec(bytes.view());
+  auto spec = wire::decode_task_spec(sent.view());
   if (!spec) {
     return parts_.frameworks.refuse_call(from.framework, spec.error().code, spec.error().context,
                                          effects);
   }
+  const bool is_confined =
+      spec->settings.confined || parts_.frameworks.lacks_host_right(from.framework);
+  if (is_confined) confine_framework_task(spec->settings, spec->resources);
+  // The original bytes may contain fields that this version does not know, and cannot classify.
+  const Bytes bytes = is_confined ? wire::encode(*spec) : sent;
   AgentResources part{.unreserved = spec->resources, .reserved = details.reserved};
   for (const Reservation& one : details.reserved) {
     if (part.unreserved.compatible(one.resources)) part.unreserved -= one.resources;
   }
   for (const VolumeId& id : details.volumes) part.volumes.push_back({.id = id});
-  // The log stores the original bytes, which may contain fields that this version does not know.
   if (!admit(at, from.framework, from.agent, *spec, bytes.size(), from.left, part, effects)) return;
   from.left.take(part);
   Resources more;  // The framework did not hold this before.

@@ -9,9 +9,11 @@
 
 #include "base/task/task_needs.hpp"
 #include "jobs/placement_rules.hpp"
+#include "model/host_privileges.hpp"
 #include "operator/migration/installation.hpp"
 #include "operator/migration/workloads.hpp"
 #include "planner/simulation.hpp"
+#include "registry/state/host_policy.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -54,6 +56,9 @@ class ArrivalPlanner {
     auto workloads = decode_workloads(request_.project, request_.contents);
     if (!workloads) return workloads.error();
     workloads_ = std::move(workloads->all);
+    if (registry::enforces_host_privileges(view_)) {
+      for (Workload& one : workloads_) confine_job(one.job);
+    }
     auto report = simulate({});
     if (!report || request_.contents.volumes.empty()) return report;
     std::vector<MigratedVolume> volumes = request_.contents.volumes;

@@ -7,12 +7,15 @@
 
 #include "base/text/base64.hpp"
 #include "model/colocation.hpp"
+#include "model/host_privileges.hpp"
 #include "model/importance.hpp"
 #include "operator/migration/workloads.hpp"
+#include "registry/state/host_policy.hpp"
 #include "registry/state/quota_rules.hpp"
 #include "registry/state/task_volumes.hpp"
 #include "schedules/changes.hpp"
 #include "schedules/followers.hpp"
+#include "wire/spec_codec.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -173,10 +176,23 @@ StateEdit document_edit(std::string name, std::optional<std::string> value) {
       };
 }
 
+Result<ProjectWorkloads> arriving_workloads(const ClusterState& state, const std::string& project,
+                                            const wire::ProjectContents& contents) {
+  auto workloads = decode_workloads(project, contents);
+  if (!workloads || !registry::enforces_host_privileges(state.tables())) return workloads;
+  for (Workload& one : workloads->all) {
+    confine_job(one.job);
+    if (!one.schedule) continue;
+    one.schedule->job.clear();
+    append_base64(wire::encode(one.job).view(), one.schedule->job);
+  }
+  return workloads;
+}
+
 Result<StateEdits> edits_to_install(const ClusterState& state, const std::string& project,
                                     const wire::ProjectContents& contents,
                                     const services::ChangeOrigin& origin, SecretBox* secrets) {
-  const auto workloads = decode_workloads(project, contents);
+  const auto workloads = arriving_workloads(state, project, contents);
   if (!workloads) return workloads.error();
   StateEdits edits = edits_to_clear(state, project, workloads->all, contents.secrets, origin.at);
   edits.push_back(document_edit(document_of_project(project), to_json(workloads->project)));

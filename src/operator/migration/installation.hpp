@@ -8,6 +8,7 @@
 
 #include "base/bytes/secret_box.hpp"
 #include "operator/migration/contents.hpp"
+#include "operator/migration/workloads.hpp"
 #include "services/changes.hpp"
 
 namespace cluster::operators {
@@ -33,5 +34,9 @@ StateEdits edits_to_revive(const ClusterState&, const std::string& project);
 // Fails if the project's name is in use here, unless by a stopped copy of the same lineage.
 Result<void> check_can_receive(const ClusterState&, const std::string& project,
                                const std::string& lineage);
+
+// Decodes the contents, and confines them as this cluster would confine a deployment.
+Result<ProjectWorkloads> arriving_workloads(const ClusterState&, const std::string& project,
+                                            const wire::ProjectContents&);
 
 }  // namespace cluster::operators

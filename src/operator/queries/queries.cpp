@@ -11,6 +11,7 @@
 #include "operator/queries/authority_query.hpp"
 #include "operator/queries/diff_query.hpp"
 #include "operator/queries/event_query.hpp"
+#include "operator/queries/host_privilege_query.hpp"
 #include "operator/queries/image_query.hpp"
 #include "operator/queries/offer_holders.hpp"
 #include "operator/queries/pool_query.hpp"
@@ -269,6 +270,7 @@ constexpr std::array query_kinds = {
     query_kind<wire::GetSecrets, secret_rows>("list secrets", Right::secrets),
     query_kind<wire::LocateImages, image_locations>(),
     query_kind<wire::GetAuthority, authority_answer>(),
+    query_kind<wire::GetHostPrivileges, host_privilege_rows>("list host privileges"),
     query_kind<wire::GetAccess, access_rows>(),
     query_kind<wire::GetAudit, audit_rows>()};
 

@@ -9,6 +9,7 @@
 #include "operator/requests/request_kinds.hpp"
 #include "registry/state/access_objects.hpp"
 #include "registry/state/format.hpp"
+#include "registry/state/host_policy.hpp"
 #include "wire/access_messages.hpp"
 
 namespace cluster::operators {
@@ -40,6 +41,7 @@ void set_grant(const Call& call, const wire::SetGrantRequest& set) {
   grant.set_at = call.at.wall;
   grant.set_by = call.request.who;
   if (!call.is_valid(problem_of(grant))) return;
+  if (has_right_of_format_11(grant.rights) && !call.has_format(registry::format_of_teams)) return;
   if (!registry::AccessControl(call.state).is_enforced()) {
     if (call.request.is_plain) return call.fail(Errc::unsupported, needs_tls);
     const Caller& caller = call.request.caller;
@@ -135,6 +137,30 @@ void remove_token(const Call& call, const wire::RemoveTokenRequest& remove) {
                refusal_is_done);
 }
 
+std::string host_policy_text(const wire::SetHostPolicy& set) {
+  return set.is_enforced ? "enforce the right host" : "stop enforcing the right host";
+}
+
+RequestNeeds needs_for(const Context&, const wire::SetHostPolicy& set) {
+  return needs(host_policy_text(set), Right::permissions);
+}
+
+void set_host_policy(const Call& call, const wire::SetHostPolicy& set) {
+  if (!call.has_format(registry::format_of_teams) || !call.has_room()) return;
+  if (set.is_enforced == registry::enforces_host_privileges(call.state.tables()))
+    return call.reply(wire::Done{});
+  if (set.is_enforced && !registry::AccessControl(call.state).is_enforced()) {
+    return call.fail(Errc::invalid_argument,
+                     "there is no grant, so everybody has every right; begin with `cluster rights "
+                     "grant NAME admin`");
+  }
+  call.change_document(
+      registry::host_policy_document, host_policy_text(set), [set](const DocumentRecord*) {
+        if (!set.is_enforced) return ChangedDocument();
+        return ChangedDocument{.value = Bytes(std::string(registry::host_policy_value))};
+      });
+}
+
 // Everybody may see what they may do.
 RequestNeeds needs_for(const Context&, const wire::CheckAccess&) { return {}; }
 
@@ -142,11 +168,14 @@ void check_access(const Call& call, const wire::CheckAccess& check) {
   const registry::AccessControl access(call.state);
   const Caller& caller = call.request.caller;
   const AccessObject object = registry::with_role(call.state, check.object);
-  call.reply(wire::AccessAnswer{.principal = caller.name,
-                                .groups = caller.groups,
-                                .is_enforced = access.is_enforced(),
-                                .refusal = access.refusal(caller, check.right, object),
-                                .project = access.rights_of(caller).only_project()});
+  const bool is_free =
+      check.right == Right::host && !registry::enforces_host_privileges(call.state.tables());
+  call.reply(
+      wire::AccessAnswer{.principal = caller.name,
+                         .groups = caller.groups,
+                         .is_enforced = access.is_enforced(),
+                         .refusal = is_free ? "" : access.refusal(caller, check.right, object),
+                         .project = access.rights_of(caller).only_project()});
 }
 
 }  // namespace
@@ -157,6 +186,7 @@ RequestKinds access_requests() {
       request_kind<wire::RemoveGrantRequest, needs_for, remove_grant>(),
       request_kind<wire::MakeTokenRequest, needs_for, make_token>(),
       request_kind<wire::RemoveTokenRequest, needs_for, remove_token>(),
+      request_kind<wire::SetHostPolicy, needs_for, set_host_policy>(),
       request_kind<wire::CheckAccess, needs_for, check_access>(),
   };
   return kinds;

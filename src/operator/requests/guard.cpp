@@ -27,9 +27,10 @@ std::uint64_t short_sha256(ByteView bytes) {
   return hash;
 }
 
-// A request is compared both before and after `assign_project_roles`.
+// The receipts that earlier versions have stored do not cover these fields.
 void clear_project_roles(wire::AdminBody& body) {
   const auto clear = [](JobSpec& job) {
+    job.host_network_stages.clear();
     for (StageSpec& stage : job.stages) {
       if (!stage.settings.project.empty()) stage.settings.role.clear();
     }
@@ -146,7 +147,9 @@ std::optional<std::uint64_t> receipt_key_of(const Request& request, const Caller
 std::optional<ChangeReceipt> receipt_of(const Request& request, const Caller& caller) {
   const auto key = receipt_key_of(request, caller);
   if (!key) return std::nullopt;
-  return ChangeReceipt{.key = *key, .request = fingerprint_of(request.body)};
+  return ChangeReceipt{
+      .key = *key,
+      .request = request.fingerprint ? *request.fingerprint : fingerprint_of(request.body)};
 }
 
 wire::AdminBody response_of(const ChangeReceipt& receipt) {

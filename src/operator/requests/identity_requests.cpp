@@ -75,8 +75,7 @@ void add_join_token(const Call& call, const wire::AddJoinTokenRequest& add) {
   const bool is_scoped = !add.scoped_rights.empty();
   // A master of an earlier version would grant the rights for the whole cluster, and knows no
   // `host` and `ingress`.
-  const bool is_new = is_scoped || std::ranges::count(add.rights, "host") > 0 ||
-                      std::ranges::count(add.rights, "ingress") > 0;
+  const bool is_new = is_scoped || has_right_of_format_11(add.rights);
   if (is_new && !call.has_format(registry::format_of_teams)) return;
   const pki::JoinTokenRecord token{.info = {.id = pki::id_of(add.hash),
                                             .kind = add.kind,

@@ -4,6 +4,8 @@
 #include <map>
 
 #include "base/check.hpp"
+#include "registry/state/format.hpp"
+#include "registry/state/host_policy.hpp"
 
 namespace cluster::pki {
 namespace {
@@ -26,6 +28,12 @@ ClusterCommand by_masters(std::string what, WallTime now, ClusterCommand command
 Change found_cluster(const ClusterState& state, const Documents& documents, const Founder& founder,
                      WallTime now) {
   if (!documents.authority && state.grants().empty()) {
+    if (state.format() >= registry::format_of_teams &&
+        !registry::enforces_host_privileges(state.tables())) {
+      return by_masters(
+          "enforce the right host", now,
+          set_document(state, registry::host_policy_document, registry::host_policy_value, now));
+    }
     GrantRecord grant;
     grant.id = grant.principal = grant.set_by = masters_principal;
     grant.rights = {"admin"};

@@ -22,10 +22,15 @@ AccessObject object_of(const ProjectRecord& project) {
   return {.role = project.role, .job = project.name + project_separator, .is_job = true};
 }
 
-AccessObject object_of(const ScheduleRecord& schedule) {
+JobSpec scheduled_job_of(const ScheduleRecord& schedule) {
   const auto encoded = from_base64(schedule.job);
   const auto job = encoded ? wire::decode_job_spec(ByteView(*encoded)) : Result<JobSpec>(JobSpec());
-  return {.role = job ? role_of(*job) : "", .job = schedule.name, .is_job = true};
+  return job ? *job : JobSpec();
+}
+
+AccessObject object_of(const ScheduleRecord& schedule) {
+  const JobSpec job = scheduled_job_of(schedule);
+  return {.role = job.stages.empty() ? "" : role_of(job), .job = schedule.name, .is_job = true};
 }
 
 AccessObject object_of(const std::optional<JobRef>& job, const FrameworkRecord* framework) {
@@ -118,10 +123,15 @@ std::vector<AccessNeed> needs_of(const TaskSettings& settings, const AccessObjec
     as_user.user = user;
     needs.push_back({Right::run_as, std::move(as_user)});
   };
-  add_user(settings.user);
+  // The users of an image exist only in its user namespace.
+  const bool has_machine_users = settings.image.empty() || settings.host_users;
+  if (has_machine_users) add_user(settings.user);
   // Groups of the machine, such as "disk", are as powerful as root.
   if (settings.host_users || (settings.image.empty() && !settings.groups.empty())) add_user("root");
-  for (const TaskContainer& container : settings.containers) add_user(container.user);
+  for (const TaskContainer& container : settings.containers) {
+    if (settings.host_users || (has_machine_users && container.image.empty()))
+      add_user(container.user);
+  }
   for (const SecretUse& secret : settings.secrets) {
     needs.push_back({Right::secrets, object_of_secret(secret.name)});
   }

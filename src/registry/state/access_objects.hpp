@@ -20,6 +20,9 @@
 
 namespace cluster::registry {
 
+// Returns the job that the runs of a schedule copy. It has no stages if it is unreadable.
+JobSpec scheduled_job_of(const ScheduleRecord&);
+
 AccessObject object_of(const FrameworkRecord&);
 AccessObject object_of(const JobSpec&);
 AccessObject object_of(const ScheduleRecord&);
@@ -78,12 +81,13 @@ AccessObject object_of_secret(const Tables& tables, const std::string& name) {
 struct AccessNeed {
   Right right = Right::view;
   AccessObject object{};
+  std::string cause{};  // A denial begins with this text.
 
   friend bool operator==(const AccessNeed&, const AccessNeed&) = default;
 };
 
 // Returns what somebody needs to run a task with these settings, beside the right to run tasks: its
-// users and its secrets. `object` is that of the task.
+// users of the machine and its secrets. `object` is that of the task.
 std::vector<AccessNeed> needs_of(const TaskSettings&, const AccessObject& object);
 
 }  // namespace cluster::registry

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "registry/state/apply.hpp"
+#include "registry/state/format.hpp"
 
 namespace cluster {
 
@@ -19,6 +20,8 @@ void RegistryApply::on(const SetGrant& command) {
   if (std::string problem = problem_of(row); !problem.empty()) {
     return refuse({}, std::move(problem));
   }
+  if (state_.format_ < registry::format_of_teams && has_right_of_format_11(row.rights))
+    return refuse({}, "this right needs format 11");
   if (!is_for_permissions(row) && !has_other_admin(row.id)) {
     return refuse({},
                   "nobody could change permissions any more: first give somebody the right admin, "

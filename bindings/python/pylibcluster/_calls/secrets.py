@@ -291,6 +291,34 @@ class SecretsCalls(Caller):
             "user": user,
         })
 
+    async def host_privileges(self, *, timeout: Seconds | None = None) -> api.HostPrivilegeReport:
+        """Lists the workloads that have host privileges, and the grants that lack the right "host"."""
+        return await self._call(api.HostPrivilegeReport, "host_privileges", timeout, {})
+
+    async def enforce_host_privileges(
+        self,
+        enforced: bool,
+        *,
+        expected_revision: int | None = None,
+        idempotency_key: str = "",
+        force: bool = False,
+        timeout: Seconds | None = None,
+    ) -> None:
+        """Turns enforcement of the right "host" on or off. Existing jobs keep running as they are.
+
+        `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
+        secret, role or agent has this `revision`. 0: it must not exist.
+        `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
+        its first result. Default: a random key, which covers the client's own retries.
+        `force`: Overrides the safety check that the call describes.
+        """
+        await self._call(object, "enforce_host_privileges", timeout, {
+            "enforced": enforced,
+            "expected_revision": expected_revision,
+            "idempotency_key": idempotency_key,
+            "force": force,
+        })
+
     async def audit(
         self,
         *,

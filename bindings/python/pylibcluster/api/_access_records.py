@@ -27,6 +27,26 @@ class GrantRecord:
 
 
 @dataclass(slots=True, kw_only=True)
+class PrivilegedWorkload:
+    """An active workload whose tasks have privileges on their machines."""
+    #: "job", "service", "schedule" or "framework".
+    kind: str = ""
+    name: str = ""
+    #: The settings that need the right "host": "network.mode = host". With only "confined = false",
+    #: it asks for no privilege, and deploying it again under enforcement can confine it.
+    privileges: list[str] = field(default_factory=list)
+
+
+@dataclass(slots=True, kw_only=True)
+class HostPrivilegeReport:
+    #: False: whoever may run a task may give it host privileges.
+    is_enforced: bool = False
+    workloads: list[PrivilegedWorkload] = field(default_factory=list)
+    #: The ids of the grants that allow running code, but not "host".
+    grants: list[str] = field(default_factory=list)
+
+
+@dataclass(slots=True, kw_only=True)
 class AuditEntry:
     """A row of the audit trail."""
     #: Log position of the entry.

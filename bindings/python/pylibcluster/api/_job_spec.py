@@ -116,6 +116,7 @@ class JobSpec(JobFile):
     project: str = ""
     #: In a project, only the stages with these names keep the network mode `host`. For the others
     #: it means the project's network. A job file lists those for which it sets `host` explicitly.
+    #: The leader likewise gives confined stages a network of their own, unless they are listed.
     host_network_stages: list[str] = field(default_factory=list)
 
 

@@ -18,6 +18,26 @@ static void describe(Type& type, const GrantRecord& plain) {
   add(type, plain.set_by, "set_by", "As `who` in the audit trail.");
 }
 
+static void describe(Type& type, const PrivilegedWorkload& plain) {
+  set_record(type, "PrivilegedWorkload",
+      "An active workload whose tasks have privileges on their machines.");
+  add(type, plain.kind, "kind", "\"job\", \"service\", \"schedule\" or \"framework\".");
+  add(type, plain.name, "name", "");
+  add(type, plain.privileges, "privileges",
+      "The settings that need the right \"host\": \"network.mode = host\". With only \"confined = "
+      "false\", it asks for no privilege, and deploying it again under enforcement can confine"
+      " it.");
+}
+
+static void describe(Type& type, const HostPrivilegeReport& plain) {
+  set_record(type, "HostPrivilegeReport", "");
+  add(type, plain.is_enforced, "is_enforced",
+      "False: whoever may run a task may give it host privileges.");
+  add(type, plain.workloads, "workloads", "");
+  add(type, plain.grants, "grants",
+      "The ids of the grants that allow running code, but not \"host\".");
+}
+
 static void describe(Type& type, const AuditEntry& plain) {
   set_record(type, "AuditEntry", "A row of the audit trail.");
   add(type, plain.position, "position", "Log position of the entry.");

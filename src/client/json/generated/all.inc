@@ -81,6 +81,8 @@ namespace cluster::cluster_detail {
 
 template const Shape& public_shape<Error>();
 template const Shape& public_shape<GrantRecord>();
+template const Shape& public_shape<PrivilegedWorkload>();
+template const Shape& public_shape<HostPrivilegeReport>();
 template const Shape& public_shape<AuditEntry>();
 template const Shape& public_shape<SecretInfo>();
 template const Shape& public_shape<GrantOptions>();

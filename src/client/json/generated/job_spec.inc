@@ -98,7 +98,8 @@ static void describe(Type& type, const JobSpec& plain) {
   add(type, plain.host_network_stages, "host_network_stages",
       "In a project, only the stages with these names keep the network mode `host`. For the "
       "others it means the project's network. A job file lists those for which it sets `host`"
-      " explicitly.");
+      " explicitly. The leader likewise gives confined stages a network of their own, unless "
+      "they are listed.");
 }
 
 static void describe(Type& type, const JobState&) {

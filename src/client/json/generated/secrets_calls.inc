@@ -146,6 +146,23 @@ static void add_secrets_calls(std::vector<Method>& table) {
     encode_result(client.check_permission(take<std::string>(given, 0), take<PermissionOptions>(given, 1)), done);
   };
 
+  method = &add_method(table, "host_privileges", subject,
+      "Lists the workloads that have host privileges, and the grants that lack the right "
+      "\"host\".");
+  method->result = &type_of<HostPrivilegeReport>();
+  method->call = [](const Client& client, Arguments&, Promise<std::string>& done) {
+    encode_result(client.host_privileges(), done);
+  };
+
+  method = &add_method(table, "enforce_host_privileges", subject,
+      "Turns enforcement of the right \"host\" on or off. Existing jobs keep running as they "
+      "are.");
+  add_parameter<bool>(*method, "enforced");
+  add_parameter<ChangeOptions>(*method);
+  method->call = [](const Client& client, Arguments& given, Promise<std::string>& done) {
+    encode_result(client.enforce_host_privileges(take<bool>(given, 0), take<ChangeOptions>(given, 1)), done);
+  };
+
   method = &add_method(table, "audit", subject,
       "Lists who changed what, and what was refused, from the oldest record to the newest.");
   add_parameter<AuditOptions>(*method);

@@ -48,6 +48,15 @@ void add_permission_routes(RouteTable& table) {
       .takes({"job", "string", "The job or service that it concerns."})
       .takes({"user", "string", "The user, for `run_as`."})
       .returns("AccessDecision");
+  table.get("host-privileges", "host_privileges", "List what relies on host privileges")
+      .needs(Right::view)
+      .offers("getHostPrivileges")
+      .calls();
+  table.post("host-privileges", "enforce_host_privileges", "Enforce the permission host")
+      .needs_everywhere(Right::permissions)
+      .offers("setHostPolicy")
+      .calls()
+      .guarded(only_key);
   table.get("grants", "grants", "List grants").note(only_own).offers("getAccess").lists("GrantRow");
   table.post("grants", "set_grant", "Set a grant")
       .note(
