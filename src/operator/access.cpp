@@ -10,6 +10,7 @@
 #include "operator/host_admission.hpp"
 #include "operator/migration/permissions.hpp"
 #include "operator/project_admission.hpp"
+#include "operator/project_references.hpp"
 #include "operator/queries/queries.hpp"
 #include "operator/requests/guard.hpp"
 #include "operator/requests/request_kinds.hpp"
@@ -120,6 +121,7 @@ RequestNeeds needs_of(const Request& request, const ClusterState& state) {
   const RequestKind* kind = find_request_kind(request.body);
   RequestNeeds all =
       kind != nullptr ? kind->needs({request, state}) : request.body.visit(Table{request, state});
+  add_reference_needs(all, request.body, state);
   add_project_needs(all, state);
   add_host_needs(all, request.body, state);
   return all;
