@@ -53,6 +53,7 @@ struct Resource {                 # v1 Resource
     ranges @2 :List(Value.Range); # ranges = 5
     set @3 :List(Text);           # set = 6
   }
+  isAssumed @4 :Bool;             # ours: see StageSpec::assumed_resources
 }
 
 struct JobRef {                   # The job and the piece that a task runs. No v1 counterpart.

@@ -26,7 +26,7 @@ type StageSpec struct {
 	Commands []Command `json:"commands"`
 	// With `commands`, an array or inputs, their number is the default. Nil: 1.
 	Instances *int `json:"instances"`
-	// For each task. Default: 0.1 cpus and 32 MiB.
+	// For each task. Default: the project's, or 0.1 cpus and 32 MiB.
 	Resources Resources `json:"resources"`
 	// The job fails when one of its batch tasks has failed this many times. A task that is lost with
 	// its agent runs again without counting, until it was lost as often, and at least 5 times.
@@ -36,6 +36,9 @@ type StageSpec struct {
 	KillGrace *time.Duration `json:"kill_grace"`
 	// For each task.
 	Settings TaskSettings `json:"settings"`
+	// These amounts of `resources` were filled in for a user who requested none. While they are
+	// unchanged, the project's default resources replace them. The masters do not store this.
+	AssumedResources Resources `json:"assumed_resources"`
 }
 
 // The settings of a whole batch. Their names are also the keys in job files (docs/batch.md).

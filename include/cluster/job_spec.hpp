@@ -36,17 +36,25 @@ struct StageSpec {
   Command command{};
   std::vector<Command> commands{};
   std::uint32_t instances = 1;  // With `commands`, an array or inputs, their number is the default.
-  Resources resources{};        // For each task. Default: 0.1 cpus and 32 MiB.
+  Resources resources{};        // For each task. Default: the project's, or 0.1 cpus and 32 MiB.
   // The job fails when one of its batch tasks has failed this many times. A task that is lost with
   // its agent runs again without counting, until it was lost as often, and at least 5 times.
   // Launches that fail because of the agent never count. Services have no limit.
   std::uint32_t attempts_max = 1;
   Duration kill_grace = std::chrono::seconds(5);
   TaskSettings settings{};  // For each task.
+  // These amounts of `resources` were filled in for a user who requested none. While they are
+  // unchanged, the project's default resources replace them. The masters do not store this.
+  Resources assumed_resources{};
 
   CLUSTER_FIELDS(name, after, command, commands, instances, resources, attempts_max, kill_grace,
                  settings)
-  friend bool operator==(const StageSpec&, const StageSpec&) = default;
+  friend bool operator==(const StageSpec& a, const StageSpec& b) {
+    return a.name == b.name && a.after == b.after && a.command == b.command &&
+           a.commands == b.commands && a.instances == b.instances && a.resources == b.resources &&
+           a.attempts_max == b.attempts_max && a.kill_grace == b.kill_grace &&
+           a.settings == b.settings;
+  }
 };
 
 // The settings of a whole batch. Their names are also the keys in job files (docs/batch.md).

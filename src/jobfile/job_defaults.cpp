@@ -30,7 +30,7 @@ Result<void> complete_stage(StageSpec& stage) {
                              stage.instances, count_of(tasks, "task"))};
   }
   if (tasks > 0) stage.instances = tasks;
-  if (stage.resources.empty()) stage.resources = usual_resources();
+  if (stage.resources.empty()) stage.resources = stage.assumed_resources = usual_resources();
   // All machines must stop routing a published port to an instance before it ends.
   if (!stage.settings.network.publish.empty() && stage.settings.stop_delay == Duration()) {
     stage.settings.stop_delay = std::chrono::seconds(2);

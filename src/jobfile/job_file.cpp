@@ -12,6 +12,7 @@
 #include "base/task/task_disk.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_json.hpp"
+#include "base/task/usual_resources.hpp"
 #include "base/text/json_text.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/project_names.hpp"
@@ -297,6 +298,10 @@ class JobReader : public TomlReader {
     stage.command = command(table);
     for (const auto& [variable, value] : variables_) stage.command.environment[variable] = value;
     stage.resources = resources(table);
+    for (const char* resource : {"cpus", "mem"}) {
+      if (!table.contains(resource) && !stage.resources.values().contains(resource))
+        assume_resource(stage, resource, usual_resources().scalar(resource));
+    }
     stage.attempts_max = number(table, "attempts", rules::attempts_limit);
     stage.kill_grace = duration(table, "kill_grace", stage.kill_grace);
     stage.settings = settings(table);
@@ -518,11 +523,6 @@ class JobReader : public TomlReader {
       }
       all.set(name, *value);
     }
-    // Uses small defaults, so that the shortest job file runs.
-    if (!table.contains("cpus") && !all.values().contains("cpus")) {
-      all.set("cpus", Scalar::thousandths(100));
-    }
-    if (!table.contains("mem") && !all.values().contains("mem")) all.set("mem", Scalar::whole(32));
     return all;
   }
 

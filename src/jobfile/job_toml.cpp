@@ -130,7 +130,11 @@ Table stage_table(const JobSpec& job, const StageSpec& stage, bool is_alone) {
   Resources rest = stage.resources.empty() ? usual_amounts : stage.resources;
   for (const char* name : {"cpus", "mem", "disk"}) {
     const Scalar amount = rest.scalar(name);
-    if (amount != usual_amounts.scalar(name)) table[name] = Table::parse(amount.to_string());
+    // In a project, a missing key would mean the project's default.
+    const bool is_requested =
+        !job.project.empty() && stage.resources.scalar(name) > Scalar() && !is_assumed(stage, name);
+    if (is_requested || amount != usual_amounts.scalar(name))
+      table[name] = Table::parse(amount.to_string());
     rest.set(name, Scalar());
   }
   if (!rest.empty()) table["resources"] = rest.to_string();

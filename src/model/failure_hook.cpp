@@ -51,7 +51,8 @@ StageSpec failure_hook_of(const JobSpec& job, std::string shell) {
   const StageSpec& from = stage_to_inherit(job);
   StageSpec hook{.name = std::string(failure_hook_stage),
                  .kill_grace = from.kill_grace,
-                 .settings = settings_of_hook(from.settings)};
+                 .settings = settings_of_hook(from.settings),
+                 .assumed_resources = from.assumed_resources};
   for (const StageSpec& stage : job.stages) hook.after.push_back(stage.name);
   hook.command.shell = std::move(shell);
   hook.command.environment = from.command.environment;

@@ -17,6 +17,7 @@
 #include "wire/project_messages.hpp"
 #include "wire/service_messages.hpp"
 #include "wire/task_messages.hpp"
+#include "registry/state/quota_rules.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -37,6 +38,7 @@ void assign_role(JobSpec& job, const ClusterState& state) {
 // Every job that is submitted, deployed, scheduled or planned passes through here, possibly twice.
 void complete_job(JobSpec& job, const Request& request, const ClusterState& state) {
   assign_role(job, state);
+  registry::assign_default_resources(job, state);
   apply_confinement(job, request, state);
 }
 

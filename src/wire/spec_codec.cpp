@@ -2,6 +2,7 @@
 
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_json.hpp"
+#include "base/task/usual_resources.hpp"
 #include "cluster/project_names.hpp"
 #include "wire/common_codec.hpp"
 
@@ -90,6 +91,8 @@ void write_stage(spec::StageInfo::Builder out, const StageSpec& value) {
   for (unsigned i = 0; i < commands.size(); ++i) write_command(commands[i], value.commands[i]);
   out.setInstances(value.instances);
   write_requirements(out, value.resources, value.settings);
+  for (auto resource : out.getResources())
+    resource.setIsAssumed(is_assumed(value, from_text(resource.asReader().getName())));
   out.setAttemptsMax(value.attempts_max);
   write_grace(out.initKillPolicy(), value.kill_grace);
 }
@@ -103,6 +106,11 @@ StageSpec read_stage(Decoding& decoding, spec::StageInfo::Reader in) {
   for (auto command : in.getCommands()) stage.commands.push_back(read_command(decoding, command));
   stage.instances = in.getInstances();
   read_requirements(decoding, in, stage.resources, stage.settings);
+  for (const auto resource : in.getResources()) {
+    if (!resource.getIsAssumed()) continue;
+    const std::string name = from_text(resource.getName());
+    stage.assumed_resources.set(name, stage.resources.scalar(name));
+  }
   stage.attempts_max = in.getAttemptsMax();
   stage.kill_grace = read_grace(in.getKillPolicy());
   return stage;

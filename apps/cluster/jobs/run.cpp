@@ -27,8 +27,8 @@ struct RunOptions {
   std::vector<std::string> command;
   std::string name;
   std::string resources;
-  double cpus = 0.1;
-  double mem = 32;
+  double cpus = -1;  // A negative amount was not given.
+  double mem = -1;
   std::map<std::string, std::string> environment;
   std::uint32_t instances = 1;
   std::uint32_t attempts = 1;
@@ -96,8 +96,16 @@ Result<JobSpec> job_of(const RunOptions& options) {
     return Error{Errc::invalid_argument, fmt::format("--resources \"{}\": {}", options.resources,
                                                      resources.error().context)};
   stage.resources = *std::move(resources);
-  stage.resources.set("cpus", Scalar::from_double(options.cpus));
-  stage.resources.set("mem", Scalar::from_double(options.mem));
+  const auto request = [&stage](const char* name, double given, Scalar usual) {
+    if (given >= 0) {
+      stage.resources.set(name, Scalar::from_double(given));
+    } else if (!stage.resources.values().contains(name)) {
+      stage.resources.set(name, usual);
+      stage.assumed_resources.set(name, usual);
+    }
+  };
+  request("cpus", options.cpus, Scalar::thousandths(100));
+  request("mem", options.mem, Scalar::whole(32));
   const bool is_array = !stage.settings.array.empty() || !stage.settings.inputs.empty();
   stage.instances = is_array ? 1 : options.instances;
   const auto sets_mode = [](const SettingOption& given) {
@@ -125,13 +133,15 @@ Result<JobSpec> job_of(const RunOptions& options) {
 
 // Prints on standard error why the job failed. If the job has one task that ended by itself, its
 // output and exit code say enough.
-void explain(const RunOptions& options, const JobInfo& job) {
+void explain(const Client& client, const JobInfo& job) {
   const JobFailure result = job.cause.value_or(JobFailure());
   const bool is_one_task = job.stages.front().tasks.size() == 1 && job.state != JobState::stopped;
   if (is_one_task && result.reason == "memory_limit") {
+    const auto stored = client.job(job.id).get();  // The leader may have chosen the amount.
+    if (!stored || !stored->spec) return complain(result.message);
     return complain(fmt::format(
         "the command used more memory than its limit of {} MiB; give it more with --mem",
-        Scalar::from_double(options.mem).to_string()));
+        stored->spec->stages.front().resources.mem().to_string()));
   }
   if (is_one_task && !result.reason.empty()) return complain(result.message);
   if (is_one_task && job.stages.front().tasks.front().exit) return;
@@ -180,7 +190,7 @@ int cmd_run(const RunOptions& options) {
   if (!end || session.signal() != 0) return 128 + session.signal();
   if (!*end) return fail(end->error());
   const int code = (*end)->exit_code.value_or(1);
-  if (code != 0) explain(options, **end);
+  if (code != 0) explain(**client, **end);
   return code == 0 && session.has_lost_output() ? 1 : code;
 }
 
@@ -193,9 +203,11 @@ void add_run(CliCommand program) {
                   [options] { return cmd_run(*options); });
   command.option("command", options->command,
                  "The program and its arguments, after --; default: that of the image");
-  command.amount("--cpus", options->cpus, "CPUs for each instance", {}).shows_default();
-  command.space("--mem", options->mem, "Memory for each instance, in MiB or as in 2GiB", {})
-      .shows_default();
+  command.amount("--cpus", options->cpus, "CPUs for each instance; default: the project's, or 0.1",
+                 {});
+  command.space("--mem", options->mem,
+                "Memory for each instance, in MiB or as in 2GiB; default: the project's, or 32",
+                {});
   command.option("--resources", options->resources,
                  "Other resources for each instance: \"disk:100\"");
   const auto add_variable = [options](const std::string& text) {

@@ -30,7 +30,7 @@ class StageSpec:
     commands: list[Command] = field(default_factory=list)
     #: With `commands`, an array or inputs, their number is the default.
     instances: int = 1
-    #: For each task. Default: 0.1 cpus and 32 MiB.
+    #: For each task. Default: the project's, or 0.1 cpus and 32 MiB.
     resources: Resources = field(default_factory=dict)
     #: The job fails when one of its batch tasks has failed this many times. A task that is lost
     #: with its agent runs again without counting, until it was lost as often, and at least 5 times.
@@ -39,6 +39,9 @@ class StageSpec:
     kill_grace: Seconds = 5
     #: For each task.
     settings: TaskSettings = field(default_factory=TaskSettings)
+    #: These amounts of `resources` were filled in for a user who requested none. While they are
+    #: unchanged, the project's default resources replace them. The masters do not store this.
+    assumed_resources: Resources = field(default_factory=dict)
 
 
 @dataclass(slots=True, kw_only=True)

@@ -48,6 +48,7 @@ void read_container_resources(ObjectReader& host, StageSpec& stage) {
                                host.number("CpuQuota", 0) / (period > 0 ? period : 100'000));
   stage.resources.set("cpus", amount(cpus > 0 ? cpus : unlimited_container_cpus));
   stage.settings.cpu_burst = cpus <= 0;
+  if (cpus <= 0) stage.assumed_resources.set("cpus", stage.resources.cpus());
   if (const double memory = host.number("Memory", 0); memory > 0)
     stage.resources.set("mem", amount(memory / (1 << 20)));
   stage.settings.cpuset = host.text("CpusetCpus");

@@ -160,6 +160,8 @@ class SwarmServiceReader {
     const double cpu_request = reserved.number("NanoCPUs", 0) / 1e9;
     for (const double cpus : {0.05, cpu_limit, cpu_request})
       set("cpus", cpus);  // The last one wins.
+    if (cpu_limit <= 0 && cpu_request <= 0)
+      stage_.assumed_resources.set("cpus", stage_.resources.cpus());
     settings_.cpu_burst = cpu_limit <= 0 || (cpu_request > 0 && cpu_limit > cpu_request);
     if (settings_.cpu_burst && cpu_limit > 0) settings_.cpus_max = cpu_limit;
     set("mem", limits.number("MemoryBytes", 0) / (1 << 20));

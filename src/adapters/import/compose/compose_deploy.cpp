@@ -101,6 +101,7 @@ class DeploymentReader {
     const double cpus = reserved.number("cpus", 0);
     all.set("cpus", cpus > 0 ? std::max(Scalar::from_double(cpus), Scalar::thousandths(1))
                              : Scalar::thousandths(default_millicpus));
+    if (cpus <= 0 && limited == 0) stage().assumed_resources.set("cpus", all.cpus());
     settings().cpu_burst = limited == 0 || Scalar::from_double(limited) > all.cpus();
     if (settings().cpu_burst) settings().cpus_max = limited;
     const double limit =

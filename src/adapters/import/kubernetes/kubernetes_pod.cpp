@@ -141,6 +141,7 @@ class PodReader {
       stage_.resources.set(name, amount);
     };
     set("cpus", cpus_);
+    if (cpus_ <= 0 && cpu_limit_ <= 0) stage_.assumed_resources.set("cpus", usual.cpus());
     const bool has_limit = memory_ > 0 && !is_memory_unlimited_;
     if (has_limit) set("mem", memory_ + (lacks_memory_ ? usual.mem().to_double() : 0));
     set("disk", disk_);

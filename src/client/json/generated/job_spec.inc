@@ -18,7 +18,8 @@ static void describe(Type& type, const StageSpec& plain) {
   add(type, plain.commands, "commands", "");
   add(type, plain.instances, "instances",
       "With `commands`, an array or inputs, their number is the default.");
-  add(type, plain.resources, "resources", "For each task. Default: 0.1 cpus and 32 MiB.");
+  add(type, plain.resources, "resources",
+      "For each task. Default: the project's, or 0.1 cpus and 32 MiB.");
   add(type, plain.attempts_max, "attempts_max",
       "The job fails when one of its batch tasks has failed this many times. A task that is "
       "lost with its agent runs again without counting, until it was lost as often, and at "
@@ -26,6 +27,10 @@ static void describe(Type& type, const StageSpec& plain) {
       "limit.");
   add(type, plain.kill_grace, "kill_grace", "");
   add(type, plain.settings, "settings", "For each task.");
+  add(type, plain.assumed_resources, "assumed_resources",
+      "These amounts of `resources` were filled in for a user who requested none. While they "
+      "are unchanged, the project's default resources replace them. The masters do not store "
+      "this.");
 }
 
 static void describe(Type& type, const JobSettings& plain) {
