@@ -449,6 +449,13 @@ struct RoleRow {
   tasks @2 :UInt32;
   used @3 :List(Spec.Resource);
   share @4 :Float64;
+  stored @5 :StoredData;          # Absent: the role has no limit for disk.
+}
+struct StoredData {
+  volumeBytes @0 :UInt64;
+  imageBytes @1 :UInt64;
+  sandboxBytes @2 :UInt64;
+  isEnforced @3 :Bool;
 }
 
 struct SetQuota {

@@ -80,6 +80,37 @@ struct AgentCondition {
   certificate @2 :Spec.CertificateExpiry;
 }
 
+struct DiskOwner {
+  name @0 :Text;
+  role @1 :Text;
+}
+struct DiskWatchList {
+  roles @0 :List(Text);
+  frameworks @1 :List(DiskOwner);
+  images @2 :List(DiskOwner);
+}
+
+struct RoleDiskUse {
+  role @0 :Text;
+  job @1 :Text;
+  volumes @2 :UInt64;
+  images @3 :UInt64;
+  sandboxes @4 :UInt64;
+}
+struct DiskReport {
+  number @0 :UInt64;
+  uses @1 :List(RoleDiskUse);
+}
+
+struct DiskExcess {
+  role @0 :Text;
+  message @1 :Text;
+}
+struct DiskVerdict {
+  number @0 :UInt64;
+  exceeded @1 :List(DiskExcess);
+}
+
 struct AgentExecutorMessage {     # In both directions.
   framework @0 :Text;
   executor @1 :Text;
@@ -137,5 +168,8 @@ struct AgentMessage {
     removeVolume @15 :Text;
     volumeRemoval @16 :VolumeRemoval;
     openRelay @17 :UInt64;        # The ticket.
+    diskWatchList @18 :DiskWatchList;
+    diskReport @19 :DiskReport;
+    diskVerdict @20 :DiskVerdict;
   }
 }

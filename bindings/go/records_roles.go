@@ -6,6 +6,17 @@ import (
 	"time"
 )
 
+// The agents have measured this much data of a role and the roles within it.
+type StoredData struct {
+	// This includes snapshots.
+	VolumeBytes uint64 `json:"volume_bytes"`
+	ImageBytes  uint64 `json:"image_bytes"`
+	// This includes logs and writable layers.
+	SandboxBytes uint64 `json:"sandbox_bytes"`
+	// False: an earlier version set the limit, so it stops no task.
+	IsEnforced bool `json:"is_enforced"`
+}
+
 type RoleInfo struct {
 	Name string `json:"name"`
 	// Determines its share relative to other roles.
@@ -25,6 +36,8 @@ type RoleInfo struct {
 	Share *float64 `json:"share"`
 	// For `ChangeOptions`. Only equality has a meaning.
 	Revision uint64 `json:"revision"`
+	// Only a role with a limit for `disk` has it.
+	Stored *StoredData `json:"stored"`
 }
 
 type RoleListOptions struct {

@@ -25,6 +25,7 @@
 #include "agentlib/known_masters.hpp"
 #include "agentlib/limits/machine.hpp"
 #include "agentlib/lmdb_checkpoint.hpp"
+#include "agentlib/monitor/disk_accounting.hpp"
 #include "agentlib/monitor/task_monitor.hpp"
 #include "agentlib/preparation/host_mounts.hpp"
 #include "agentlib/process/directory_holder.hpp"
@@ -93,6 +94,7 @@ struct Agent::Impl {
   void stop_listening();
   std::unique_ptr<TaskMonitor> make_monitor(const AgentOptions& options);
   AskAgent make_asker() const;
+  std::unique_ptr<DiskAccounting> make_disk_accounting();
   void watch_plugins();
   Endpoint advertise(runtime::SessionId, const Endpoint& master);
   void follow_masters(const std::vector<Endpoint>& current);
@@ -132,6 +134,7 @@ struct Agent::Impl {
   std::unique_ptr<TaskProber> prober;
   std::unique_ptr<AgentDriver> driver;
   std::unique_ptr<TaskMonitor> monitor;
+  std::unique_ptr<DiskAccounting> disks;
   std::unique_ptr<ExecutorSockets> sockets;
   std::unique_ptr<AccessGate> gate;
   std::unique_ptr<VolumeCopies> copies;
@@ -184,6 +187,7 @@ Result<void> Agent::Impl::open(AgentOptions options, OpenedCheckpoint opened,
   features = std::move(support.features);
   network = support.network;
   features.push_back({.name = wire::feature_relay, .missing = ""});
+  features.push_back({.name = wire::feature_disk_reports, .missing = ""});
   features.push_back({.name = wire::feature_history, .missing = ""});
   auto external = std::make_shared<ExternalVolumes>(directory, options.csi_plugins, logger);
   if (!external->is_unused()) {
@@ -274,6 +278,7 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
               [this](bool is_now) {
                 is_registered = is_now;
                 gate->on_registration(is_now);
+                if (!is_now && disks) disks->on(wire::DiskWatchList());
                 tell_external_volumes(driver->core().identity());
               },
           .on_failed = [this](const Error& error) { report_failure(error); },
@@ -314,12 +319,15 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
                 if (admin)
                   admin->history().recorder().on_process_ended({row.key, row.spec}, totals);
               },
+          .on_disk_list = [this](const auto& list) { disks->on(list); },
+          .on_disk_verdict = [this](const auto& verdict) { disks->on(verdict); },
       });
   sockets = std::make_unique<ExecutorSockets>(host, directory, *driver);
   driver->report_again();
   watch_plugins();
   watch_volumes();
   monitor = make_monitor(options);
+  disks = make_disk_accounting();
   copies = std::make_unique<VolumeCopies>(host, *commands, *monitor,
                                           VolumeCopyOptions{.directory = directory,
                                                             .holds = volume_holds,
@@ -365,7 +373,18 @@ std::unique_ptr<TaskMonitor> Agent::Impl::make_monitor(const AgentOptions& optio
               },
           .evict = [this](const TaskKey& key, const std::string& why,
                           bool is_urgent) { driver->evict(key, why, is_urgent); },
-          .set_total = [this](const Resources& total) { driver->set_total(total); }});
+          .set_total = [this](const Resources& total) { driver->set_total(total); },
+          .check_quota = [this](const std::string& volume) { return disks->check_quota(volume); }});
+}
+
+std::unique_ptr<DiskAccounting> Agent::Impl::make_disk_accounting() {
+  return std::make_unique<DiskAccounting>(
+      host, directory,
+      DiskAccounting::Hooks{
+          .open_tasks = [this] { return monitor->open_tasks(); },
+          .report = [this](const wire::DiskReport& uses) { driver->report_disk(uses); },
+          .stop = [this](const TaskKey& key,
+                         const std::string& why) { driver->stop_over_quota(key, why); }});
 }
 
 Endpoint Agent::Impl::advertise(runtime::SessionId session, const Endpoint& master) {
@@ -468,6 +487,7 @@ void Agent::Impl::close_on_node() {
   admin.reset();
   images.reset();
   copies.reset();
+  disks.reset();
   monitor.reset();
   sockets.reset();
   driver.reset();

@@ -134,6 +134,28 @@ void AgentCore::receive(const Timestamp&, const wire::OpenRelay& open, Effects& 
   if (is_registered()) effects.now.push_back(AttachRelay{link_.master(), open.ticket});
 }
 
+void AgentCore::receive(const Timestamp&, const wire::DiskWatchList& list, Effects& effects) {
+  if (!is_registered()) return;
+  disk_link_ = link_.link();
+  effects.now.push_back(list);
+}
+
+void AgentCore::receive(const Timestamp&, const wire::DiskVerdict& verdict, Effects& effects) {
+  if (is_registered()) effects.now.push_back(verdict);
+}
+
+void AgentCore::on_disk_report(const wire::DiskReport& report, Effects& effects) {
+  if (is_registered() && disk_link_ == link_.link())
+    effects.now.push_back(Send{.link = disk_link_, .message = report});
+}
+
+void AgentCore::on_over_quota(const Timestamp& at, const TaskKey& key, std::string why,
+                              Effects& effects) {
+  Tasks::Told told;
+  tasks_.evict(at, key, std::move(why), effects, told, true, reason_disk_quota);
+  tell(at.now, told, effects);
+}
+
 void AgentCore::receive(const Timestamp&, const wire::RemoveAgentVolume& remove, Effects& effects) {
   if (is_registered()) effects.now.push_back(DeleteVolume{remove.volume});
 }

@@ -93,6 +93,9 @@ class AgentCore {
   // Asks the master about somebody's rights; `GiveVerdict` follows. Returns false if there is no
   // master that knows the question.
   bool on_access_query(const wire::AccessQuery&, Effects&);
+  // Sends the report if this master has asked for reports.
+  void on_disk_report(const wire::DiskReport&, Effects&);
+  void on_over_quota(const Timestamp&, const TaskKey&, std::string why, Effects&);
   // Answers `DeleteVolume`. `problem` says why the volume is still there; empty: it is gone.
   void on_volume_removed(const std::string& volume, const std::string& problem, Effects&);
   // These are for the host's own tasks: see `Agent`.
@@ -127,6 +130,8 @@ class AgentCore {
   void receive(const Timestamp&, const wire::AccessVerdict&, Effects&);
   void receive(const Timestamp&, const wire::RemoveAgentVolume&, Effects&);
   void receive(const Timestamp&, const wire::OpenRelay&, Effects&);
+  void receive(const Timestamp&, const wire::DiskWatchList&, Effects&);
+  void receive(const Timestamp&, const wire::DiskVerdict&, Effects&);
   void receive(const Timestamp&, const wire::AgentPing&, Effects&);
   void receive(const Timestamp&, const wire::AgentRegistered&, Effects&);
   void receive(const Timestamp&, const wire::AgentRefused&, Effects&);
@@ -162,6 +167,7 @@ class AgentCore {
   // Resources or features have changed since the last request to register.
   bool has_new_description_ = false;
   bool has_new_condition_ = false;  // The same for volumes and the certificate.
+  LinkId disk_link_;                // The last `DiskWatchList` came on this link.
   bool hears_problems_ = false;
   bool hears_executors_ = false;
   bool hears_access_ = false;

@@ -106,6 +106,14 @@ void AgentDriver::set_masters(const std::vector<Endpoint>& masters) {
   core_.set_masters(masters);
 }
 
+void AgentDriver::report_disk(const wire::DiskReport& report) {
+  feed([&](const Timestamp&, Effects& effects) { core_.on_disk_report(report, effects); });
+}
+
+void AgentDriver::stop_over_quota(const TaskKey& key, const std::string& why) {
+  feed([&](const Timestamp& at, Effects& effects) { core_.on_over_quota(at, key, why, effects); });
+}
+
 bool AgentDriver::ask(const wire::AccessQuery& question) {
   bool is_asked = false;
   feed([&](const Timestamp&, Effects& effects) {
@@ -250,6 +258,16 @@ void AgentDriver::perform(const Forget& forget) {
 }
 
 void AgentDriver::perform(const Report& report) { observers_.on_report(report.status); }
+
+void AgentDriver::perform(const wire::DiskWatchList& list) {
+  if (observers_.on_disk_list) observers_.on_disk_list(list);
+}
+
+// The observer may stop tasks, which must not happen among the effects of another input.
+void AgentDriver::perform(const wire::DiskVerdict& verdict) {
+  if (observers_.on_disk_verdict)
+    host_.post(lifeline_.guard([this, verdict] { observers_.on_disk_verdict(verdict); }));
+}
 
 void AgentDriver::perform(const GiveVerdict& given) {
   if (observers_.on_verdict) observers_.on_verdict(given.verdict);

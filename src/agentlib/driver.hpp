@@ -48,6 +48,8 @@ class AgentDriver final : public runtime::SessionHandler,
     // Returns the endpoint to register with on this new session.
     std::function<Endpoint(runtime::SessionId, const Endpoint& master)> advertise{};
     std::function<void(const TaskRow&, const TaskTotals&)> on_process_ended{};
+    std::function<void(const wire::DiskWatchList&)> on_disk_list{};
+    std::function<void(const wire::DiskVerdict&)> on_disk_verdict{};
   };
 
   // `launcher` and `prober` must outlive this. The disk thread shares the checkpoint while it
@@ -72,6 +74,9 @@ class AgentDriver final : public runtime::SessionHandler,
   // Asks the master about somebody's rights. Returns false if there is none that knows the
   // question.
   bool ask(const wire::AccessQuery& question);
+  // These are for DiskAccounting.
+  void report_disk(const wire::DiskReport&);
+  void stop_over_quota(const TaskKey&, const std::string& why);
 
   // driver_executors.cpp
   Result<void> subscribe(ExecutorLink& link, const wire::SubscribeExecutor& request) override;
@@ -121,6 +126,8 @@ class AgentDriver final : public runtime::SessionHandler,
   void perform(const GiveVerdict&);
   void perform(const DeleteVolume&);
   void perform(const AttachRelay&);
+  void perform(const wire::DiskWatchList&);
+  void perform(const wire::DiskVerdict&);
   using Committer = runtime::Committer<Change, Action>;
   std::unique_ptr<Committer> make_committer();
   void fail(const Error& error);

@@ -190,10 +190,10 @@ struct AttachRelay {  // A client waits at this master.
 struct Stopped {
   friend bool operator==(const Stopped&, const Stopped&) = default;
 };
-using Action =
-    std::variant<Dial, Hang, Send, Launch, Terminate, Destroy, BeginCheck, AbandonCheck,
-                 RestartContainer, GiveSecrets, Forget, ToExecutor, CloseExecutor, ServeExecutor,
-                 LimitExecutor, Report, Stopped, GiveVerdict, DeleteVolume, AttachRelay>;
+using Action = std::variant<Dial, Hang, Send, Launch, Terminate, Destroy, BeginCheck, AbandonCheck,
+                            RestartContainer, GiveSecrets, Forget, ToExecutor, CloseExecutor,
+                            ServeExecutor, LimitExecutor, Report, Stopped, GiveVerdict,
+                            DeleteVolume, AttachRelay, wire::DiskWatchList, wire::DiskVerdict>;
 
 using wire::AgentProblem;
 

@@ -55,7 +55,7 @@ class Tasks {
   void on_check_queued(const Timestamp&, const TaskKey&, std::uint64_t number, bool is_waiting);
   // Ends a task because others need what it uses. If that is urgent, it gets at most 5 s.
   void evict(const Timestamp&, const TaskKey&, std::string why, Effects&, Told&,
-             bool is_urgent = true);
+             bool is_urgent = true, const char* reason = reason_evicted);
   // Ends all tasks as `lost`, each with its own stop signal and grace period.
   void shut_down(const Timestamp&, Effects&, Told&);
   void on_time(const Timestamp&, Effects&, Told&);

@@ -63,13 +63,13 @@ void Tasks::end_early(const Timestamp& at, Task& task, const char* reason, std::
 }
 
 void Tasks::evict(const Timestamp& at, const TaskKey& key, std::string why, Effects& effects,
-                  Told& told, bool is_urgent) {
+                  Told& told, bool is_urgent, const char* reason) {
   const auto known = tasks_.find(key);
   if (known == tasks_.end()) return;
   Task& task = known->second;
   const TaskStatus& status = task.row.status;
   if (is_terminal(status.state) || task.row.kill_requested || is_ended_early(status)) return;
-  end_early(at, task, reason_evicted, std::move(why), effects, told);
+  end_early(at, task, reason, std::move(why), effects, told);
   if (!is_urgent) return;
   task.destroy_at = std::min(task.destroy_at, at.now + eviction_grace_max);
   expect(task);

@@ -9,7 +9,7 @@
 
 #include "jobs/core.hpp"
 #include "jobs/time_limits.hpp"
-#include "registry/state/task_secrets.hpp"
+#include "registry/state/disk_quota.hpp"
 
 namespace cluster::jobs {
 namespace {
@@ -127,7 +127,9 @@ bool JobCore::lacks_only_room(const StageKey& stage) const {
          (forbidden == forbidden_.end() || forbidden->second.empty()) &&
          settings.executor.empty() && volumes_of(job, 0).empty() && settings.colocate.empty() &&
          !homes_.home_of(job, 0, stage.second) &&
-         registry::missing_secret(registry_, settings).empty() &&
+         registry::launch_obstacle(registry_, instances_.record(stage.first),
+                                   job.stages[stage.second])
+             .empty() &&
          room_maker_.what_for(stage).empty();
 }
 

@@ -10,7 +10,7 @@
 #include "jobs/colocations.hpp"
 #include "jobs/task.hpp"
 #include "model/group_size.hpp"
-#include "registry/state/task_secrets.hpp"
+#include "registry/state/disk_quota.hpp"
 #include "registry/state/task_volumes.hpp"
 
 namespace cluster::jobs {
@@ -104,7 +104,7 @@ GroupDemand GroupSizer::sum_of(const std::vector<Member>& members,
     const JobSpec& job = one.job->spec;
     const bool is_reserved = demand.home && !job.service.empty() &&
                              has_home_on(homes_.of(job.service).volumes, *demand.home);
-    const bool may_start = registry::missing_secret(state_, one.spec().settings).empty();
+    const bool may_start = registry::launch_obstacle(state_, *one.job, one.spec()).empty();
     const std::uint32_t missing = may_start && !is_reserved ? one.unplaced : 0;
     all.add(job, one.stage, one.tasks);
     placed.add(job, one.stage, one.tasks - missing);

@@ -7,6 +7,7 @@
 #include "jobs/kept_files.hpp"
 #include "model/lost_outputs.hpp"
 #include "model/restart_policy.hpp"
+#include "registry/state/disk_quota.hpp"
 
 namespace cluster::jobs {
 
@@ -111,8 +112,10 @@ void JobInstances::on(const ClusterEvent& event, Time now, WallTime wall) {
     case Kind::role_changed:
     case Kind::operation_changed:
     case Kind::access_changed:
-    case Kind::audit_recorded:
-    case Kind::document_changed: return;
+    case Kind::audit_recorded: return;
+    case Kind::document_changed:
+      news_ |= event.document.starts_with(registry::disk_quota_documents);
+      return;
   }
 }
 

@@ -8,8 +8,8 @@
 #include "jobs/core.hpp"
 #include "jobs/gangs.hpp"
 #include "jobs/task.hpp"
+#include "registry/state/disk_quota.hpp"
 #include "registry/state/holdings.hpp"
-#include "registry/state/task_secrets.hpp"
 
 namespace cluster::jobs {
 
@@ -247,7 +247,8 @@ std::string JobCore::why_not_home(const StageKey& key, std::uint32_t index, cons
     return "a newer version of the masters has stored where its volumes are; start all masters "
            "with it";
   }
-  if (auto missing = registry::missing_secret(registry_, spec.settings); !missing.empty()) {
+  if (auto missing = registry::launch_obstacle(registry_, instances_.record(key.first), spec);
+      !missing.empty()) {
     return missing;
   }
   std::vector<std::string> own = volumes_of(job, index);
@@ -380,7 +381,8 @@ std::string JobCore::why_ready(const JobQueueKey& order, std::size_t stage,
                                Listing& listing) const {
   const JobSpec& job = instances_.record(order).spec;
   const StageSpec& spec = job.stages[stage];
-  if (auto missing = registry::missing_secret(registry_, spec.settings); !missing.empty()) {
+  if (auto missing = registry::launch_obstacle(registry_, instances_.record(order), spec);
+      !missing.empty()) {
     return missing;
   }
   if (!spec.settings.colocate.empty() && refused_.contains({order, stage}))

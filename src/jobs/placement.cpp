@@ -15,8 +15,8 @@
 #include "jobs/streak.hpp"
 #include "jobs/task.hpp"
 #include "jobs/volume_locations.hpp"
+#include "registry/state/disk_quota.hpp"
 #include "registry/state/quota_rules.hpp"
-#include "registry/state/task_secrets.hpp"
 
 namespace cluster::jobs {
 
@@ -425,6 +425,7 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     task.resources = std::move(need);
     if (task.settings.mem_burst)
       task.settings.mem_burst = !registry::has_memory_limit(registry_, task.job_role);
+    registry::restrict_over_disk_limit(registry_, record.spec, spec, task.settings);
     if (task.settings.keep_files) label_kept_files(registry_, record, task);
     task.labels.erase(task_address_label);
     if (address) give_address(task, *address, stage, index);
@@ -513,7 +514,7 @@ void JobCore::give_back(const Place& place, Round& round) {
 const AgentRecord* JobCore::choose(Time now, const StageKey& stage, Round& round, bool may_wait) {
   const JobRecord& record = instances_.record(stage.first);
   const StageSpec& spec = record.spec.stages[stage.second];
-  if (!registry::missing_secret(registry_, spec.settings).empty()) return nullptr;
+  if (!registry::launch_obstacle(registry_, record, spec).empty()) return nullptr;
   if (const auto streak = round.streaks.find(stage); streak != round.streaks.end()) {
     if (const AgentRecord* agent = streak->second.next(spec)) return agent;
     round.streaks.erase(streak);
@@ -648,7 +649,8 @@ const AgentRecord* JobCore::choose_home(const StageKey& stage, const AgentId& ho
                        holds_.allows(home, stage, wall_);
   if (!is_open || !has_room_for(spec, room->free)) return nullptr;
   if (!unmet_by(home, needs_of_stage(job, stage.second)).empty()) return nullptr;
-  if (!registry::missing_secret(registry_, spec.settings).empty()) return nullptr;
+  if (!registry::launch_obstacle(registry_, instances_.record(stage.first), spec).empty())
+    return nullptr;
   return PlacementRules::why_never(job, stage.second, *agent).empty() ? agent : nullptr;
 }
 
@@ -676,7 +678,7 @@ void JobCore::make_room(Time now, Round& round) {
           round.next = now;
           return;
         }
-        if (!registry::missing_secret(registry_, spec.settings).empty()) continue;
+        if (!registry::launch_obstacle(registry_, instances_.record(order), spec).empty()) continue;
         std::set<AgentId> homes;
         if (!spec.settings.colocate.empty() && !homes_.home_of(job, 0, i)) {
           if (!round.group_rooms.why_waiting(spec).empty()) continue;

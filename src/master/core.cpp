@@ -9,6 +9,7 @@
 #include "master/parts/access.hpp"
 #include "master/parts/activity.hpp"
 #include "master/parts/agents.hpp"
+#include "master/parts/disk_quotas.hpp"
 #include "master/parts/frameworks.hpp"
 #include "master/parts/offers.hpp"
 #include "master/parts/operations.hpp"
@@ -40,7 +41,8 @@ struct Core::Owned {
               .operations = operations,
               .activity = activity,
               .refusals = refusals,
-              .absences = absences} {}
+              .absences = absences,
+              .disk_quotas = disk_quotas} {}
 
   const MasterOptions options;
   const Logger logger;
@@ -58,6 +60,7 @@ struct Core::Owned {
   Operations operations{parts};
   Activity activity;
   Refusals refusals{parts};
+  DiskQuotas disk_quotas{parts};
 };
 
 Core::Core(const ClusterState& state, MasterOptions options, Logger logger, std::uint64_t term,
@@ -71,6 +74,7 @@ Core::Core(const ClusterState& state, MasterOptions options, Logger logger, std:
   owned_->absences.begin(at.now, parts_.state);
   parts_.frameworks.start(at);
   parts_.agents.start(at);
+  parts_.disk_quotas.start(at);
   next_check_ = at.now + parts_.options.ping_interval;
   parts_.logger.info("leading", "term", term, "agents", parts_.agents.size(), "frameworks",
                      parts_.frameworks.size(), "tasks", parts_.state.open_tasks());
@@ -112,6 +116,8 @@ void Core::on(Timestamp at, SessionId id, const wire::AgentMessage& message, Eff
     effects.send(id, wire::AgentMessage(verdict));
   } else if (const auto* removal = message.get_if<wire::VolumeRemoval>(); removal && agent) {
     parts_.operations.on(at, agent, *removal, effects);
+  } else if (const auto* report = message.get_if<wire::DiskReport>(); report && agent) {
+    parts_.disk_quotas.on(at, agent, *report, effects);
   } else if (!message.is<wire::AgentPong>() || !agent) {
     parts_.sessions.protocol_error(
         at, id,
@@ -152,6 +158,7 @@ void Core::applied(Timestamp at, const std::vector<ClusterEvent>& events, Effect
 
 void Core::on_event(Timestamp at, const ClusterEvent& event, Effects& effects) {
   using Kind = ClusterEvent::Kind;
+  parts_.disk_quotas.on(event);
   switch (event.kind) {
     case Kind::agent_registered: return parts_.agents.on_registered(at, event.agent, effects);
     case Kind::agent_lost: return parts_.agents.on_lost(at, event.agent, event.message, effects);
@@ -163,6 +170,7 @@ void Core::on_event(Timestamp at, const ClusterEvent& event, Effects& effects) {
       return parts_.frameworks.on_disconnected(at, event.framework, effects);
     case Kind::role_changed:
       pass_role(parts_.allocator, parts_.state, event.role);
+      parts_.disk_quotas.check(at, effects);  // Agents hear of a limit before the next task.
       return parts_.offers.on_change(at);
     case Kind::task_launched: return parts_.tasks.on_launched(at, event, effects);
     case Kind::task_kill_requested: return parts_.tasks.send_kill(event.task, effects);
@@ -214,6 +222,7 @@ void Core::check_timeouts(Timestamp at, Effects& effects) {
   parts_.frameworks.check(at, effects);
   parts_.offers.rescind_old(at, effects);
   parts_.operations.check(at, effects);
+  parts_.disk_quotas.check(at, effects);
 }
 
 void Core::stop(std::optional<Endpoint> leader, Effects& effects) {
@@ -225,6 +234,7 @@ LiveView Core::view(Timestamp at) {
   LiveView view{.at = at.wall, .tasks = parts_.tasks.view()};
   parts_.agents.add_to(view, at.now);
   parts_.frameworks.add_to(view);
+  parts_.disk_quotas.add_to(view);
   return view;
 }
 

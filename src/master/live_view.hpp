@@ -8,6 +8,7 @@
 
 #include "base/task/task_needs.hpp"
 #include "cluster/client/certificate_expiry.hpp"
+#include "cluster/client/roles.hpp"
 #include "master/volume_reports.hpp"
 #include "model/records.hpp"
 #include "registry/state/table.hpp"
@@ -50,6 +51,7 @@ struct LiveView {
   LivingTasks::View tasks;
   VolumeReports::ByAgent volumes{};
   std::map<AgentId, AgentProcess> processes{};
+  std::map<std::string, StoredData> stored{};  // It has the roles with a limit for disk.
 };
 
 }  // namespace cluster::master

@@ -12,6 +12,7 @@
 #include "model/project_scope.hpp"
 #include "model/restart_policy.hpp"
 #include "model/task_ends.hpp"
+#include "planner/quota_notes.hpp"
 #include "planner/remedies.hpp"
 #include "registry/state/access_objects.hpp"
 #include "registry/state/project_gate.hpp"
@@ -157,6 +158,7 @@ class Explainer {
     for (const auto& [id, job] : facts_.state.jobs) {
       if (job.spec.service != service.name || is_terminal(job.state)) continue;
       const std::size_t its = add_tasks(job, answer);
+      add_quota_notes(facts_, job.spec, answer);
       add_volume_failures(job, its, answer);
       add_ended_instances(job, answer);
       const ServiceVersion* known = find_version(service, job.spec.version);
@@ -536,6 +538,7 @@ class Explainer {
       add_tasks(job, answer);
     }
     for (std::string& end : ends_of(job)) add_once(answer.reasons, std::move(end));
+    add_quota_notes(facts_, job.spec, answer);
     return answer;
   }
 

@@ -12,7 +12,7 @@
 #include "model/evacuation.hpp"
 #include "model/pool.hpp"
 #include "model/restart_policy.hpp"
-#include "registry/state/task_secrets.hpp"
+#include "registry/state/disk_quota.hpp"
 
 namespace cluster::pools {
 namespace {
@@ -214,7 +214,7 @@ std::vector<Need> Forecast::needs() {
       if (job == nullptr || workload_.runs_everywhere(*job)) continue;
       const StageSpec& stage = job->stages[i];
       if (!stage.settings.executor.empty() ||
-          !registry::missing_secret(state(), stage.settings).empty())
+          !registry::launch_obstacle(state(), instances.record(order), stage).empty())
         continue;
       std::uint32_t count = count_homeless(instances.record(order), i, progress.stages[i], homes);
       if (count == 0) continue;

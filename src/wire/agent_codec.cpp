@@ -163,6 +163,15 @@ void write_message(agent::AgentMessage::Builder out, const VolumeRemoval& messag
   body.setVolume(to_text(message.volume));
   body.setProblem(to_text(message.problem));
 }
+void write_message(agent::AgentMessage::Builder out, const DiskWatchList& message) {
+  write_fields(out.initDiskWatchList(), message);
+}
+void write_message(agent::AgentMessage::Builder out, const DiskReport& message) {
+  write_fields(out.initDiskReport(), message);
+}
+void write_message(agent::AgentMessage::Builder out, const DiskVerdict& message) {
+  write_fields(out.initDiskVerdict(), message);
+}
 void write_message(agent::AgentMessage::Builder out, const OpenRelay& message) {
   out.setOpenRelay(message.ticket);
 }
@@ -301,6 +310,9 @@ AgentMessage read_agent_message(agent::AgentMessage::Reader in, Decoding& decodi
       }
       return verdict;
     }
+    case Wire::DISK_WATCH_LIST: return read_fields<DiskWatchList>(decoding, in.getDiskWatchList());
+    case Wire::DISK_REPORT: return read_fields<DiskReport>(decoding, in.getDiskReport());
+    case Wire::DISK_VERDICT: return read_fields<DiskVerdict>(decoding, in.getDiskVerdict());
     case Wire::OPEN_RELAY: return OpenRelay{.ticket = in.getOpenRelay()};
     case Wire::REMOVE_VOLUME: return RemoveAgentVolume{.volume = from_text(in.getRemoveVolume())};
     case Wire::VOLUME_REMOVAL:

@@ -36,6 +36,7 @@
 #include "model/agent_network.hpp"
 #include "model/reservations.hpp"
 #include "wire/agent_problem.hpp"
+#include "wire/disk_messages.hpp"
 #include "wire/task_span.hpp"
 
 namespace cluster::wire {
@@ -216,7 +217,7 @@ struct AgentMessageTypes
     : TypeList<RegisterAgentRequest, AgentRegistered, AgentRefused, AgentRedirect, RunTask,
                KillAgentTask, AgentUpdate, AgentUpdateAck, AgentPing, AgentPong, AgentCondition,
                AgentExecutorMessage, AccessQuery, AccessVerdict, RemoveAgentVolume, VolumeRemoval,
-               OpenRelay> {
+               OpenRelay, DiskWatchList, DiskReport, DiskVerdict> {
   static VariantKinds kinds();
 };
 using AgentMessage = CompiledVariant<AgentMessageTypes>;

@@ -11,6 +11,7 @@
 
 #include "base/task/task_needs.hpp"
 #include "cluster/client/certificate_expiry.hpp"
+#include "cluster/client/roles.hpp"
 #include "cluster/fields.hpp"
 #include "cluster/resources.hpp"
 #include "cluster/types.hpp"
@@ -145,7 +146,8 @@ struct RoleRow {
   // The largest part that it uses of any resource of the registered agents, 0 to 1. Negative: not
   // known.
   double share = 0;
-  CLUSTER_FIELDS(record, frameworks, tasks, used, share)
+  std::optional<StoredData> stored{};
+  CLUSTER_FIELDS(record, frameworks, tasks, used, share, stored)
   friend bool operator==(const RoleRow&, const RoleRow&) = default;
 };
 struct RoleRows {

@@ -17,6 +17,16 @@
 
 namespace cluster {
 
+// The agents have measured this much data of a role and the roles within it.
+struct StoredData {
+  std::uint64_t volume_bytes = 0;  // This includes snapshots.
+  std::uint64_t image_bytes = 0;
+  std::uint64_t sandbox_bytes = 0;  // This includes logs and writable layers.
+  bool is_enforced = false;         // False: an earlier version set the limit, so it stops no task.
+  CLUSTER_FIELDS(volume_bytes, image_bytes, sandbox_bytes, is_enforced)
+  friend bool operator==(const StoredData&, const StoredData&) = default;
+};
+
 struct RoleInfo {
   std::string name{};
   Scalar weight = Scalar::whole(1);  // Determines its share relative to other roles.
@@ -27,10 +37,11 @@ struct RoleInfo {
   std::uint32_t frameworks = 0;
   std::uint32_t tasks = 0;  // Like `used` and `share`, this includes the roles within it.
   Resources used{};
-  std::optional<double> share{};  // Its dominant share, from 0 to 1. None: unknown.
-  std::uint64_t revision = 0;     // For `ChangeOptions`. Only equality has a meaning.
+  std::optional<double> share{};       // Its dominant share, from 0 to 1. None: unknown.
+  std::uint64_t revision = 0;          // For `ChangeOptions`. Only equality has a meaning.
+  std::optional<StoredData> stored{};  // Only a role with a limit for `disk` has it.
   CLUSTER_FIELDS(name, weight, guarantee, limit, class_max, priority_max, frameworks, tasks, used,
-                 share, revision)
+                 share, revision, stored)
   friend bool operator==(const RoleInfo&, const RoleInfo&) = default;
 };
 

@@ -96,12 +96,13 @@ mesos::TaskState state_of(TaskState state) {
 
 std::optional<mesos::TaskStatus::Reason> reason_of(std::string_view reason) {
   using Status = mesos::TaskStatus;
-  static constexpr std::array<std::pair<std::string_view, Status::Reason>, 21> reasons = {{
+  static constexpr std::array<std::pair<std::string_view, Status::Reason>, 22> reasons = {{
       {"agent_draining", Status::REASON_AGENT_DRAINING},
       {"agent_gone", Status::REASON_AGENT_REMOVED_BY_OPERATOR},
       {"agent_lost", Status::REASON_AGENT_REMOVED},
       {"disk", Status::REASON_CONTAINER_LAUNCH_FAILED},
       {"disk_limit", Status::REASON_CONTAINER_LIMITATION_DISK},
+      {"disk_quota", Status::REASON_CONTAINER_LIMITATION_DISK},
       {"evicted", Status::REASON_CONTAINER_PREEMPTED},
       {"executor_ended", Status::REASON_EXECUTOR_TERMINATED},
       {"invalid_offers", Status::REASON_INVALID_OFFERS},

@@ -19,6 +19,7 @@ inline constexpr const char* reason_unhealthy = "unhealthy";
 inline constexpr const char* reason_time_limit = "time_limit";
 inline constexpr const char* reason_restarting = "restarting";
 inline constexpr const char* reason_evicted = "evicted";
+inline constexpr const char* reason_disk_quota = "disk_quota";
 inline constexpr const char* reason_not_subscribed = "executor_timeout";
 inline constexpr const char* reason_machine_restarted = "machine_restarted";  // Launchers, too.
 
@@ -33,7 +34,7 @@ inline constexpr const char* reason_new_files = "new_files";
 inline bool is_ended_early(const TaskStatus& status) {
   return status.reason == reason_unhealthy || status.reason == reason_time_limit ||
          status.reason == reason_evicted || status.reason == reason_not_subscribed ||
-         status.reason == reason_machine_restarted;
+         status.reason == reason_machine_restarted || status.reason == reason_disk_quota;
 }
 
 struct TaskPolicy {

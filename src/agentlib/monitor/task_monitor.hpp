@@ -44,6 +44,7 @@ class TaskMonitor {
     std::function<std::vector<OpenTask>()> open_tasks;
     std::function<void(const TaskKey&, const std::string& why, bool is_urgent)> evict;
     std::function<void(const Resources& total)> set_total;
+    std::function<Result<void>(const std::string& volume)> check_quota{};
   };
   using OnMeasured = std::function<void(const std::vector<TaskUsage>&)>;
   using Answer = std::function<void(Result<wire::AdminBody>)>;
@@ -58,6 +59,10 @@ class TaskMonitor {
   // Answers requests about usage and volumes. Returns false for others.
   bool serve(const wire::AdminBody& request, Answer answer);
   std::vector<TaskKey> users_of(const std::string& volume) const;
+  // See `DiskAccounting`.
+  Result<void> check_quota(const std::string& volume) const {
+    return hooks_.check_quota ? hooks_.check_quota(volume) : Result<void>();
+  }
   // Calls `on_free` once no task uses the volume. New tasks that want it wait until the hold is
   // gone. Without `ends_tasks`, this fails if there are tasks that use it.
   using OnFree = std::function<void(Result<VolumeHold>)>;

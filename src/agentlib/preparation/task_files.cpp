@@ -57,19 +57,6 @@ bool uses_discovery(const TaskSettings& settings) {
          !network.hosts.empty() || !settings.templates.empty();
 }
 
-std::vector<std::string> layers_of_task(const std::string& run, const LaunchOrder& order) {
-  std::vector<std::string> layers;
-  const auto add = [&](const std::optional<LaunchOrder>& one) {
-    if (!one || !one->container) return;
-    for (const std::string& layer : one->container->layers) layers.push_back(original_layer(layer));
-  };
-  add(order);
-  for (const OrderedContainer& one : order.containers) {
-    add(read_order(container_directory(run, one.name)));
-  }
-  return layers;
-}
-
 // Containers of a task with images share a user namespace, so each must know the ids of all.
 void share_ids(const std::vector<LaunchOrder*>& orders) {
   for (auto ids : {&ContainerPlan::users, &ContainerPlan::groups}) {
@@ -446,6 +433,19 @@ TaskEnd end_of_failed_preparation(const Error& error, std::string_view stage) {
       if (stage == attached_volumes) return {.reason = "launch_failed", .message = error.context};
       return {.reason = is_of_files ? copied_files : "source", .message = error.context};
   }
+}
+
+std::vector<std::string> layers_of_task(const std::string& run, const LaunchOrder& order) {
+  std::vector<std::string> layers;
+  const auto add = [&](const std::optional<LaunchOrder>& one) {
+    if (!one || !one->container) return;
+    for (const std::string& layer : one->container->layers) layers.push_back(original_layer(layer));
+  };
+  add(order);
+  for (const OrderedContainer& one : order.containers) {
+    add(read_order(container_directory(run, one.name)));
+  }
+  return layers;
 }
 
 std::uint64_t disk_limit_of(const TaskSpec& spec) {

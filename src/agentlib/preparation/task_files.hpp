@@ -138,6 +138,9 @@ class TaskFiles {
 // agent's.
 TaskEnd end_of_failed_preparation(const Error& error, std::string_view stage = {});
 
+// Returns the layers of the images of a task and its containers.
+std::vector<std::string> layers_of_task(const std::string& run, const LaunchOrder& order);
+
 // The limit of the task's own files in bytes; 0: none.
 std::uint64_t disk_limit_of(const TaskSpec& spec);
 // Returns the persistent volumes of the task that have a size. `directory` holds all volumes.

@@ -11,6 +11,7 @@
 #include "master/parts/absent_tasks.hpp"
 #include "master/parts/access.hpp"
 #include "master/parts/activity.hpp"
+#include "master/parts/disk_quotas.hpp"
 #include "master/parts/frameworks.hpp"
 #include "master/parts/offers.hpp"
 #include "master/parts/operations.hpp"
@@ -399,6 +400,7 @@ void Agents::complete_registration(Timestamp at, const AgentId& id, Effects& eff
                                  .hears_executors = true,
                                  .hears_access = true}));
   parts_.logger.info("agent registered", "agent", id, "tasks", known.size());
+  parts_.disk_quotas.on_registered(id, effects);
   parts_.tasks.reconcile(at, id, std::move(known), effects);
   parts_.operations.on_registered(id, effects);
   set_offered(at, id);

@@ -39,6 +39,7 @@ class Operations;
 class Activity;
 class Refusals;
 class Absences;
+class DiskQuotas;
 
 struct Parts {
   const ClusterState& state;  // Changes only between inputs.
@@ -58,6 +59,7 @@ struct Parts {
   Activity& activity;
   Refusals& refusals;
   const Absences& absences;
+  DiskQuotas& disk_quotas;
 
   // The id by which agents know the cluster.
   ClusterUid cluster() const { return state.cluster() ? state.cluster() : options.cluster; }

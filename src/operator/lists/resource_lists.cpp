@@ -9,6 +9,7 @@
 #include "model/agent_resources.hpp"
 #include "operator/lists/cells.hpp"
 #include "operator/lists/lists.hpp"
+#include "registry/state/disk_quota.hpp"
 #include "registry/state/revisions.hpp"
 
 namespace cluster {
@@ -154,6 +155,8 @@ Listing list_of(const std::vector<RoleInfo>& roles) {
 }
 
 Listing quotas_of(const std::vector<RoleInfo>& roles) {
+  const bool has_stored =
+      std::ranges::any_of(roles, [](const RoleInfo& row) { return row.stored.has_value(); });
   const bool has_importance = std::ranges::any_of(roles, [](const RoleInfo& row) {
     return row.class_max != TaskClass::standard || row.priority_max;
   });
@@ -163,13 +166,20 @@ Listing quotas_of(const std::vector<RoleInfo>& roles) {
                 {"class_max", has_importance ? "CLASS MAX" : ""},
                 {"priority_max", has_importance ? "PRIORITY MAX" : ""},
                 {"used", "USES"},
-                {"share", "SHARE"}});
+                {"share", "SHARE"},
+                {"stored_bytes", has_stored ? "STORES" : ""}});
   for (const RoleInfo& row : roles) {
+    Cell stored = Cell::none();
+    if (row.stored) {
+      stored = Cell::number(static_cast<std::int64_t>(registry::total_bytes(*row.stored)));
+      stored.text = registry::stored_text(*row.stored) +
+                    (row.stored->is_enforced ? "" : "; set the limit again to enforce it");
+    }
     const bool has_class = row.class_max != TaskClass::standard;
     list.add({row.name, amounts_text(row.guarantee), amounts_text(row.limit),
               has_class ? Cell(std::string(word_of(row.class_max))) : Cell::none(),
               row.priority_max ? operators::number_cell(*row.priority_max) : Cell::none(),
-              row.used.to_string(), share_cell(row.share)});
+              row.used.to_string(), share_cell(row.share), stored});
   }
   return list;
 }
@@ -242,7 +252,8 @@ RoleInfo info_of(wire::RoleRow row) {
                 .frameworks = row.frameworks,
                 .tasks = row.tasks,
                 .used = std::move(row.used),
-                .revision = revision};
+                .revision = revision,
+                .stored = row.stored};
   if (record.importance.has_priority) role.priority_max = record.importance.priority;
   if (row.share >= 0) role.share = row.share;
   return role;

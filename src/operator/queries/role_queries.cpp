@@ -56,6 +56,7 @@ wire::RoleRows role_rows(const View& view, const registry::CallerRights& rights)
   for (auto& [name, row] : roles_of(view.state, held_by_role(view))) {
     if (!rights.sees_role(name)) continue;
     row.share = share_of(row.used, total);
+    if (view.live.stored.contains(name)) row.stored = view.live.stored.at(name);
     response.rows.push_back(std::move(row));
   }
   return response;

@@ -13,6 +13,7 @@
 #include "model/uploads.hpp"
 #include "operator/requests/request_kinds.hpp"
 #include "registry/state/access_objects.hpp"
+#include "registry/state/disk_quota.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/projects.hpp"
 #include "registry/state/task_inputs.hpp"
@@ -170,10 +171,16 @@ void hold_image(const Call& call, const wire::HoldImage& hold) {
   if (!project && hold.project != default_project)
     return call.fail(Errc::not_found, "there is no project " + hold.project);
   if (!call.has_format(registry::format_of_projects) || (hold.is_held && !call.has_room())) return;
+  const std::string name = std::string(held_image_documents) + hold.project + "/" + image->digest;
+  if (project && hold.is_held && !call.state.documents().contains(name)) {
+    const std::string role = registry::role_over_disk_limit(call.state.tables(), project->role);
+    if (!role.empty())
+      return call.fail(Errc::permission,
+                       registry::disk_excess_text(role) + "; " + registry::disk_excess_advice());
+  }
   std::optional<Bytes> value;
   if (hold.is_held) value = Bytes("id " + (project ? project->id : ""));
-  call.change_document(std::string(held_image_documents) + hold.project + "/" + image->digest,
-                       (hold.is_held ? "keep image " : "release image ") + hold.image,
+  call.change_document(name, (hold.is_held ? "keep image " : "release image ") + hold.image,
                        [value](const DocumentRecord*) { return ChangedDocument{value}; });
 }
 

@@ -8,6 +8,7 @@
 #include "operator/lists/amounts.hpp"
 #include "operator/queries/role_queries.hpp"
 #include "operator/requests/request_kinds.hpp"
+#include "registry/state/disk_quota.hpp"
 #include "registry/state/format.hpp"
 #include "wire/resource_messages.hpp"
 
@@ -118,6 +119,15 @@ RequestNeeds needs_for(const Context&, const wire::SetQuotaRequest& set) {
   return needs(audit_text(set), Right::agents, {.role = std::string(rules::role_around(set.role))});
 }
 
+// A limit that an earlier version has set lacks this document, so an upgrade stops no task.
+void mark_disk_limit(const Call& call, const SetQuota& quota) {
+  if (call.request.is_dry_run || call.state.format() < registry::format_of_teams) return;
+  const std::string name = registry::disk_quota_documents + quota.role;
+  if (!quota.limit.contains("disk") || call.state.documents().contains(name)) return;
+  call.effects.propose(SetDocument{
+      .name = name, .value = Bytes(registry::disk_quota_within), .jobs = {}, .at = call.at.wall});
+}
+
 void set_quota(const Call& call, const wire::SetQuotaRequest& set) {
   SetQuota quota{.role = set.role, .guarantee = set.guarantee, .limit = set.limit};
   const RoleRecord* known = call.state.roles().get(set.role);
@@ -133,7 +143,8 @@ void set_quota(const Call& call, const wire::SetQuotaRequest& set) {
   if (is_new && !call.has_format(registry::format_of_importance)) return;
   std::erase_if(quota.guarantee, [](const auto& part) { return part.second == Scalar(); });
   if (!call.is_valid(problem_of_quota_request(call.state, quota, set.is_forced))) return;
-  call.propose(audit_text(set), std::move(quota));
+  call.propose(audit_text(set), quota);
+  if (!set.keeps_limit) mark_disk_limit(call, quota);
 }
 
 std::string audit_text(const wire::SetWeightRequest& set) {

@@ -68,7 +68,10 @@ class Generator : public AdminGenerator {
                                                                           })},
             wire::RemoveAgentVolume{.volume = text()},
             wire::VolumeRemoval{.volume = text(), .problem = text()},
-            wire::OpenRelay{.ticket = number()}};
+            wire::OpenRelay{.ticket = number()},
+            wire::DiskWatchList{{"eng"}, {{"spark", "eng"}}, {{"sha256:00", "eng/web"}}},
+            wire::DiskReport{number(), {{"eng", "db.1", number(), number(), number()}}},
+            wire::DiskVerdict{number(), {{"eng", "it is over its limit"}}}};
   }
 
   std::vector<wire::SchedulerMessage> scheduler_messages() {

@@ -190,6 +190,7 @@ from pylibcluster.api._roles import (
     AgentReservationState,
     QuotaChange,
     RoleInfo,
+    StoredData,
 )
 from pylibcluster.api._routes import IngressRouteInfo
 from pylibcluster.api._service_history import (
@@ -256,13 +257,13 @@ __all__ = [
     "ScheduleSettings", "Seconds", "SecretInfo", "SecretUse", "ServiceAlias", "ServiceAliasPort",
     "ServiceDeployment", "ServiceInfo", "ServiceSettings", "ServiceVersion", "SkippedAgent",
     "SpecChange", "StageCondition", "StageDownload", "StageFiles", "StageInfo", "StageOutcome",
-    "StageResults", "StageSpec", "StandardInput", "TaskClass", "TaskContainer", "TaskDescription",
-    "TaskExit", "TaskInfo", "TaskLogLine", "TaskPressure", "TaskResult", "TaskSettings", "TaskSpec",
-    "TaskState", "TaskTotals", "TaskTransition", "TaskUsage", "TeamInfo", "TeamMember",
-    "TerminalSize", "TokenInfo", "Upload", "UsageHistory", "UsagePoint", "UsageReport",
-    "VersionCount", "VersionDiff", "VolumeBackupInfo", "VolumeInfo", "VolumeKind", "VolumeList",
-    "VolumeMount", "VolumeMoveInfo", "VolumeMoveState", "VolumeRef", "VolumeResult", "VolumeState",
-    "WaitingTasks"
+    "StageResults", "StageSpec", "StandardInput", "StoredData", "TaskClass", "TaskContainer",
+    "TaskDescription", "TaskExit", "TaskInfo", "TaskLogLine", "TaskPressure", "TaskResult",
+    "TaskSettings", "TaskSpec", "TaskState", "TaskTotals", "TaskTransition", "TaskUsage",
+    "TeamInfo", "TeamMember", "TerminalSize", "TokenInfo", "Upload", "UsageHistory", "UsagePoint",
+    "UsageReport", "VersionCount", "VersionDiff", "VolumeBackupInfo", "VolumeInfo", "VolumeKind",
+    "VolumeList", "VolumeMount", "VolumeMoveInfo", "VolumeMoveState", "VolumeRef", "VolumeResult",
+    "VolumeState", "WaitingTasks"
 ]
 
 show_fields({name: globals()[name] for name in __all__})

@@ -9,6 +9,18 @@ from pylibcluster.api._task_settings import TaskClass
 
 
 @dataclass(slots=True, kw_only=True)
+class StoredData:
+    """The agents have measured this much data of a role and the roles within it."""
+    #: This includes snapshots.
+    volume_bytes: int = 0
+    image_bytes: int = 0
+    #: This includes logs and writable layers.
+    sandbox_bytes: int = 0
+    #: False: an earlier version set the limit, so it stops no task.
+    is_enforced: bool = False
+
+
+@dataclass(slots=True, kw_only=True)
 class RoleInfo:
     name: str = ""
     #: Determines its share relative to other roles.
@@ -28,6 +40,8 @@ class RoleInfo:
     share: float | None = None
     #: For `ChangeOptions`. Only equality has a meaning.
     revision: int = 0
+    #: Only a role with a limit for `disk` has it.
+    stored: StoredData | None = None
 
 
 @dataclass(slots=True, kw_only=True)

@@ -96,6 +96,13 @@ Result<wire::AdminBody> VolumeOperations::start(runtime::SessionId session,
   if (std::string problem = problem_of_operation(request); !problem.empty()) {
     return Error{Errc::invalid_argument, std::move(problem)};
   }
+  const bool adds_data = request.kind == wire::VolumeOperationKind::copy ||
+                         request.kind == wire::VolumeOperationKind::restore;
+  if (adds_data && !operations_.contains({session, request.operation})) {
+    for (const wire::VolumePart& part : request.parts) {
+      if (auto allowed = monitor_.check_quota(part.volume); !allowed) return allowed.error();
+    }
+  }
   if (operations_.size() >= volume_operations_max) {
     return Error{Errc::overloaded, "too many backups and restores run on this agent; try again"};
   }

@@ -257,6 +257,7 @@ template const Shape& public_shape<ProjectInfo>();
 template const Shape& public_shape<ProjectOptions>();
 template const Shape& public_shape<ProjectChange>();
 template const Shape& public_shape<RemoveProjectOptions>();
+template const Shape& public_shape<StoredData>();
 template const Shape& public_shape<RoleInfo>();
 template const Shape& public_shape<RoleListOptions>();
 template const Shape& public_shape<QuotaChange>();

@@ -1,0 +1,192 @@
+#include "master/parts/disk_quotas.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "master/parts/agents.hpp"
+#include "model/built_images.hpp"
+#include "registry/state/disk_quota.hpp"
+#include "registry/state/host_policy.hpp"
+#include "registry/state/projects.hpp"
+
+namespace cluster::master {
+namespace {
+
+std::vector<wire::DiskOwner> owners_of_held_images(const ClusterState& state) {
+  std::vector<wire::DiskOwner> images;
+  ProjectRecord project;
+  const auto& all = state.documents();
+  for (auto at = all.lower_bound(std::string(held_image_documents));
+       at != all.end() && at->first.starts_with(held_image_documents); ++at) {
+    const std::string path = at->first.substr(held_image_documents.size());
+    const std::size_t slash = path.find('/');
+    if (const std::string name = path.substr(0, slash); name != project.name)
+      project = registry::find_project(state.tables(), name).value_or(ProjectRecord());
+    if (!project.role.empty() && at->second.value.view() == "id " + project.id)
+      images.push_back({path.substr(slash + 1), project.role});
+  }
+  return images;
+}
+
+}  // namespace
+
+void DiskQuotas::start(Timestamp at) {
+  list_ = current_list();
+  for (const auto& [name, document] : parts_.state.documents()) {
+    if (name.starts_with(registry::disk_quota_documents))
+      unsettled_.insert(name.substr(name.find('/') + 1));
+  }
+  if (list_.roles.empty()) return;
+  for (const auto& [id, agent] : parts_.state.agents()) {
+    if (agent.state == AgentRecord::State::registered) unreported_.insert(id);
+  }
+  awaits_until_ = at.now + parts_.options.agent_timeout;
+}
+
+void DiskQuotas::on_registered(const AgentId& agent, Effects& effects) const {
+  if (!list_.roles.empty()) send_list(agent, effects);
+}
+
+void DiskQuotas::on(Timestamp at, const AgentId& agent, const wire::DiskReport& report,
+                    Effects& effects) {
+  const SessionId session = parts_.agents.session_of(agent);
+  if (!session || list_.roles.empty()) return;
+  unreported_.erase(agent);
+  std::vector<wire::RoleDiskUse> counted;
+  std::set<std::string> roles;
+  for (const wire::RoleDiskUse& use : report.uses) {
+    if (!rules::problem_of_role(use.role).empty()) continue;
+    const JobRecord* job = use.job.empty() ? nullptr : parts_.state.find(JobId(use.job));
+    if (!use.job.empty() && (job == nullptr || is_terminal(job->state))) continue;
+    counted.push_back(use);
+    for (std::string_view role = use.role; !role.empty(); role = rules::role_around(role))
+      roles.emplace(role);
+  }
+  replace_uses(agent, std::move(counted));
+  wire::DiskVerdict verdict{.number = report.number};
+  for (const std::string& role : roles) {
+    store_standing(at, role, effects);  // The log has this before the end of a stopped task.
+    if (std::string excess = excess_of(role); !excess.empty())
+      verdict.exceeded.push_back({role, std::move(excess)});
+  }
+  effects.send(session, wire::AgentMessage(std::move(verdict)));
+}
+
+void DiskQuotas::on(const ClusterEvent& event) {
+  using Kind = ClusterEvent::Kind;
+  if (event.kind == Kind::agent_lost) replace_uses(event.agent, {});
+  if (event.kind == Kind::role_changed) unsettled_.insert(event.role);
+  is_list_stale_ |=
+      event.kind == Kind::role_changed || event.kind == Kind::framework_registered ||
+      (event.kind == Kind::document_changed &&
+       (event.document.starts_with(held_image_documents) || project_of_document(event.document)));
+}
+
+void DiskQuotas::check(Timestamp at, Effects& effects) {
+  if (std::exchange(is_list_stale_, false)) {
+    if (wire::DiskWatchList next = current_list(); next != list_) {
+      list_ = std::move(next);
+      for (const auto& [id, agent] : parts_.state.agents()) {
+        if (list_.roles.empty()) replace_uses(id, {});
+        send_list(id, effects);
+      }
+    }
+  }
+  if (at.now >= awaits_until_) unreported_.clear();
+  for (const std::string& role : std::exchange(unsettled_, {})) store_standing(at, role, effects);
+}
+
+void DiskQuotas::add_to(LiveView& view) const {
+  for (const auto& [name, role] : parts_.state.roles()) {
+    if (role.limit.contains("disk")) view.stored[name] = stored_by(name);
+  }
+}
+
+wire::DiskWatchList DiskQuotas::current_list() const {
+  wire::DiskWatchList list;
+  for (const auto& [name, role] : parts_.state.roles()) {
+    if (role.limit.contains("disk")) list.roles.push_back(name);
+  }
+  if (list.roles.empty()) return list;
+  for (const auto& [id, framework] : parts_.state.frameworks()) {
+    if (framework.state != FrameworkRecord::State::removed)
+      list.frameworks.push_back({id.value(), framework.role});
+  }
+  list.images = owners_of_held_images(parts_.state);
+  const auto is_unlimited = [&](const wire::DiskOwner& owner) {
+    return std::ranges::none_of(list.roles, [&](const std::string& limited) {
+      return rules::is_role_within(owner.role, limited);
+    });
+  };
+  std::erase_if(list.frameworks, is_unlimited);
+  std::erase_if(list.images, is_unlimited);
+  return list;
+}
+
+void DiskQuotas::send_list(const AgentId& agent, Effects& effects) const {
+  const SessionId session = parts_.agents.session_of(agent);
+  if (session && unmet_need({wire::feature_disk_reports}, parts_.agents.features(agent)).empty())
+    effects.send(session, wire::AgentMessage(list_));
+}
+
+void DiskQuotas::replace_uses(const AgentId& agent, std::vector<wire::RoleDiskUse> uses) {
+  const auto apply = [this](const wire::RoleDiskUse& use, auto operation) {
+    for (std::string_view role = use.role; !role.empty(); role = rules::role_around(role)) {
+      const std::string& name = *unsettled_.emplace(role).first;
+      StoredData& total = totals_[name];
+      total.volume_bytes = operation(total.volume_bytes, use.volumes);
+      total.image_bytes = operation(total.image_bytes, use.images);
+      total.sandbox_bytes = operation(total.sandbox_bytes, use.sandboxes);
+      if (total == StoredData()) totals_.erase(name);
+    }
+  };
+  for (const wire::RoleDiskUse& use : uses_[agent]) apply(use, std::minus());
+  for (const wire::RoleDiskUse& use : uses) apply(use, std::plus());
+  uses_.erase(agent);
+  if (!uses.empty()) uses_[agent] = std::move(uses);
+}
+
+StoredData DiskQuotas::stored_by(const std::string& role) const {
+  const auto found = totals_.find(role);
+  StoredData data = found == totals_.end() ? StoredData() : found->second;
+  data.is_enforced = parts_.state.documents().contains(registry::disk_quota_documents + role) ||
+                     registry::enforces_host_privileges(parts_.state.tables());
+  return data;
+}
+
+std::string DiskQuotas::excess_of(const std::string& role) const {
+  const RoleRecord* record = parts_.state.roles().get(role);
+  if (record == nullptr || !record->limit.contains("disk")) return {};
+  const Scalar limit = record->limit.at("disk");
+  const StoredData data = stored_by(role);
+  if (!data.is_enforced ||
+      static_cast<double>(registry::total_bytes(data)) <= limit.to_double() * (1 << 20))
+    return {};
+  return registry::disk_excess_text(role) + " of " + limit.to_string() + " MiB: it stores " +
+         registry::stored_text(data) + "; " + registry::disk_excess_advice();
+}
+
+void DiskQuotas::store_standing(Timestamp at, const std::string& role, Effects& effects) {
+  const std::string name = registry::disk_quota_documents + role;
+  const DocumentRecord* known = parts_.state.documents().get(name);
+  const bool was_over = known != nullptr && known->value.view() == registry::disk_quota_exceeded;
+  const bool is_over = !excess_of(role).empty();
+  if (storing_.contains(role) || (was_over && !unreported_.empty())) {
+    unsettled_.insert(role);
+    return;
+  }
+  constexpr std::size_t document_name_max = 255;
+  if (was_over == is_over || name.size() > document_name_max) return;
+  parts_.logger.info(is_over ? "over its disk limit" : "within its disk limit", "role", role);
+  storing_.insert(role);
+  effects.propose(SetDocument{.name = name,
+                              .value = Bytes(is_over ? registry::disk_quota_exceeded
+                                                     : registry::disk_quota_within),
+                              .replaces = known == nullptr ? 0 : known->revision,
+                              .jobs = {},
+                              .at = at.wall},
+                  [this, role](Timestamp, const Result<void>&, Effects&) { storing_.erase(role); });
+}
+
+}  // namespace cluster::master

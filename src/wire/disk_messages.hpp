@@ -1,0 +1,65 @@
+// The messages on the agent lane with which stored data counts against the disk limits of roles.
+//
+//   agent                        master
+//               <-------------  DiskWatchList  (after the registration, and when it changes)
+//   DiskReport  ------------->                 (only on a session that has had a list)
+//               <-------------  DiskVerdict
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "cluster/fields.hpp"
+
+namespace cluster::wire {
+
+// Only agents that report this feature know these messages.
+inline constexpr const char* feature_disk_reports = "disk_reports";
+
+struct DiskOwner {
+  std::string name{};
+  std::string role{};
+  CLUSTER_FIELDS(name, role)
+  friend bool operator==(const DiskOwner&, const DiskOwner&) = default;
+};
+struct DiskWatchList {
+  std::vector<std::string> roles{};     // The agent measures these roles and those within them.
+  std::vector<DiskOwner> frameworks{};  // The tasks of frameworks do not name their role.
+  std::vector<DiskOwner> images{};      // Projects hold the built images with these digests.
+  CLUSTER_FIELDS(roles, frameworks, images)
+  friend bool operator==(const DiskWatchList&, const DiskWatchList&) = default;
+};
+
+// The amounts are bytes.
+struct RoleDiskUse {
+  std::string role{};
+  std::string job{};  // If it is set, the amounts count only until this job has ended.
+  std::uint64_t volumes = 0;
+  std::uint64_t images = 0;
+  std::uint64_t sandboxes = 0;  // This includes logs and writable layers.
+  CLUSTER_FIELDS(role, job, volumes, images, sandboxes)
+  friend bool operator==(const RoleDiskUse&, const RoleDiskUse&) = default;
+};
+struct DiskReport {
+  std::uint64_t number = 0;
+  std::vector<RoleDiskUse> uses{};
+  CLUSTER_FIELDS(number, uses)
+  friend bool operator==(const DiskReport&, const DiskReport&) = default;
+};
+
+struct DiskExcess {
+  std::string role{};
+  std::string message{};
+  CLUSTER_FIELDS(role, message)
+  friend bool operator==(const DiskExcess&, const DiskExcess&) = default;
+};
+// Names the roles of a report, or around them, that are over their limits.
+struct DiskVerdict {
+  std::uint64_t number = 0;  // It repeats the report's.
+  std::vector<DiskExcess> exceeded{};
+  CLUSTER_FIELDS(number, exceeded)
+  friend bool operator==(const DiskVerdict&, const DiskVerdict&) = default;
+};
+
+}  // namespace cluster::wire
