@@ -88,7 +88,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     case 0: read_name(text); break;
     case 1: read_manifest(text); break;
     case 2: read_image_config(text); break;
-    case 3: static_cast<void>(decode_skopeo_reply(text)); break;
+    case 3:
+      static_cast<void>(decode_skopeo_reply(text));
+      static_cast<void>(accepts_every_image(text));
+      break;
     case 4: read_tar(text); break;
     case 5: static_cast<void>(decode_challenge(text)); break;
     default:

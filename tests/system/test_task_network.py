@@ -219,6 +219,23 @@ class TaskNetworkTest(unittest.TestCase):
         self.cluster.start()
         until(lambda: self.ask("shop~web", "db") == [self.web], 15, "service addresses are back")
 
+    def test_a_respected_firewall_closes_published_ports_but_not_the_task_network(self):
+        command(*on(1), "iptables", "-P", "FORWARD", "DROP")
+        command(*on(2), "nft", "table inet wall { chain forward { type filter hook forward priority 0; policy drop; }; }")
+        self.restart_agents("--respect-firewall")
+        published = (f"{address(1)}:7200", f"{address(2)}:7200")
+        try:
+            until(lambda: "established" in output(*on(2), "nft", "list table inet wall")
+                  and "ESTABLISHED" in output(*on(1), "iptables", "-S", "FORWARD"), 15, "the exceptions are replaced")
+            self.assertEqual(connect_from([], *published), ["TimeoutError"] * 2)
+            self.assertEqual(self.ask("shop~web", self.db), [self.web])
+            command(*on(2), "nft", "add rule inet wall forward meta l4proto tcp ct original proto-dst 7200 accept")
+            self.assertEqual(connect_from([], published[1]), [self.gateway(self.db)])
+        finally:
+            command(*on(2), "nft", "delete table inet wall")
+            self.restart_agents()
+        until(lambda: connect_from([], published[0]) == [address(254)], 15, "the port is open by default")
+
     def test_with_plain_routes(self):
         self.restart_agents("--network-backend", "routes")
         self.await_route("dev eth0")

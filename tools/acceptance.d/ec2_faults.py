@@ -76,6 +76,13 @@ class Faults(unittest.TestCase):
             with self.subTest(code):
                 self.assertEqual((self.call("create", error(status, code))["error"], len(Handler.seen)), (kind, 1))
 
+    def test_a_machine_gets_imdsv2_with_one_hop_unless_it_inherits_its_options(self) -> None:
+        restricted = {"MetadataOptions.HttpTokens": "required", "MetadataOptions.HttpPutResponseHopLimit": "1"}
+        for settings, expected in (({}, restricted), ({"metadata": "inherit"}, {})):
+            self.settings |= settings
+            self.call("create", error(400, "VcpuLimitExceeded"))
+            self.assertEqual({key: value for key, value in Handler.seen[0].items() if "Metadata" in key}, expected)
+
     def test_a_lost_response_never_counts_as_a_refusal(self) -> None:
         self.assertEqual(self.call("create", DROPPED, error(400, "VcpuLimitExceeded"))["error"], "failed")
 
@@ -118,7 +125,7 @@ class Faults(unittest.TestCase):
         self.assert_rejected("Could not connect")
 
     def test_wrong_settings_are_noticed_before_a_machine_is_needed(self) -> None:
-        for name, value in (("join_options", "'"), ("spot", "yes"), ("tarball_sha256", "12")):
+        for name, value in (("join_options", "'"), ("spot", "yes"), ("metadata", "v1"), ("tarball_sha256", "12")):
             self.settings = {"region": "eu-west-1", name: value}
             self.assertIn(f"settings.{name}", self.call("list", page()).get("message", ""))
 

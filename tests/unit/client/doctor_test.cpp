@@ -132,7 +132,7 @@ TEST_CASE("certificates that are due share a finding, which begins with the firs
 TEST_CASE("what stops a cluster comes before what can wait", "[client][doctor]") {
   Evidence seen{.members = {seen_member(1, true), seen_member(2, false)},
                 .silent_agents = {"agent-1"}};
-  seen.directories = {{.path = "/full", .is_in_use = true, .member = NodeId(1), .bytes_free = 1}};
+  seen.directories = {{.path = "/full", .is_in_use = true, .member = NodeId(1), .bytes_free = 0}};
   const auto findings = diagnose(seen);
   REQUIRE(findings.size() == 3);
   CHECK(findings[0].severity == FindingSeverity::stopped);

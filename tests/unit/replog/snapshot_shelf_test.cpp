@@ -88,3 +88,26 @@ TEST_CASE("whoever fetches a snapshot does not wait for another that is being ma
   HandHost::run(host.node);
   CHECK(answers == 1);
 }
+
+TEST_CASE("snapshots in reused files are read without a reserve too", "[replog][snapshot]") {
+  const TemporaryFolder folder;
+  std::uint64_t id = 0;
+  for (const std::size_t size : {300'000u, 9u, 5000u, 1u, 2'000'000u, 4999u, 70u}) {
+    const auto files = *open_snapshot_files(folder / "snapshots", 1 << 20);
+    REQUIRE(files->recover()->size() == std::min<std::uint64_t>(id, 2));
+    id += 1;
+    const SnapshotOffered about{
+        .end = Position(id), .configuration = Configuration::of_voters({one}), .id = id};
+    REQUIRE((*files->create(about))->write("an abandoned snapshot").has_value());
+    const std::string state(size, static_cast<char>('a' + id));
+
+    const auto sink = *files->create(about);
+    REQUIRE(sink->write(state).has_value());
+    REQUIRE(sink->finish().has_value());
+    files->keep_newest(2, {});
+
+    const auto read = (*open_snapshot_files(folder / "snapshots"))->read(id, 0, 4 << 20);
+    REQUIRE(read.has_value());
+    CHECK((read->view() == state));
+  }
+}
