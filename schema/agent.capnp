@@ -141,6 +141,12 @@ struct AccessVerdict {
   refusal @2 :Text;
   removedMembers @3 :List(UInt64);
   masters @4 :List(Spec.Endpoint);
+  isVerified @5 :Bool;
+}
+
+struct TaskToken {
+  task @0 :Text;
+  token @1 :Text;
 }
 
 struct VolumeRemoval {
@@ -171,5 +177,6 @@ struct AgentMessage {
     diskWatchList @18 :DiskWatchList;
     diskReport @19 :DiskReport;
     diskVerdict @20 :DiskVerdict;
+    taskToken @21 :TaskToken;
   }
 }

@@ -80,7 +80,7 @@ Result<LimitedClient> client_for(const cluster_client& handle,
   auto timeout = taken_duration(options->timeout_ms, "cluster_method_options.timeout_ms");
   if (!timeout) return std::move(timeout).error();
   const Client client =
-      handle.client.with_project(options->project == nullptr ? "" : options->project);
+      options->project == nullptr ? handle.client : handle.client.with_project(options->project);
   if (options->token == nullptr) return LimitedClient{client, *timeout};
   return LimitedClient{client.with_token(options->token), *timeout};
 }

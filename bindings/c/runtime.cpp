@@ -1,6 +1,7 @@
 #include "cluster/open_runtime.hpp"
 
 #include "bindings/c/handles.hpp"
+#include "cluster/workload_identity.hpp"
 
 using namespace cluster;
 using namespace cluster::c;
@@ -29,7 +30,13 @@ Result<Security> security_of(const cluster_runtime_options& options, cluster_run
   }
   if (runtime.is_managed) return Security();
   if (options.insecure != 0) return Security(Insecure{});
-  if (has_all) return Security(Tls{certificate_files(files)});
+  const bool has_only_ca = has_any && files.chain.empty() && files.key.empty();
+  if (has_all || has_only_ca) return Security(Tls{certificate_files(files)});
+  if (!has_any) {
+    const auto identity = find_workload_identity();
+    if (!identity && identity.error().code != Errc::not_found) return identity.error();
+    if (identity) return Security();  // A client without masters chooses the task's CA.
+  }
   return Error{Errc::invalid_argument,
                has_any ? "name all three of certificate, key and authorities"
                        : "say how connections are secured: name certificate, key and authorities, "

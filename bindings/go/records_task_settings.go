@@ -490,6 +490,16 @@ const (
 	RestartConditionNever     RestartCondition = "never"
 )
 
+// A task with `identity` acts for this user.
+type Submitter struct {
+	Name   string   `json:"name"`
+	Groups []string `json:"groups"`
+	// The job came from a master or its socket, which need no grants.
+	IsMaster bool `json:"is_master"`
+	// If another task has submitted the job, that task's `identity_rights` also apply.
+	Rights []string `json:"rights"`
+}
+
 type TaskSettings struct {
 	// The root file system: "alpine:3", "docker://host:port/name:tag@digest", "oci:DIR:tag" or
 	// "docker-archive:FILE". Empty: that of the machine.
@@ -644,4 +654,13 @@ type TaskSettings struct {
 	// The agent isolates the task from its machine and from other projects, also without an image. The
 	// leader sets it for submitters who lack the permission `host` (docs/security.md).
 	Confined bool `json:"confined"`
+	// For jobs: the task gets a token with its submitter's permissions in its project
+	// (docs/identity.md).
+	Identity bool `json:"identity"`
+	// The token has only these of "view", "output", "run", "kill", "exec" and "secrets". Empty: all.
+	IdentityRights []string `json:"identity_rights"`
+	// Each token lasts this long, at most an hour. 0: 15 minutes.
+	IdentityLifetime time.Duration `json:"identity_lifetime"`
+	// The leader sets it for tasks with `identity`, and replaces any value.
+	Submitter Submitter `json:"submitter"`
 }

@@ -15,7 +15,8 @@ import (
 const eventsAtOnce = 256
 
 // RuntimeOptions say how connections are secured: with PEM files, which are read again when they
-// change, or with Insecure for plain text.
+// change, or with Insecure for plain text. A task with an identity needs no options, and its
+// clients no Masters.
 type RuntimeOptions struct {
 	Certificate string
 	Key         string

@@ -857,7 +857,9 @@ typedef struct cluster_stream cluster_stream;
 
 typedef struct cluster_client_options {
   size_t size;
-  const char* masters; /* "10.0.0.1:5050,..."; NULL: those of the runtime's `credentials`. */
+  /* "10.0.0.1:5050,...". NULL: those of the runtime's `credentials`, or else the masters, token and
+   * project of the task's identity, for which the runtime needs no security options. */
+  const char* masters;
   const char* socket;  /* Replaces `masters`: the directory of a node on this machine. */
   const char* token;   /* An access token. NULL: the runtime's certificate names the caller. */
   int64_t timeout_ms;  /* How long each request waits for a leader. 0: 15 seconds. */

@@ -66,7 +66,9 @@ Options defaults_of() {
 
 class Client {
  public:
-  // Returns without waiting for the network. The runtime's `security` applies.
+  // Returns without waiting for the network. The runtime's `security` applies. Without `masters`
+  // and `socket`, a task that has an identity uses its masters, token and project, and its CA
+  // unless the runtime has a `security`.
   static Result<Client> connect(Runtime&, ClientOptions);
 
   // Returns a copy whose calls fail with `timed_out` after `timeout` as a whole, and with

@@ -375,6 +375,17 @@ struct ProcessLimit {
   friend bool operator==(const ProcessLimit&, const ProcessLimit&) = default;
 };
 
+// A task with `identity` acts for this user.
+struct Submitter {
+  std::string name{};
+  std::vector<std::string> groups{};
+  bool is_master = false;  // The job came from a master or its socket, which need no grants.
+  // If another task has submitted the job, that task's `identity_rights` also apply.
+  std::vector<std::string> rights{};
+
+  friend bool operator==(const Submitter&, const Submitter&) = default;
+};
+
 struct TaskSettings {
   // The root file system: "alpine:3", "docker://host:port/name:tag@digest", "oci:DIR:tag" or
   // "docker-archive:FILE". Empty: that of the machine.
@@ -501,6 +512,13 @@ struct TaskSettings {
   // The agent isolates the task from its machine and from other projects, also without an image.
   // The leader sets it for submitters who lack the permission `host` (docs/security.md).
   bool confined = false;
+  // For jobs: the task gets a token with its submitter's permissions in its project
+  // (docs/identity.md).
+  bool identity = false;
+  // The token has only these of "view", "output", "run", "kill", "exec" and "secrets". Empty: all.
+  std::vector<std::string> identity_rights{};
+  Duration identity_lifetime{};  // Each token lasts this long, at most an hour. 0: 15 minutes.
+  Submitter submitter{};  // The leader sets it for tasks with `identity`, and replaces any value.
 
   friend bool operator==(const TaskSettings&, const TaskSettings&) = default;
 };

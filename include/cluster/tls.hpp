@@ -38,6 +38,8 @@ struct Certificates {
   // (`IdentityInfo::id`).
   std::vector<std::string> revoked{};
   std::uint32_t epoch = 0;  // When it rises, all open connections are closed.
+  // There is no chain and no key. Such a process can only be a `Client` that sends a token.
+  bool is_anonymous = false;
 
   friend bool operator==(const Certificates&, const Certificates&) = default;
 };
@@ -63,7 +65,8 @@ struct CertificateFiles {
 };
 
 // Reads the files, and reads them again whenever one has changed. To replace them while a process
-// runs, write new files beside them and rename these.
+// runs, write new files beside them and rename these. A client that has a token may name only
+// `authorities`.
 std::shared_ptr<CertificateSource> certificate_files(CertificateFiles files);
 
 struct Tls {

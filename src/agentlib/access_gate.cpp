@@ -54,25 +54,29 @@ void AccessGate::check(wire::AccessQuery question, OnVerdict on_verdict) {
     return on_verdict(std::move(why));
   }
   if (auto user = impersonated_caller(caller)) question.caller = *std::move(user);
-  const bool is_open = is_told_ && is_enforced_ == false;
+  const bool must_verify = needs_verification(caller);
+  const bool is_open = !must_verify && is_told_ && is_enforced_ == false;
   // A token replaces the certificate, even that of a master.
   const bool is_trusted = caller.is_trusted && caller.token.empty();
   const bool needs_no_record = is_open && question.right != Right::exec;
-  if (is_trusted || needs_no_record || master_.has_no_permissions()) return on_verdict("");
+  if (is_trusted || needs_no_record || (!must_verify && master_.has_no_permissions()))
+    return on_verdict("");
   question.id = last_id_ + 1;
   const std::string key = key_of(question);
   const Time now = host_.now();
   if (const auto known = known_.find(key); known != known_.end() && known->second.until > now) {
     return on_verdict(known->second.refusal);
   }
-  if (!master_.ask(question)) return on_verdict(decide_alone());
+  if (!master_.ask(question)) return on_verdict(decide_alone(must_verify));
   if (is_open) {
     ++last_id_;
     remember(key, "");
     return on_verdict("");
   }
-  open_[++last_id_] = {
-      .key = key, .until = now + answer_time_max, .on_verdict = std::move(on_verdict)};
+  open_[++last_id_] = {.key = key,
+                       .until = now + answer_time_max,
+                       .on_verdict = std::move(on_verdict),
+                       .must_verify = must_verify};
   set_alarm();
 }
 
@@ -116,9 +120,13 @@ void AccessGate::on_verdict(const wire::AccessVerdict& verdict) {
   }
   const auto open = open_.extract(verdict.id);
   if (!open) return;
-  remember(open.mapped().key, verdict.refusal);
+  const bool is_unverified =
+      open.mapped().must_verify && !verdict.is_enforced && !verdict.is_verified;
+  const std::string refusal =
+      is_unverified ? "the leading master cannot verify this token; upgrade it" : verdict.refusal;
+  remember(open.mapped().key, refusal);
   set_alarm();
-  open.mapped().on_verdict(verdict.refusal);
+  open.mapped().on_verdict(refusal);
 }
 
 void AccessGate::remember(const std::string& key, const std::string& refusal) {
@@ -126,8 +134,8 @@ void AccessGate::remember(const std::string& key, const std::string& refusal) {
   known_[key] = {.refusal = refusal, .until = host_.now() + verdict_lifetime};
 }
 
-std::string AccessGate::decide_alone() const {
-  if (is_enforced_ == false) return "";
+std::string AccessGate::decide_alone(bool must_verify) const {
+  if (is_enforced_ == false && !must_verify) return "";
   const std::string problem = master_.problem();
   return undecided_refusal + (problem.empty() ? "the master does not answer" : problem) +
          "; restore its connection to the masters, and try again";
@@ -135,13 +143,13 @@ std::string AccessGate::decide_alone() const {
 
 // Answers the questions whose time ends by then without the master.
 void AccessGate::give_up(Time asked_until) {
-  std::vector<OnVerdict> waiting;
+  std::vector<Open> waiting;
   for (auto open = open_.begin(); open != open_.end() && open->second.until <= asked_until;) {
-    waiting.push_back(std::move(open->second.on_verdict));
+    waiting.push_back(std::move(open->second));
     open = open_.erase(open);
   }
   set_alarm();
-  for (const OnVerdict& on_verdict : waiting) on_verdict(decide_alone());
+  for (const Open& open : waiting) open.on_verdict(decide_alone(open.must_verify));
 }
 
 void AccessGate::set_alarm() {

@@ -57,13 +57,14 @@ class AccessGate {
     std::string key;
     Time until{};
     OnVerdict on_verdict;
+    bool must_verify = false;  // The token counts even while there are no permissions.
   };
   struct Known {
     std::string refusal;
     Time until{};
   };
 
-  std::string decide_alone() const;
+  std::string decide_alone(bool must_verify) const;
   void remember(const std::string& key, const std::string& refusal);
   void give_up(Time asked_until);
   void set_alarm();

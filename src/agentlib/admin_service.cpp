@@ -84,7 +84,9 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
   if (const auto* start = decoded->body.get_if<wire::StartExec>()) {
     started_[session].emplace(start->session, need);
   }
-  if (need.is_met) return serve(session, decoded->id, decoded->body);
+  // The requests of a task may arrive with the certificate of its agent.
+  const bool is_borrowed = is_task_token(caller.token) && ImageService::serves(decoded->body);
+  if (need.is_met && !is_borrowed) return serve(session, decoded->id, decoded->body);
   wire::AccessQuery query{.right = need.right,
                           .caller = caller,
                           .framework = need.task.framework,

@@ -22,6 +22,7 @@
 #include "agentlib/extensions/host_launcher.hpp"
 #include "agentlib/extensions/output_forwarder.hpp"
 #include "agentlib/health/task_prober.hpp"
+#include "agentlib/identity/task_identities.hpp"
 #include "agentlib/known_masters.hpp"
 #include "agentlib/limits/machine.hpp"
 #include "agentlib/lmdb_checkpoint.hpp"
@@ -137,6 +138,7 @@ struct Agent::Impl {
   std::unique_ptr<DiskAccounting> disks;
   std::unique_ptr<ExecutorSockets> sockets;
   std::unique_ptr<AccessGate> gate;
+  std::unique_ptr<TaskIdentities> identities;
   std::unique_ptr<VolumeCopies> copies;
   std::unique_ptr<ImageService> images;
   std::unique_ptr<AdminService> admin;
@@ -186,9 +188,9 @@ Result<void> Agent::Impl::open(AgentOptions options, OpenedCheckpoint opened,
   AgentSupport support = find_support(options, id, supervisor, limits);
   features = std::move(support.features);
   network = support.network;
-  features.push_back({.name = wire::feature_relay, .missing = ""});
-  features.push_back({.name = wire::feature_disk_reports, .missing = ""});
-  features.push_back({.name = wire::feature_history, .missing = ""});
+  for (const char* name : {wire::feature_relay, wire::feature_disk_reports, wire::feature_history,
+                           wire::feature_anonymous})
+    features.push_back({.name = name, .missing = ""});
   auto external = std::make_shared<ExternalVolumes>(directory, options.csi_plugins, logger);
   if (!external->is_unused()) {
     features = external->plugins().with_features(std::move(features));
@@ -321,7 +323,9 @@ Result<void> Agent::Impl::open_on_node(const AgentOptions& options, Saved saved)
               },
           .on_disk_list = [this](const auto& list) { disks->on(list); },
           .on_disk_verdict = [this](const auto& verdict) { disks->on(verdict); },
+          .on_token = [this](const wire::TaskToken& token) { identities->on_token(token); },
       });
+  identities = std::make_unique<TaskIdentities>(host, directory, driver->core(), *known_masters);
   sockets = std::make_unique<ExecutorSockets>(host, directory, *driver);
   driver->report_again();
   watch_plugins();
@@ -490,6 +494,7 @@ void Agent::Impl::close_on_node() {
   disks.reset();
   monitor.reset();
   sockets.reset();
+  identities.reset();
   driver.reset();
   gate.reset();
   prober.reset();

@@ -52,11 +52,12 @@ bool is_for_masters(std::string_view need) {
 // such tasks.
 bool is_of_scheduler(std::string_view need) {
   constexpr std::string_view all[] = {
-      "placement",      "stop_delay",   "ordered",      "when",
-      "run_if",         "array",        "inputs",       "running_max",
-      "keep_going",     "retry_on",     "retry_delay",  "retry_delay_max",
-      "stage_time_max", "colocate",     "at_most_once", "colocate_resources",
-      "restart_when",   "restart_limit"};
+      "placement",      "stop_delay",    "ordered",         "when",
+      "run_if",         "array",         "inputs",          "running_max",
+      "keep_going",     "retry_on",      "retry_delay",     "retry_delay_max",
+      "stage_time_max", "colocate",      "at_most_once",    "colocate_resources",
+      "restart_when",   "restart_limit", "identity_rights", "identity_lifetime",
+      "submitter"};
   return std::ranges::find(all, need) != std::end(all);
 }
 
@@ -78,12 +79,12 @@ std::string why_missing(const std::string& need, const AgentOptions& options,
       need.starts_with("volumes") || need.starts_with("checks") || need == "cpu_burst" ||
       need == "image_volumes" || need == "image_check" || need == "keep_files" ||
       need == "restart" || need == "time_max" || need == "is_executor" || need == "executor" ||
-      need == "unreachable_max" || need == "project" || need == "stop_signal" ||
-      need.starts_with("outputs") || need == "uploads" || need == "results_from" ||
-      need == "files_from" || need.starts_with("standard_input") || need == "builtin" ||
-      need == "templates" || need == "secrets.mode" || need.starts_with("containers.") ||
-      need == "network.service_port" || need == "network.host_port" || need == "network.near" ||
-      is_for_masters(need);
+      need == "unreachable_max" || need == "project" || need == "identity" ||
+      need == "stop_signal" || need.starts_with("outputs") || need == "uploads" ||
+      need == "results_from" || need == "files_from" || need.starts_with("standard_input") ||
+      need == "builtin" || need == "templates" || need == "secrets.mode" ||
+      need.starts_with("containers.") || need == "network.service_port" ||
+      need == "network.host_port" || need == "network.near" || is_for_masters(need);
   return is_of_agent ? "" : "this version of the agent does not support it";
 }
 
@@ -319,6 +320,7 @@ AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
   support.files.confinement = confinement_of(options);
   support.files.downloads.confinement = confinement_of_downloads(options);
   support.files.images.blocked_ranges = options.confinement.blocked_ranges;
+  support.files.agent_directory = options.directory;
   support.files.network = {.directory = network_directory(options.directory),
                            .bridge_range = options.network.bridge_range,
                            .mtu = options.network.mtu,

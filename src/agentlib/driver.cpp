@@ -139,6 +139,10 @@ void AgentDriver::on_message(runtime::SessionId session, Bytes message) {
     host_.transport().close(session);
     return on_close(session, decoded.error());
   }
+  if (const auto* token = decoded->get_if<wire::TaskToken>()) {
+    if (observers_.on_token) observers_.on_token(*token);
+    return;
+  }
   if (const auto* run = decoded->get_if<wire::RunTask>()) {
     const TaskKey key{run->framework, run->task};
     if (core_.tasks().find(key) == nullptr) trace_.on_received(key, host_.wall_now());

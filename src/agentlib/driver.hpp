@@ -50,6 +50,7 @@ class AgentDriver final : public runtime::SessionHandler,
     std::function<void(const TaskRow&, const TaskTotals&)> on_process_ended{};
     std::function<void(const wire::DiskWatchList&)> on_disk_list{};
     std::function<void(const wire::DiskVerdict&)> on_disk_verdict{};
+    std::function<void(const wire::TaskToken&)> on_token{};
   };
 
   // `launcher` and `prober` must outlive this. The disk thread shares the checkpoint while it

@@ -9,6 +9,8 @@
 #include "cluster/text.hpp"
 #include "model/project.hpp"
 #include "model/project_scope.hpp"
+#include "model/task_token.hpp"
+#include "net/text_file.hpp"
 #include "registry/state/format.hpp"
 #include "runtime/transport.hpp"
 #include "wire/member_messages.hpp"
@@ -23,6 +25,7 @@ namespace {
 
 constexpr Duration waiting_notice_delay = std::chrono::seconds(1);
 constexpr Duration format_poll_interval = std::chrono::milliseconds(200);
+constexpr Duration token_poll_interval = std::chrono::milliseconds(100);
 // Longer times could overflow the clock.
 constexpr Duration call_time_max = std::chrono::hours(24 * 3650);
 
@@ -243,6 +246,35 @@ Op<wire::AdminBody> Call::send_to(const admin::AgentTarget& agent, wire::AdminBo
 }
 
 Op<wire::AdminBody> Call::send(admin::Envelope envelope) const {
+  if (token().empty() && !state_->connection->options().token_file.empty())
+    return send_with_token_file(*this, std::move(envelope));
+  envelope.token = token();
+  return send_once(std::move(envelope));
+}
+
+// After an outage or a new key, a task may reach the leader before its agent has the next token.
+Op<wire::AdminBody> Call::send_with_token_file(Call call, admin::Envelope envelope) {
+  const std::string path = call.state_->connection->options().token_file;
+  std::optional<Time> deadline;
+  for (;;) {
+    auto text = net::read_file(path);
+    if (!text) co_return text.error();
+    text->erase(text->find_last_not_of(" \t\r\n") + 1);
+    if (text->empty()) co_return Error{Errc::invalid_argument, path + " has no token"};
+    if (*text != envelope.token) {
+      envelope.token = *text;
+      Op<wire::AdminBody> sent = call.send_once(envelope);
+      auto response = co_await sent;
+      if (response || !response.error().context.ends_with(task_token_is_stale)) co_return response;
+    }
+    if (!deadline) deadline = call.host().now() + call.timeout();
+    if (call.host().now() >= *deadline) co_return Error{Errc::permission, task_token_is_stale};
+    const auto slept = co_await call.sleep(token_poll_interval);
+    if (!slept) co_return slept.error();
+  }
+}
+
+Op<wire::AdminBody> Call::send_once(admin::Envelope envelope) const {
   Promise<wire::AdminBody> promise;
   Op<wire::AdminBody> op = promise.op();
   on_node_thread(host(), [call = *this, request = std::move(envelope),
@@ -250,7 +282,6 @@ Op<wire::AdminBody> Call::send(admin::Envelope envelope) const {
     if (auto why = call.ended()) return done.complete(*std::move(why));
     if (!call.project().empty() && !is_project_name(call.project()))
       return done.complete(Error{Errc::invalid_argument, problem_of_project_name(call.project())});
-    request.token = call.token();
     if (!request.token.empty()) {
       if (auto checked = call.check_privacy("the token"); !checked)
         return done.complete(checked.error());

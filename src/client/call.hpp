@@ -128,6 +128,8 @@ class Call {
   Op<wire::AdminBody> send_to(const Endpoint&, wire::AdminBody, Duration timeout) const;
   Op<wire::AdminBody> send_to(const admin::AgentTarget&, wire::AdminBody, Duration timeout) const;
   Op<wire::AdminBody> send(admin::Envelope) const;
+  Op<wire::AdminBody> send_once(admin::Envelope) const;
+  static Op<wire::AdminBody> send_with_token_file(Call, admin::Envelope);
   static Op<wire::AdminBody> send_when_supported(Call, admin::Envelope);
 
   std::shared_ptr<State> state_;

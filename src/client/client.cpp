@@ -7,6 +7,8 @@
 #include "client/network_backend.hpp"
 #include "client/start.hpp"
 #include "cluster/text.hpp"
+#include "cluster/workload_identity.hpp"
+#include "runtime/transport.hpp"
 
 namespace cluster {
 namespace {
@@ -16,6 +18,25 @@ Endpoint endpoint_of_socket(const std::string& where) {
   std::error_code ignored;
   const std::string path = std::filesystem::absolute(where, ignored).string();
   return unix_endpoint(std::filesystem::is_directory(path, ignored) ? path + "/socket" : path);
+}
+
+Result<Client> connect_as_task(Runtime& runtime, ClientOptions options) {
+  const auto identity = find_workload_identity();
+  if (!identity && identity.error().code != Errc::not_found) return identity.error();
+  if (!identity || identity->masters.empty()) {
+    return Error{Errc::invalid_argument,
+                 "a client needs the address of a master in `masters`, or the directory of a node "
+                 "in `socket`, unless it runs in a task with identity = true"};
+  }
+  if (const auto* tls = std::get_if<Tls>(&identity->security)) {
+    runtime::Host& host = runtime.host();
+    runtime::run_on_node(host, [&] { host.transport().use_certificates(tls->certificates); });
+  }
+  options.masters = identity->masters;
+  if (options.token_file.empty()) options.token_file = identity->token_file;
+  auto client = Client::connect(runtime, std::move(options));
+  if (!client) return client;
+  return client->with_project(identity->project);
 }
 
 }  // namespace
@@ -37,11 +58,8 @@ Client::Client(std::shared_ptr<Impl> impl)
 
 Result<Client> Client::connect(Runtime& runtime, ClientOptions options) {
   if (runtime.host().is_forked()) return runtime::forked_error();
-  if (options.masters.empty() && options.socket.empty()) {
-    return Error{Errc::invalid_argument,
-                 "a client needs the address of a master in `masters`, or the directory of a node "
-                 "in `socket`"};
-  }
+  if (options.masters.empty() && options.socket.empty())
+    return connect_as_task(runtime, std::move(options));
   std::optional<Endpoint> socket;
   if (!options.socket.empty()) {
     socket = endpoint_of_socket(options.socket);

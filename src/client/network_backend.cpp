@@ -40,14 +40,14 @@ Op<wire::AdminBody> NetworkBackend::send(admin::Envelope envelope) {
       envelope.at ? std::ranges::count(masters_, *envelope.at) > 0 : !envelope.agent;
   if (!socket_ && is_for_masters) {
     if (masters_.empty()) envelope.timeout = std::max(envelope.timeout, forming_timeout);
-    if (host_.now() >= discover_at_) discover_masters();
+    if (host_.now() >= discover_at_) discover_masters(envelope.token);
   }
   return admin_.send(std::move(envelope));
 }
 
-void NetworkBackend::discover_masters() {
+void NetworkBackend::discover_masters(const std::string& token) {
   discover_at_ = host_.now() + discovery_interval;
-  admin_.ask(wire::GetStatus{}, discovery_interval)
+  admin_.ask(wire::GetStatus{}, discovery_interval, token)
       .then(lifeline_.guard([this](Result<wire::AdminBody> body) {
         const auto status = admin::expect<wire::MasterStatus>(std::move(body));
         if (!status) return;

@@ -25,7 +25,7 @@ class NetworkBackend final : public Backend {
   std::optional<Endpoint> socket() const override { return socket_; }
 
  private:
-  void discover_masters();
+  void discover_masters(const std::string& token);
 
   runtime::Host& host_;
   std::vector<Endpoint> masters_;  // Without the discovered ones.

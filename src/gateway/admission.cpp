@@ -3,16 +3,17 @@
 #include <utility>
 
 #include "gateway/authentication.hpp"
+#include "model/task_token.hpp"
 #include "registry/state/access_control.hpp"
 
 namespace cluster::gateway {
 
 Result<Caller> admit(HttpRequest& request, const AdmissionRules& rules, const ClusterState& state,
-                     WallTime now) {
+                     WallTime now, SecretBox* keys) {
   const registry::AccessControl access(state);
   Caller shown = caller_of(request);
-  auto caller = access.identify(shown, now);
-  if (!caller && !access.is_enforced()) {
+  auto caller = access.identify(shown, now, keys);
+  if (!caller && !access.is_enforced() && !is_task_token(shown.token)) {
     remove_credentials(request);
     shown.token.clear();
     caller = std::move(shown);

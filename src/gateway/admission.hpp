@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "base/bytes/secret_box.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
 #include "gateway/http.hpp"
@@ -19,8 +20,10 @@ struct AdmissionRules {
 };
 
 // Returns the sender. Fails with `permission` if its token is not valid, but only once permissions
-// are enforced: until then, credentials of other systems do no harm and are removed.
-Result<Caller> admit(HttpRequest&, const AdmissionRules&, const ClusterState&, WallTime now);
+// are enforced: until then, credentials of other systems do no harm and are removed. The token of
+// a task is always verified, with `keys`.
+Result<Caller> admit(HttpRequest&, const AdmissionRules&, const ClusterState&, WallTime now,
+                     SecretBox* keys = nullptr);
 
 // The name that the audit trail records.
 std::string audit_name(const Caller&);

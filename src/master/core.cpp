@@ -15,6 +15,7 @@
 #include "master/parts/operations.hpp"
 #include "master/parts/reserves.hpp"
 #include "master/parts/sessions.hpp"
+#include "master/parts/task_tokens.hpp"
 #include "master/parts/tasks.hpp"
 
 namespace cluster::master {
@@ -118,7 +119,9 @@ void Core::on(Timestamp at, SessionId id, const wire::AgentMessage& message, Eff
     parts_.operations.on(at, agent, *removal, effects);
   } else if (const auto* report = message.get_if<wire::DiskReport>(); report && agent) {
     parts_.disk_quotas.on(at, agent, *report, effects);
-  } else if (!message.is<wire::AgentPong>() || !agent) {
+  } else if (message.is<wire::AgentPong>() && agent) {
+    renew_task_tokens(at, parts_, id, effects);
+  } else {
     parts_.sessions.protocol_error(
         at, id,
         Error{Errc::protocol, "an agent registers first, then speaks of its tasks and itself"},

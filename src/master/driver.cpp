@@ -554,6 +554,7 @@ Result<Caller> MasterDriver::identify(Caller caller) const {
 
 const std::string& MasterDriver::own_token() const { return impl_->options.own_token; }
 const Endpoint& MasterDriver::own_endpoint() const { return impl_->options.own_endpoint; }
+SecretBox* MasterDriver::token_keys() const { return impl_->options.secrets.get(); }
 Delegations& MasterDriver::delegations() { return *impl_->options.delegations; }
 
 std::optional<Endpoint> MasterDriver::leader() { return impl_->leader(); }

@@ -59,6 +59,7 @@ class MasterDriver {
   // Returns the caller as its token describes it; without a token, the caller as it is. Fails with
   // `permission` if the token is not valid.
   Result<Caller> identify(Caller) const;
+  SecretBox* token_keys() const;  // They verify the tokens of tasks. Null: there are none.
   // A token with which parts of this process prove to any leading master in it who they are: see
   // `MasterOptions`.
   const std::string& own_token() const;

@@ -8,6 +8,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -102,6 +103,19 @@ struct AccessObject {
   friend bool operator==(const AccessObject&, const AccessObject&) = default;
 };
 
+// A task that calls with its own token has its submitter's grants within these limits.
+struct TaskScope {
+  TaskId task{};
+  JobId job{};
+  std::string project{};  // It is "default" for the default project.
+  std::string role{};  // Teams share the default project, so there the job's role is a limit too.
+  Rights rights{};
+  std::string submitter{};
+  bool is_of_master = false;  // The submitter needs no grants.
+
+  friend bool operator==(const TaskScope&, const TaskScope&) = default;
+};
+
 // The sender of a request, as far as the connection shows it.
 struct Caller {
   // "alice" from the certificate `cluster:client:alice`; empty: nobody has logged in.
@@ -111,6 +125,8 @@ struct Caller {
   std::string from{};       // The address, for the audit trail.
   bool is_trusted = false;  // A master, or a process on a master's own socket: may do everything.
   std::vector<NodeId> members{};  // The members that its certificate names.
+  // It is set for a task, whose name is "task ID of alice" and whose groups are the submitter's.
+  std::optional<TaskScope> workload{};
 
   friend bool operator==(const Caller&, const Caller&) = default;
 };

@@ -6,16 +6,30 @@
 #include <vector>
 
 #include "model/access.hpp"
+#include "model/task_token.hpp"
 
 namespace cluster {
 
 // The certificate "cluster:client:alice" is alice, and "cluster:agent:web-1" is agent:web-1, who
 // has only what somebody grants to this name or to everybody. `is_master`: the certificate is that
 // of a member, which is trusted. Without a certificate nobody has logged in.
-//
-// For a session: caller_of(peer.names, !peer.members.empty(), address).
 Caller caller_of(const std::vector<std::string>& certificate_names, bool is_master,
                  std::string from);
+
+// A peer that uses TLS without a certificate has this name. It may do nothing without a valid
+// token, even while there are no grants.
+inline constexpr const char* anonymous_peer = "(no certificate)";
+
+// Returns the caller of a session. `peer` is its `runtime::PeerIdentity`.
+Caller caller_of_session(const auto& peer, const std::string& from) {
+  if (peer.is_anonymous) return {.name = anonymous_peer, .from = from};
+  return caller_of(peer.names, !peer.members.empty(), from);
+}
+
+// True if the caller's token must be verified even while there are no grants.
+inline bool needs_verification(const Caller& caller) {
+  return caller.name == anonymous_peer || is_task_token(caller.token);
+}
 
 // Returns why the caller has no permissions if its certificate names only members in `removed`,
 // which is sorted; otherwise "".

@@ -286,6 +286,9 @@ TaskSettings without_job_settings(const TaskSettings& all) {
   settings.placement.clear();
   settings.colocate.clear();
   settings.colocate_resources.clear();
+  settings.identity_rights.clear();
+  settings.identity_lifetime = {};
+  settings.submitter = {};
   settings.stop_delay = {};
   settings.role.clear();
   settings.task_class = {};

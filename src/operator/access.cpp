@@ -134,7 +134,7 @@ Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& 
     request.token = token->id;
     request.who = caller->name + " (token " + request.token + ")";
   }
-  if (impersonated_caller(request.caller))
+  if (caller->workload || impersonated_caller(request.caller))
     request.who = caller->name.empty() ? caller->from : caller->name;
   request.caller = *std::move(caller);
   if (const auto receipt = receipt_of(request, request.caller))
@@ -142,7 +142,7 @@ Result<void> admit(Request& request, Result<Caller> caller, const ClusterState& 
   assign_project_roles(request, state);
   request.was_admitted = true;
   const registry::AccessControl access(state);
-  if (request.caller.is_trusted || !access.is_enforced()) return {};
+  if (request.caller.is_trusted || (!access.is_enforced() && !request.caller.workload)) return {};
 
   const RequestNeeds all = needs_of(request, state);
   for (const registry::AccessNeed& need : all.needs) {

@@ -12,12 +12,13 @@
 #include "operator/host_admission.hpp"
 #include "operator/migration/admission.hpp"
 #include "registry/state/projects.hpp"
+#include "registry/state/quota_rules.hpp"
+#include "registry/state/task_callers.hpp"
 #include "wire/access_messages.hpp"
 #include "wire/input_messages.hpp"
 #include "wire/project_messages.hpp"
 #include "wire/service_messages.hpp"
 #include "wire/task_messages.hpp"
-#include "registry/state/quota_rules.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -38,6 +39,7 @@ void assign_role(JobSpec& job, const ClusterState& state) {
 // Every job that is submitted, deployed, scheduled or planned passes through here, possibly twice.
 void complete_job(JobSpec& job, const Request& request, const ClusterState& state) {
   assign_role(job, state);
+  registry::record_submitter(job, request.caller);
   registry::assign_default_resources(job, state);
   apply_confinement(job, request, state);
 }

@@ -42,13 +42,14 @@ RequestListener::~RequestListener() {
 }
 
 void RequestListener::on_open(SessionId id, const Endpoint& peer) {
-  if (sessions_.size() >= limits_.sessions_max) {
+  const runtime::PeerIdentity& identity = host_.transport().peer(id);
+  // Strangers cannot use up the sessions of peers that have a certificate.
+  if (sessions_.size() >= limits_.sessions_max / (identity.is_anonymous ? 2 : 1)) {
     ++counts_.sessions_refused;
     return host_.transport().close(id);
   }
-  const runtime::PeerIdentity& identity = host_.transport().peer(id);
   sessions_[id] = {.who = name_of(identity, peer),
-                   .caller = caller_of(identity.names, !identity.members.empty(), peer.host),
+                   .caller = caller_of_session(identity, peer.host),
                    .is_plain = !identity.is_authenticated,
                    .heard = host_.now()};
 }

@@ -53,6 +53,7 @@ class RequestListener final : private runtime::SessionHandler {
     std::stop_source gone{};
   };
 
+  bool accepts_anonymous() const override { return true; }
   void on_open(runtime::SessionId, const Endpoint& peer) override;
   void on_message(runtime::SessionId, Bytes message) override;
   void on_close(runtime::SessionId, const Error& why) override;

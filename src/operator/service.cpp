@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/metrics/metrics.hpp"
+#include "model/caller.hpp"
 #include "operator/access.hpp"
 #include "operator/authority_checks.hpp"
 #include "operator/port_admission.hpp"
@@ -136,7 +137,13 @@ void Service::read(std::function<void(const View*)> read, bool with_waiting_task
 
 void Service::handle(Request request, Reply reply) {
   const wire::AdminBody& body = request.body;
-  if (body.is<wire::GetStatus>()) return reply(status_for(request.caller));
+  if (body.is<wire::GetStatus>()) {
+    if (request.caller.name == anonymous_peer) {
+      if (auto known = parts_.master.identify(request.caller); !known)
+        return reply(wire::Failure{known.error()});
+    }
+    return reply(status_for(request.caller));
+  }
   const bool is_about_keys = registry::is_about_keys(body) && parts_.keys != nullptr;
   if (is_about_keys || is_about_log(body) || body.is<wire::GetMetrics>()) {
     return answer_after_catch_up(std::move(request), std::move(reply));

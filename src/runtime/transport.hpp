@@ -54,6 +54,7 @@ struct PeerIdentity {
   std::vector<NodeId> members;     // The members among these names.
   std::string
       unverified{};  // Only on the enrollment lane, which has no names: the PEM certificate.
+  bool is_anonymous = false;  // It uses TLS without a certificate.
 
   bool may_be(NodeId member) const {
     return !is_authenticated || std::find(members.begin(), members.end(), member) != members.end();
@@ -69,6 +70,8 @@ class SessionHandler {
   // The session has ended; no call follows for it. Called instead of `on_open` if dialing failed;
   // not called after our own `close`.
   virtual void on_close(SessionId, const Error& why) = 0;
+  // True if peers without a certificate may open sessions. The handler must then demand tokens.
+  virtual bool accepts_anonymous() const { return false; }
 };
 
 class Transport {

@@ -148,6 +148,7 @@ void write_message(agent::AgentMessage::Builder out, const AccessVerdict& messag
   auto body = out.initAccessVerdict();
   body.setId(message.id);
   body.setIsEnforced(message.is_enforced);
+  body.setIsVerified(message.is_verified);
   body.setRefusal(to_text(message.refusal));
   auto removed = body.initRemovedMembers(list_size(message.removed_members));
   for (unsigned i = 0; i < removed.size(); ++i) removed.set(i, message.removed_members[i].value());
@@ -174,6 +175,11 @@ void write_message(agent::AgentMessage::Builder out, const DiskVerdict& message)
 }
 void write_message(agent::AgentMessage::Builder out, const OpenRelay& message) {
   out.setOpenRelay(message.ticket);
+}
+void write_message(agent::AgentMessage::Builder out, const TaskToken& message) {
+  auto body = out.initTaskToken();
+  body.setTask(to_text(message.task.value()));
+  body.setToken(to_text(message.token));
 }
 
 RegisterAgentRequest read_register(Decoding& decoding, agent::RegisterAgentRequest::Reader in) {
@@ -301,7 +307,8 @@ AgentMessage read_agent_message(agent::AgentMessage::Reader in, Decoding& decodi
     case Wire::ACCESS_VERDICT: {
       AccessVerdict verdict{.id = in.getAccessVerdict().getId(),
                             .is_enforced = in.getAccessVerdict().getIsEnforced(),
-                            .refusal = from_text(in.getAccessVerdict().getRefusal())};
+                            .refusal = from_text(in.getAccessVerdict().getRefusal()),
+                            .is_verified = in.getAccessVerdict().getIsVerified()};
       for (const std::uint64_t id : in.getAccessVerdict().getRemovedMembers()) {
         verdict.removed_members.emplace_back(id);
       }
@@ -313,6 +320,9 @@ AgentMessage read_agent_message(agent::AgentMessage::Reader in, Decoding& decodi
     case Wire::DISK_WATCH_LIST: return read_fields<DiskWatchList>(decoding, in.getDiskWatchList());
     case Wire::DISK_REPORT: return read_fields<DiskReport>(decoding, in.getDiskReport());
     case Wire::DISK_VERDICT: return read_fields<DiskVerdict>(decoding, in.getDiskVerdict());
+    case Wire::TASK_TOKEN:
+      return TaskToken{.task = read_id<TaskId>(decoding, in.getTaskToken().getTask(), "task"),
+                       .token = from_text(in.getTaskToken().getToken())};
     case Wire::OPEN_RELAY: return OpenRelay{.ticket = in.getOpenRelay()};
     case Wire::REMOVE_VOLUME: return RemoveAgentVolume{.volume = from_text(in.getRemoveVolume())};
     case Wire::VOLUME_REMOVAL:

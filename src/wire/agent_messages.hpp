@@ -183,6 +183,8 @@ struct AccessVerdict {
   std::string refusal;       // Names the missing right; empty: it is allowed.
   std::vector<NodeId> removed_members{};  // Only without an id: former masters, sorted.
   std::vector<Endpoint> masters{};        // Only without an id: the current ones.
+  bool is_verified =
+      false;  // The leader has examined the token. Earlier ones do that only with grants.
   friend bool operator==(const AccessVerdict&, const AccessVerdict&) = default;
 };
 
@@ -205,6 +207,16 @@ struct OpenRelay {
   friend bool operator==(const OpenRelay&, const OpenRelay&) = default;
 };
 inline constexpr const char* feature_relay = "relay";
+// The agent demands a token from relayed clients that have no certificate.
+inline constexpr const char* feature_anonymous = "anonymous_clients";
+
+// The leader sends the token of a job's task before RunTask, after each registration, and when it
+// is due. Only agents that support the need "identity" know it.
+struct TaskToken {
+  TaskId task;
+  std::string token;
+  friend bool operator==(const TaskToken&, const TaskToken&) = default;
+};
 
 struct AgentPing {
   friend bool operator==(const AgentPing&, const AgentPing&) = default;
@@ -217,7 +229,7 @@ struct AgentMessageTypes
     : TypeList<RegisterAgentRequest, AgentRegistered, AgentRefused, AgentRedirect, RunTask,
                KillAgentTask, AgentUpdate, AgentUpdateAck, AgentPing, AgentPong, AgentCondition,
                AgentExecutorMessage, AccessQuery, AccessVerdict, RemoveAgentVolume, VolumeRemoval,
-               OpenRelay, DiskWatchList, DiskReport, DiskVerdict> {
+               OpenRelay, DiskWatchList, DiskReport, DiskVerdict, TaskToken> {
   static VariantKinds kinds();
 };
 using AgentMessage = CompiledVariant<AgentMessageTypes>;

@@ -208,6 +208,8 @@ Result<JobSpec> decode_job_spec(ByteView bytes) {
 }
 
 std::string problem_of(const TaskSpec& task) {
+  if (task.settings.identity && !task.job)
+    return "identity is set, which only the tasks of jobs can have";
   const std::string& project = task.settings.project;
   if (!project.empty() && (!task.job || project_of_name(task.id.value()) != project)) {
     return "project is set, which only the tasks of that project's jobs can have";

@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "cluster/node_setup.hpp"
+#include "cluster/workload_identity.hpp"
 #include "contexts.hpp"
 #include "input_file.hpp"
 #include "local_cluster.hpp"
@@ -82,6 +83,21 @@ Result<FoundCluster> cluster_of_context(const std::string& name, const ConnectOp
   auto named = parse_endpoints(options.masters);
   if (!named) return Error{Errc::invalid_argument, "--master: " + named.error().context};
   cluster.masters = *std::move(named);
+  return cluster;
+}
+
+Result<FoundCluster> cluster_of_task(const WorkloadIdentity& identity,
+                                     const ConnectOptions& options) {
+  const auto named = named_security(options.security);
+  if (!named) return named.error();
+  if (!std::holds_alternative<std::monostate>(*named))
+    return Error{Errc::invalid_argument,
+                 "this task has an identity; to use other certificates, also name the masters with "
+                 "--master"};
+  FoundCluster cluster{.masters = identity.masters,
+                       .security = identity.security,
+                       .token_file = identity.token_file};
+  if (unix_path(cluster.masters.front())) cluster.gate = cluster.masters.front();
   return cluster;
 }
 
@@ -254,6 +270,12 @@ Result<FoundCluster> find_cluster(const ConnectOptions& options) {
   if (!is_chosen && !named.empty()) {
     return named_cluster("CLUSTER_MASTERS", named, options.security);
   }
+  if (!is_chosen && environment_variable("CLUSTER_CONTEXT").empty() &&
+      environment_variable("CLUSTER_DIR").empty()) {
+    const auto identity = find_workload_identity();
+    if (identity) return cluster_of_task(*identity, options);
+    if (identity.error().code != Errc::not_found) return identity.error();
+  }
   if (const std::string context = default_context(); !is_chosen && context != Contexts::local)
     return cluster_of_context(context, options);
   std::string directory = chosen_directory(options.directory);
@@ -333,7 +355,9 @@ Result<std::unique_ptr<CliClient>> CliClient::open_for_daemon(const ConnectOptio
 Result<std::unique_ptr<CliClient>> CliClient::open(FoundCluster cluster, Duration timeout,
                                                    bool is_quiet, LogSink* sink) {
   // `--timeout 0s` gives up at once.
-  ClientOptions options{.token = cluster.token, .timeout = std::max(timeout, Duration(1))};
+  ClientOptions options{.token = cluster.token,
+                        .timeout = std::max(timeout, Duration(1)),
+                        .token_file = cluster.token_file};
   if (cluster.gate) {
     options.socket = unix_path(*cluster.gate).value_or("");
   } else {

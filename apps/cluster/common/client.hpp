@@ -55,6 +55,7 @@ struct FoundCluster {
   // The directory of a cluster that `up` started; empty for others.
   std::string directory = {};
   std::string project = {};       // The scope of the client; empty: none.
+  std::string token_file = {};    // It has the token of this task, which the agent renews.
   std::string context = {};       // The certificate is that of this saved context.
   std::string certificates = {};  // This folder has the certificate, unless the options name one.
 };

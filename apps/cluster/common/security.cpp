@@ -34,7 +34,9 @@ void add_security(CliCommand command, SecurityOptions& options, const std::strin
               "File with the certificate; needs " + begin + "key and " + begin + "ca")
       .under(group);
   command.option(begin + "key", options.key, "File with the private key").under(group);
-  command.option(begin + "ca", options.authorities, "File with the trusted CA certificates")
+  command
+      .option(begin + "ca", options.authorities,
+              "File with the trusted CA certificates; enough for a client with a token")
       .under(group);
   command
       .flag("--insecure", options.insecure,
@@ -60,15 +62,18 @@ Result<Security> named_security(const SecurityOptions& options) {
     return checked(certificates_in(options.directory), "--" + options.prefix + "certs");
   }
   if (!has_files) return Security();
-  if (options.chain.empty() || options.key.empty() || options.authorities.empty()) {
-    return Error{Errc::invalid_argument, "--cert, --key and --ca go together"};
+  if (options.chain.empty() != options.key.empty() || options.authorities.empty()) {
+    return Error{Errc::invalid_argument,
+                 "--cert, --key and --ca go together; a client with a token needs only --ca"};
   }
   return checked({.chain = options.chain, .key = options.key, .authorities = options.authorities},
-                 "--cert");
+                 options.chain.empty() ? "--ca" : "--cert");
 }
 
 Result<Security> daemon_security(const SecurityOptions& options) {
   if (options.managed) return Security(*options.managed);
+  if (options.chain.empty() && !options.authorities.empty())
+    return Error{Errc::invalid_argument, "--cert, --key and --ca go together"};
   auto named = named_security(options);
   if (!named || !std::holds_alternative<std::monostate>(*named)) return named;
   return Error{Errc::invalid_argument,

@@ -34,6 +34,7 @@ struct RunOptions {
   std::uint32_t attempts = 1;
   Duration kill_grace = std::chrono::seconds(5);
   std::vector<SettingOption> settings;
+  bool identity = false;
   ScheduleSettings schedule;
   bool has_input = false;
   bool has_terminal = false;
@@ -72,9 +73,11 @@ Result<void> connect_stage(const RunOptions& options, StageSpec& stage) {
 }
 
 Result<JobSpec> job_of(const RunOptions& options) {
-  auto settings = settings_of(options.settings);
+  std::vector<SettingOption> given = options.settings;
+  if (options.identity) given.push_back({"--identity", "identity", "true"});
+  auto settings = settings_of(given);
   if (!settings) return std::move(settings).error();
-  auto of_job = job_settings_of(options.settings);
+  auto of_job = job_settings_of(given);
   if (!of_job) return std::move(of_job).error();
   if (options.command.empty() && settings->image.empty()) {
     return Error{Errc::invalid_argument,
@@ -237,6 +240,10 @@ void add_run(CliCommand program) {
       .not_empty();
   command.option("--time-zone", options->schedule.time_zone,
                  "The time zone of the schedule and the deadline; default: UTC");
+  command
+      .flag("--identity", options->identity,
+            "Give the task a token with your permissions in its project")
+      .under("Settings of the task");
   add_settings(command, options->settings);
   add_client(command, options->client);
   command.footer(

@@ -41,6 +41,8 @@ constexpr SettingFlag setting_flags[] = {
     {"--time-max", "time_max", false, "Kill the command after this time: 10m"},
     {"--role", "role", false, "The role whose quota applies, as in eng/search"},
     {"--class", "class", false, "production, batch or best-effort: see docs/sharing.md"},
+    {"--identity-right", "identity_rights", true,
+     "Limits --identity to these: view, output, run, kill, exec or secrets"},
     {"--set", "", false, "KEY=VALUE: any setting of docs/jobfile.md, as in limits.nofile=4096"},
 };
 

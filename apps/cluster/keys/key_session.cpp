@@ -26,6 +26,8 @@ Result<std::unique_ptr<KeySession>> KeySession::open(const KeyOptions& options,
   auto client = CliClient::open(options.client);
   if (!client) return std::move(client).error();
   const FoundCluster& found = (*client)->found();
+  if (found.token.empty() && !found.token_file.empty())
+    return Error{Errc::permission, "a task's identity cannot use keys, which belong to no project"};
   auto keys = Registry::connect((*client)->runtime(),
                                 {.members = found.gate ? std::vector{*found.gate} : found.masters,
                                  .request_timeout = options.client.timeout,

@@ -32,7 +32,8 @@ class Client(Calls, Part):
         replaces them: the directory of a node on this machine that runs as the same user. Without
         an access `token`, the runtime's certificate names the caller. `timeout` says how long each
         request waits for a leader; the default is 15 seconds. A runtime with `credentials` knows
-        the masters itself."""
+        the masters itself. In a task with `identity = true`, `Client.connect(Runtime())` finds the
+        masters, the token and the project."""
         if runtime._closing is not None:
             raise Closed("the runtime was closed", name="closed")
         arguments = Arguments()

@@ -17,8 +17,11 @@ class Target:
     socket: str | None = None
     certificates: str = ""  # A folder. Empty: plain text.
     context: str = ""  # A directory of `cluster login`, which replaces all of these.
+    is_task: bool = False  # The library finds everything in the identity of this task.
 
     async def open_runtime(self) -> Runtime:
+        if self.is_task:
+            return Runtime()
         if self.context:
             await login(self.context)  # Renews the certificate if that is due.
             return Runtime(credentials=self.context)
@@ -63,6 +66,8 @@ def _default_cluster() -> Target:
     settings = Path(os.environ.get("XDG_CONFIG_HOME") or home / ".config", "cluster")
     has_directory = bool(os.environ.get("CLUSTER_DIR"))
     name = "local" if has_directory else os.environ.get("CLUSTER_CONTEXT", "")
+    if not name and os.environ.get("CLUSTER_IDENTITY"):
+        return Target(is_task=True)
     if not name and os.path.isfile(settings / "current-context"):
         name = (settings / "current-context").read_text().strip()
     if name and name != "local":

@@ -22,6 +22,8 @@ struct ClientOptions {
   Duration timeout = std::chrono::seconds(15);  // How long each request waits for a leader.
   // Called when a request has waited a second for a leader, so that a program can tell its user.
   std::function<void()> on_waiting{};
+  // Without `token`, each request reads its token from this file, which may be replaced.
+  std::string token_file{};
   CLUSTER_FIELDS(masters, socket, token, timeout)
 };
 

@@ -76,7 +76,8 @@ bool ChronosApi::is_ready(const HttpRequest& request) const {
 
 void ChronosApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
   const ClusterState& state = parts_.registry.state();
-  auto caller = gateway::admit(request, admission_, state, parts_.host.wall_now());
+  auto caller = gateway::admit(request, admission_, state, parts_.host.wall_now(),
+                               parts_.master.token_keys());
   if (!caller) return reply->respond(refusal(401, caller.error().context));
   auto call = std::make_shared<Call>(Call{.request = {},
                                           .path = read_path(request.path),

@@ -126,7 +126,8 @@ class ServedRequest final : public Exchange {
                                identity.token ? "Bearer " + *identity.token
                                               : std::string(request_.header("authorization")));
     const ClusterState& state = parts.registry.state();
-    auto caller = gateway::admit(shown, master_.rules(), state, parts.host.wall_now());
+    auto caller = gateway::admit(shown, master_.rules(), state, parts.host.wall_now(),
+                                 parts.master.token_keys());
     sender_ = gateway::caller_of(shown);
     if (caller) caller = parts.master.identify(sender_);  // This rejects removed masters.
     if (!caller) return audited(parts, sender_, caller.error());

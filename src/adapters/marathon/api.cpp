@@ -49,7 +49,8 @@ void MarathonApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) 
   }
   accept_token(request);
   const ClusterState& state = parts_.registry.state();
-  auto caller = gateway::admit(request, settings_.admission, state, parts_.host.wall_now());
+  auto caller = gateway::admit(request, settings_.admission, state, parts_.host.wall_now(),
+                               parts_.master.token_keys());
   if (!caller) return reply->respond(refusal(401, caller.error().context));
   auto call = std::make_shared<Call>(Call{
       .path = read_path(request.path), .caller = *std::move(caller), .reply = std::move(reply)});

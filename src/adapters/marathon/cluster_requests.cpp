@@ -26,6 +26,9 @@ void MarathonApi::change_subscription(const std::shared_ptr<Call>& call) {
   if (!is_new && request.method != "DELETE") {
     return call->reply->respond(refusal(405, "Send POST or DELETE with ?callbackUrl=URL"));
   }
+  if (call->caller.workload) {
+    return call->reply->respond(refusal(403, "A callback would outlive this task; use /v2/events"));
+  }
   if (!parts_.http) {
     return call->reply->respond(refusal(501, "This master cannot send requests; use /v2/events"));
   }

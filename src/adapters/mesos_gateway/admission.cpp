@@ -31,8 +31,8 @@ bool is_open_endpoint(std::string_view path) {
 }
 
 std::optional<HttpResponse> refuse_mesos(HttpRequest& request, const AdmissionRules& rules,
-                                         const ClusterState& state, WallTime now) {
-  const auto caller = admit(request, rules, state, now);
+                                         const ClusterState& state, WallTime now, SecretBox* keys) {
+  const auto caller = admit(request, rules, state, now, keys);
   if (!caller) return unauthorized(caller.error().context);
   const registry::AccessControl access(state);
   const std::string_view path = request.path;

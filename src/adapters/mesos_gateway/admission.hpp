@@ -19,6 +19,6 @@ bool is_open_endpoint(std::string_view path);
 // is not known, may not register frameworks (the scheduler API), or may not view the cluster (every
 // other endpoint).
 std::optional<HttpResponse> refuse_mesos(HttpRequest&, const AdmissionRules&, const ClusterState&,
-                                         WallTime now);
+                                         WallTime now, SecretBox* keys = nullptr);
 
 }  // namespace cluster::gateway

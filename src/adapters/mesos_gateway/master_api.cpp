@@ -76,7 +76,8 @@ class MesosMasterApi final : public HttpApi {
                          rules = context_->admission,
                          loop = context_->server.executor()](const MasterParts* parts) mutable {
       if (parts == nullptr) return reply->respond(refusal(503, "The master is starting"));
-      auto refused = refuse_mesos(request, rules, parts->registry.state(), parts->host.wall_now());
+      auto refused = refuse_mesos(request, rules, parts->registry.state(), parts->host.wall_now(),
+                                  parts->master.token_keys());
       if (refused) return reply->respond(*std::move(refused));
       loop->execute([this, request = std::move(request), reply = std::move(reply)]() mutable {
         answer(std::move(request), std::move(reply));

@@ -20,11 +20,11 @@ class Acceptor::DirectLane final : public runtime::SessionHandler {
  public:
   DirectLane(Acceptor& owner, Bytes greeting) : owner_(owner), greeting_(std::move(greeting)) {}
 
+  bool accepts_anonymous() const override { return true; }
   void on_open(SessionId session, const Endpoint& peer) override {
     if (!greeting_.empty()) owner_.send(session, greeting_);
     const runtime::PeerIdentity& identity = owner_.host_.transport().peer(session);
-    owner_.handler_.on_open(session,
-                            caller_of(identity.names, !identity.members.empty(), to_string(peer)));
+    owner_.handler_.on_open(session, caller_of_session(identity, to_string(peer)));
   }
   void on_message(SessionId session, Bytes message) override {
     owner_.handler_.on_message(session, std::move(message));

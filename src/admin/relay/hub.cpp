@@ -28,8 +28,7 @@ Hub::~Hub() { host_.transport().serve(listener_, runtime::Lane::relay, nullptr);
 void Hub::on_open(SessionId session, const Endpoint& peer) {
   if (core_.is_idle()) alarm_->set(host_.now() + hub_tick);
   const runtime::PeerIdentity& identity = host_.transport().peer(session);
-  core_.on_open(host_.now(), session,
-                caller_of(identity.names, !identity.members.empty(), to_string(peer)));
+  core_.on_open(host_.now(), session, caller_of_session(identity, to_string(peer)));
 }
 
 void Hub::on_message(SessionId session, Bytes message) {

@@ -22,9 +22,11 @@ class Hub final : private runtime::SessionHandler {
   ~Hub() override;  // Clients resume their connections through the next leader.
 
   void refuse(Ticket, const Message& answer);  // See `HubCore::on_refused`.
+  bool is_anonymous(Ticket ticket) const { return core_.is_anonymous(ticket); }
   Metrics metrics() const;
 
  private:
+  bool accepts_anonymous() const override { return true; }
   void on_open(SessionId, const Endpoint& peer) override;
   void on_message(SessionId, Bytes message) override;
   void on_close(SessionId, const Error& why) override;

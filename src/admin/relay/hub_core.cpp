@@ -1,13 +1,15 @@
 #include "admin/relay/hub_core.hpp"
 
 #include "base/check.hpp"
+#include "model/caller.hpp"
 
 namespace cluster::relay {
 namespace {
 
 // Callers without a certificate are counted by their host.
 std::string account_of(const Caller& caller) {
-  return caller.name.empty() ? caller.from.substr(0, caller.from.rfind(':')) : caller.name;
+  const bool is_unknown = caller.name.empty() || caller.name == anonymous_peer;
+  return is_unknown ? caller.from.substr(0, caller.from.rfind(':')) : caller.name;
 }
 
 void decrement(std::map<std::string, std::size_t>& counts, const std::string& key) {
@@ -83,6 +85,11 @@ void HubCore::attach(Time now, SessionId id, Ticket ticket, HubEffects& effects)
   agent.deadline = time_never;
   const Joined joined{client.caller, client.request.channel, client.request.resumes};
   effects.sends.emplace_back(id, encode(joined));
+}
+
+bool HubCore::is_anonymous(Ticket ticket) const {
+  const auto waiting = tickets_.find(ticket);
+  return waiting != tickets_.end() && sessions_.at(waiting->second).caller.name == anonymous_peer;
 }
 
 void HubCore::on_refused(Ticket ticket, const Message& answer, HubEffects& effects) {

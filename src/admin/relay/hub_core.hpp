@@ -40,6 +40,7 @@ class HubCore {
 
   void on_open(Time now, SessionId, Caller);
   void on_message(Time now, SessionId, const Bytes&, HubEffects&);
+  bool is_anonymous(Ticket) const;  // True if its client has no certificate.
   // The invitation could not be sent. `answer` is Redirect or Closed.
   void on_refused(Ticket, const Message& answer, HubEffects&);
   // Ends a session and its partner, and tells both why. Unknown sessions are ignored.

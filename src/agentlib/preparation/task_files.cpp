@@ -16,6 +16,7 @@
 #include "agentlib/files/copy_layers.hpp"
 #include "agentlib/files/disk_use.hpp"
 #include "agentlib/files/file_access.hpp"
+#include "agentlib/identity/identity_mount.hpp"
 #include "agentlib/image/kept_layers.hpp"
 #include "agentlib/limits/machine_watch.hpp"
 #include "agentlib/network/task_link.hpp"
@@ -336,6 +337,8 @@ Result<void> TaskFiles::prepare_program(const Program& program, const Images& im
                           options_.volumes, *volumes);
   if (!shown) return shown;
   if (root) add_mesos_sandbox(order, volumes->mounts);
+  shown = add_identity_mount(options_.agent_directory, program.view.spec, order, volumes->mounts);
+  if (!shown) return shown;
   if (auto done = prepare_secret_files(order, settings); !done) return done;
   auto added = add_container(order, {.spec = program.view.spec,
                                      .image = root ? &*root : nullptr,

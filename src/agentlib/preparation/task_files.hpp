@@ -41,6 +41,7 @@ struct TaskFilesOptions {
   std::string services{};                    // The directory of `ServiceFiles`.
   NetworkContext network{};
   ConfinementOptions confinement{};
+  std::string agent_directory{};
 };
 
 // The images of a task and its containers, by their names. Keeps their layers.

@@ -7,6 +7,7 @@
 #include "agentlib/files/confined_directory.hpp"
 #include "agentlib/files/worker.hpp"
 #include "agentlib/history/job_owner.hpp"
+#include "agentlib/identity/identity_mount.hpp"
 #include "agentlib/preparation/task_access.hpp"
 #include "agentlib/preparation/volume_health.hpp"
 #include "agentlib/process/host_file.hpp"
@@ -109,6 +110,8 @@ void ProcessLauncher::begin(const TaskKey& key, Run& run, const Request& request
   add_mesos_variables(*spec, {.hostname = options_.hostname, .library = find_mesos_library()},
                       *order);
   add_nomad_variables(*spec, options_.hostname, *order);
+  if (auto added = add_identity_variable(options_.directory, *spec, *order); !added)
+    return fail(key, run, "no_secret", added.error().context);
   if (request.restarts > 0) {
     order->environment.push_back(std::string(restarts_variable) + std::to_string(request.restarts));
   }

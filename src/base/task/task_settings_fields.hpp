@@ -33,6 +33,7 @@ CLUSTER_FIELDS_OF(PlacementRule, attribute, rule, value, weight);
 CLUSTER_FIELDS_OF(StageFiles, task, agent, path);
 CLUSTER_FIELDS_OF(StageResults, stage, variable, wrap);
 CLUSTER_FIELDS_OF(Upload, source, path, digest);
+CLUSTER_FIELDS_OF(Submitter, name, groups, is_master, rights);
 CLUSTER_FIELDS_OF(ProcessLimit, soft, hard);
 
 // `newer` is missing on purpose: its entries stand beside the others.
@@ -47,7 +48,7 @@ CLUSTER_FIELDS_OF(TaskSettings, image, image_entrypoint, user, directory, hostna
                   builtin, at_most_once, colocate_resources, init, own_system_files, host_users,
                   hostname_suffix, domainname, groups, sysctls, volume_group, cpus_max,
                   image_volumes, image_check, keep_files, restart_when, restart_limit, await_reader,
-                  mem_burst, confined);
+                  mem_burst, confined, identity, identity_rights, identity_lifetime, submitter);
 
 template <>
 struct Words<LinuxNamespace> {

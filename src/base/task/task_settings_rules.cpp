@@ -7,6 +7,7 @@
 #include "base/task/process_model.hpp"
 #include "base/task/setting_checks.hpp"
 #include "base/task/spec_rules.hpp"
+#include "base/task/task_identity.hpp"
 #include "base/task/task_needs.hpp"
 #include "base/task/task_ports.hpp"
 #include "base/task/task_settings_fields.hpp"
@@ -333,6 +334,7 @@ std::string problem_of(const TaskSettings& settings) {
     return rules::problem_of_id("colocate", settings.colocate);
   });
   check([&] { return problem_of_group_size(settings); });
+  check([&] { return problem_of_task_identity(settings); });
   check([&] { return problem_of_external_volumes(settings); });
   check([&] { return problem_of_items("downloads", settings.downloads, problem_of_download); });
   check([&] { return problem_of_items("checks", settings.checks, problem_of_check); });

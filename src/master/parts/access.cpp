@@ -12,6 +12,7 @@
 #include "registry/state/access_objects.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/host_policy.hpp"
+#include "registry/state/task_callers.hpp"
 #include "registry/state/task_volumes.hpp"
 #include "registry/state/volume_access.hpp"
 #include "registry/state/volume_sets.hpp"
@@ -53,7 +54,7 @@ Result<Caller> identify(const ClusterState& state, const MasterOptions& options,
       is_same_token(caller.token, options.own_token)) {
     return Caller{.from = std::move(caller.from), .is_trusted = true};
   }
-  return registry::AccessControl(state).identify(std::move(caller), now);
+  return registry::AccessControl(state).identify(std::move(caller), now, options.secrets.get());
 }
 
 namespace {
@@ -176,7 +177,8 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
     if (question.right != Right::exec || question.task.empty() || who.is_trusted) return;
     parts.refusals.record(at, who, text_of(question, agent), "", effects);
   };
-  if (!verdict.is_enforced) {
+  verdict.is_verified = needs_verification(shown);
+  if (!verdict.is_enforced && !verdict.is_verified) {
     record_command(shown);
     return verdict;
   }
@@ -201,6 +203,10 @@ wire::AccessVerdict decide(Timestamp at, const Parts& parts, const AgentId& agen
   }
   if (caller && verdict.refusal.empty())
     verdict.refusal = refusal_of_entry(parts.state, *caller, question, object);
+  if (verdict.refusal.empty() && (question.right == Right::exec || question.enters_task)) {
+    verdict.refusal = registry::refusal_of_token_access(parts.state, *caller,
+                                                        {question.framework, question.task});
+  }
   if (question.is_filter) return verdict;
   if (!verdict.refusal.empty()) {
     parts.refusals.record(at, caller ? *caller : shown, text_of(question, agent), verdict.refusal,

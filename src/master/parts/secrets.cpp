@@ -8,6 +8,7 @@
 #include "master/parts/activity.hpp"
 #include "master/parts/agents.hpp"
 #include "master/parts/sessions.hpp"
+#include "master/parts/task_tokens.hpp"
 #include "master/parts/volume_claims.hpp"
 #include "registry/state/task_secrets.hpp"
 #include "wire/spec_codec.hpp"
@@ -77,6 +78,18 @@ void send_task(Timestamp at, const Parts& parts, const TaskRecord& task, bool is
                Effects& effects) {
   const SessionId session = parts.agents.session_of(task.agent);
   if (!session) return;  // The task is sent when the agent registers.
+  const auto drop = [&](const Error& why) {
+    if (is_known) return;  // The task runs with the values that it has.
+    effects.propose(EndTask{.key = task.key,
+                            .status = {.task = task.key.task,
+                                       .state = TaskState::dropped,
+                                       .sequence = 1,
+                                       .reason = "no_secret",
+                                       .message = why.context,
+                                       .agent = task.agent,
+                                       .at = at.wall}});
+  };
+  if (auto sent = send_task_token(at, parts, task, effects); !sent) return drop(sent.error());
   const TaskSettings settings = settings_with_secrets(task.spec);
   const Bytes credentials = needs_registry_secret(parts.state, task.spec)
                                 ? registry_credentials_for(parts, task.agent)
@@ -87,18 +100,7 @@ void send_task(Timestamp at, const Parts& parts, const TaskRecord& task, bool is
                     .spec = spec_with_claims(parts.state, parts.agents.volumes(), task)};
   if (!settings.secrets.empty()) {
     auto secrets = open_secrets(parts, task.agent, settings);
-    if (!secrets) {
-      if (is_known) return;  // The task runs with the values that it has.
-      effects.propose(EndTask{.key = task.key,
-                              .status = {.task = task.key.task,
-                                         .state = TaskState::dropped,
-                                         .sequence = 1,
-                                         .reason = "no_secret",
-                                         .message = std::move(secrets).error().context,
-                                         .agent = task.agent,
-                                         .at = at.wall}});
-      return;
-    }
+    if (!secrets) return drop(secrets.error());
     run.secrets = *std::move(secrets);
   }
   if (!credentials.empty()) run.secrets.push_back({rules::registry_secret, credentials});

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 
 #include "master/parts/parts.hpp"
 #include "master/session_peer.hpp"
@@ -21,6 +22,8 @@ struct Session {
   AgentId agent;          // The agent that is registered, or is registering, on this session.
   FrameworkId framework;  // The framework that is subscribed, or is subscribing, on this session.
   SessionPeer peer{};
+  std::map<TaskId, Time> tokens_due{};  // The agent's tasks get new tokens at these times.
+  std::string token_key{};              // This key has signed their tokens.
 };
 
 class Sessions {

@@ -15,8 +15,10 @@
 #include "master/parts/offers.hpp"
 #include "master/parts/reserves.hpp"
 #include "master/parts/secrets.hpp"
+#include "master/parts/task_tokens.hpp"
 #include "model/restart_policy.hpp"
 #include "registry/state/format.hpp"
+#include "registry/state/task_callers.hpp"
 
 namespace cluster::master {
 
@@ -219,11 +221,15 @@ void Tasks::reconcile(Timestamp at, const AgentId& agent, std::vector<wire::Agen
   for (std::size_t i = 0; i < keys.size(); ++i) {
     const TaskRecord* record = records[i];
     if (!record || is_terminal(record->status.state)) continue;
-    // A task that the agent knows is sent again only for the values of its secrets.
-    if (is_reported[i] && !record->kill_requested && !has_secrets) continue;
+    // A task that the agent knows is sent again only for the values of its secrets and its token.
+    if (is_reported[i] && !record->kill_requested && !has_secrets &&
+        registry::identity_settings_of(parts_.state, *record) == nullptr)
+      continue;
     if (is_ending(keys[i])) continue;
     // If the agent does not know the task, it ends as killed immediately.
     if (record->kill_requested) {
+      // The task may need its token while it shuts down.
+      if (is_reported[i]) static_cast<void>(send_task_token(at, parts_, *record, effects));
       send_kill(keys[i], effects);
     } else {
       send_task(at, parts_, *record, is_reported[i], effects);

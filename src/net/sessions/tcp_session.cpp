@@ -14,6 +14,7 @@ namespace {
 // From this many bytes on, data is sent immediately.
 constexpr std::size_t flush_at_once_min = 1 << 20;
 constexpr std::size_t unverified_message_max = 16 << 10;
+constexpr std::size_t anonymous_message_max = 4u << 20;
 
 }  // namespace
 
@@ -236,6 +237,10 @@ void TcpSession::on_preamble(const wire::Preamble& preamble) {
   const bool may_use_lane =
       preamble.lane != 0 && is_unverified == (lane_ == runtime::Lane::enrollment);
   handler_ = may_use_lane ? context_.find_handler(listener_, lane_) : nullptr;
+  if (peer().is_anonymous) {
+    reader_ = wire::FrameReader(anonymous_message_max);
+    if (handler_ != nullptr && !handler_->accepts_anonymous()) handler_ = nullptr;
+  }
   auto reply = wire::encode_preamble({.lane = handler_ == nullptr ? std::uint8_t{0} : preamble.lane,
                                       .side = wire::Side::acceptor});
   queue_.push_raw(ByteView(reply.data(), reply.size()));

@@ -54,7 +54,7 @@ std::optional<CertificateExpiry> ExpiryReader::read(CertificateSource& source, W
 
 void ExpiryReader::parse(const Certificates& certificates, bool is_managed) {
   const OpensslUse use;
-  if (!use || !check_certificates(certificates)) return;
+  if (!use || certificates.is_anonymous || !check_certificates(certificates)) return;
   std::vector<CertificatePointer> all;
   for (const std::string* text : {&certificates.chain, &certificates.authorities}) {
     const BioPointer pem = open_pem(*text);

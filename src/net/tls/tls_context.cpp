@@ -88,11 +88,12 @@ Result<std::shared_ptr<TlsContext>> TlsContext::make(const Certificates& certifi
   SslContextPointer context(SSL_CTX_new(TLS_method()));
   if (!context) return Error{Errc::failed, "OpenSSL cannot start: " + take_openssl_error()};
   set_protocol(context.get());
-  for (auto& outcome :
-       {use_chain(context.get(), certificates.chain), use_key(context.get(), certificates.key),
-        use_authorities(context.get(), certificates.authorities)}) {
-    if (!outcome) return outcome.error();
+  if (!certificates.is_anonymous) {
+    if (auto used = use_chain(context.get(), certificates.chain); !used) return used.error();
+    if (auto used = use_key(context.get(), certificates.key); !used) return used.error();
   }
+  if (auto used = use_authorities(context.get(), certificates.authorities); !used)
+    return used.error();
   return std::shared_ptr<TlsContext>(new TlsContext(std::move(context), certificates));
 }
 
@@ -110,6 +111,7 @@ void TlsContext::remember_session(const std::string& place, SslSessionPointer se
 }
 
 std::string TlsContext::describe() const {
+  if (is_anonymous()) return "none";
   X509* own = SSL_CTX_get0_certificate(context_.get());
   std::string text;
   for (const auto& name : identity_of(own).names) text += (text.empty() ? "" : ", ") + name;
@@ -117,6 +119,7 @@ std::string TlsContext::describe() const {
 }
 
 std::string TlsContext::problem_of_own() const {
+  if (is_anonymous()) return {};
   return problem_of_time(SSL_CTX_get0_certificate(context_.get()));
 }
 

@@ -24,6 +24,7 @@ class TlsContext {
   static Result<std::shared_ptr<TlsContext>> make(const Certificates&);
 
   SSL_CTX* get() const { return context_.get(); }
+  bool is_anonymous() const { return SSL_CTX_get0_certificate(get()) == nullptr; }
 
   // Returns the newest session for a place that was dialed before, or none. The caller shares its
   // ownership.

@@ -33,22 +33,24 @@ class FileSource final : public CertificateSource {
 
   Result<std::shared_ptr<const Certificates>> certificates() override {
     std::lock_guard lock(mutex_);
+    const bool is_anonymous = files_.chain.empty() && files_.key.empty();
+    const std::size_t first = is_anonymous ? 2 : 0;
     std::array<Stamp, 3> stamps;
-    for (std::size_t i = 0; i < 3; ++i) {
+    for (std::size_t i = first; i < 3; ++i) {
       struct stat state {};
       if (::stat(path(i).c_str(), &state) != 0) return net::cannot_read(path(i));
       stamps[i] = stamp_of(state);
     }
     if (last_ && stamps == stamps_) return last_;
     std::array<std::string, 3> texts;
-    for (std::size_t i = 0; i < 3; ++i) {
+    for (std::size_t i = first; i < 3; ++i) {
       auto text = net::read_file(path(i));
       if (!text) return std::move(text).error();
       texts[i] = *std::move(text);
     }
     stamps_ = stamps;
-    last_ = std::make_shared<const Certificates>(
-        Certificates{.chain = texts[0], .key = texts[1], .authorities = texts[2]});
+    last_ = std::make_shared<const Certificates>(Certificates{
+        .chain = texts[0], .key = texts[1], .authorities = texts[2], .is_anonymous = is_anonymous});
     return last_;
   }
 

@@ -19,6 +19,19 @@ constexpr std::size_t batch_size = 256 * 1024;  // The amount to encrypt before 
 // A list of one protocol for ALPN (RFC 7301), which begins with its length.
 constexpr unsigned char enrollment_protocol[] = "\016cluster-enroll";
 constexpr unsigned enrollment_protocol_size = sizeof enrollment_protocol - 1;
+// With this one, a dialer says that it has a token instead of a certificate.
+constexpr unsigned char token_protocol[] = "\015cluster-token";
+constexpr unsigned token_protocol_size = sizeof token_protocol - 1;
+
+bool asks_for_protocol(SSL* ssl, const unsigned char* protocol, std::size_t protocol_size) {
+  constexpr std::size_t length_size = 2;
+  const unsigned char* list = nullptr;
+  std::size_t size = 0;
+  return SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_application_layer_protocol_negotiation, &list,
+                                   &size) == 1 &&
+         size == length_size + protocol_size &&
+         std::memcmp(list + length_size, protocol, protocol_size) == 0;
+}
 
 std::string revocation_by(const TlsContext& context, const std::string& key,
                           const std::vector<std::string>& names) {
@@ -112,6 +125,8 @@ TlsStream::TlsStream(std::shared_ptr<TlsContext> context, std::string& spare, Wa
   is_enrollment_ = wanted_->lane == runtime::Lane::enrollment;
   if (is_enrollment_)
     SSL_set_alpn_protos(ssl_.get(), enrollment_protocol, enrollment_protocol_size);
+  if (context_->is_anonymous())
+    SSL_set_alpn_protos(ssl_.get(), token_protocol, token_protocol_size);
   const std::string name = dns_name_of(wanted_->endpoint.host);
   if (!name.empty()) SSL_set_tlsext_host_name(ssl_.get(), name.c_str());
   if (auto session = context_->find_session(place_)) SSL_set_session(ssl_.get(), session.get());
@@ -180,6 +195,7 @@ bool TlsStream::shake_hands(Received& received) {
   // session.
   X509* certificate = SSL_get0_peer_certificate(ssl_.get());
   if (certificate == nullptr && !needs_certificate_) {
+    peer_.is_anonymous = true;
     is_ready_ = true;
     return true;
   }
@@ -278,14 +294,11 @@ void TlsStream::sent(std::size_t bytes) {
 
 int TlsStream::on_client_hello(SSL* ssl, int*, void*) {
   auto& stream = *static_cast<TlsStream*>(SSL_get_app_data(ssl));
-  constexpr std::size_t length_size = 2;
-  const unsigned char* list = nullptr;
-  std::size_t size = 0;
-  if (stream.allows_enrollment_ &&
-      SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_application_layer_protocol_negotiation, &list,
-                                &size) == 1 &&
-      size == length_size + enrollment_protocol_size &&
-      std::memcmp(list + length_size, enrollment_protocol, enrollment_protocol_size) == 0) {
+  if (!stream.allows_enrollment_) return SSL_CLIENT_HELLO_SUCCESS;
+  if (asks_for_protocol(ssl, token_protocol, token_protocol_size)) {
+    stream.needs_certificate_ = false;
+    SSL_set_verify(ssl, SSL_VERIFY_PEER, on_verify);
+  } else if (asks_for_protocol(ssl, enrollment_protocol, enrollment_protocol_size)) {
     stream.is_enrollment_ = true;
     // Resumption skips verification, so this session must never be resumed on another lane.
     SSL_set_session_id_context(ssl, enrollment_protocol, enrollment_protocol_size);

@@ -48,7 +48,7 @@ class TlsStream {
   bool is_resumed() const { return SSL_session_reused(ssl_.get()) == 1; }
   const runtime::PeerIdentity& peer() const { return peer_; }
 
-  // Lets the dialer ask for a handshake in which certificates are not verified.
+  // Lets the dialer ask for a handshake in which certificates are not verified, or it has none.
   void allow_enrollment() { allows_enrollment_ = true; }
   // True for such a handshake. The connection must carry nothing but the enrollment lane.
   bool is_enrollment() const { return is_enrollment_; }

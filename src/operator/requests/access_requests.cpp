@@ -80,8 +80,8 @@ RequestNeeds needs_for(const Context& context, const wire::MakeTokenRequest& mak
   const Caller& caller = context.request.caller;
   // A token cannot prolong itself.
   const bool is_own =
-      context.request.token.empty() && make.principal == caller.name && !caller.name.empty() &&
-      make.lifetime <= own_token_lifetime_max &&
+      context.request.token.empty() && !caller.workload && make.principal == caller.name &&
+      !caller.name.empty() && make.lifetime <= own_token_lifetime_max &&
       std::ranges::all_of(make.groups, [&](const std::string& group) {
         return std::ranges::find(caller.groups, stored_name(group)) != caller.groups.end();
       });

@@ -140,7 +140,10 @@ std::optional<std::uint64_t> receipt_key_of(const Request& request, const Caller
   // A client that has lost the response needs a new token. Nobody knows the secret of the first.
   if (request.body.is<wire::MakeTokenRequest>() && !guard.is_users_key) return {};
   // The members share their keys, so that copies of one program can repeat each other's changes.
-  const std::string scope = caller.is_trusted ? "members" : "user " + caller.name;
+  // So do the tasks of a job.
+  const std::string scope = caller.is_trusted ? "members"
+                            : caller.workload ? "job " + caller.workload->job.value()
+                                              : "user " + caller.name;
   return short_sha256(scope + '\0' + guard.key);
 }
 

@@ -6,6 +6,7 @@
 #include "base/bytes/sha256.hpp"
 #include "cluster/project_names.hpp"
 #include "model/caller.hpp"
+#include "registry/state/task_callers.hpp"
 
 namespace cluster::registry {
 namespace {
@@ -62,6 +63,19 @@ bool has_right(const GrantRecord& grant, Right right) {
       grant.rights, [&](const std::string& name) { return rights_named(name).has(right); });
 }
 
+const std::string& grantee_of(const Caller& caller) {
+  return caller.workload ? caller.workload->submitter : caller.name;
+}
+
+bool needs_no_grants(const Caller& caller) {
+  return caller.workload ? caller.workload->is_of_master : caller.is_trusted;
+}
+
+// A request may wait for longer than its task lives.
+bool is_ended_task(const ClusterState& state, const Caller& caller) {
+  return caller.workload && find_live_task(state, caller.workload->task) == nullptr;
+}
+
 // Takes the same time wherever the hashes differ.
 bool is_same(const std::array<std::uint8_t, 32>& a, const std::array<std::uint8_t, 32>& b) {
   unsigned difference = 0;
@@ -84,6 +98,7 @@ CallerRights CallerRights::within(std::string project) const {
 }
 
 bool CallerRights::allows(Right right, const AccessObject& object) const {
+  if (caller_.workload && !is_in_scope(*caller_.workload, right, object)) return false;
   if (!project_.empty() && (object.job.empty() || !is_in_project(project_, object.job)))
     return false;
   return has_everything_ || std::ranges::any_of(parts_, [&](const Part& part) {
@@ -92,6 +107,7 @@ bool CallerRights::allows(Right right, const AccessObject& object) const {
 }
 
 bool CallerRights::allows_some(Right right) const {
+  if (caller_.workload && !caller_.workload->rights.has(right)) return false;
   return has_everything_ ||
          std::ranges::any_of(parts_, [&](const Part& part) { return part.rights.has(right); });
 }
@@ -118,7 +134,7 @@ bool CallerRights::sees_role(const std::string& role) const {
 }
 
 std::optional<TokenParts> parse_token(std::string_view token) {
-  if (!token.starts_with(token_start)) return std::nullopt;
+  if (!token.starts_with(token_start) || is_task_token(token)) return std::nullopt;
   token.remove_prefix(token_start.size());
   const std::size_t end = token.find('_');
   if (end == 0 || end == std::string_view::npos || end + 1 == token.size()) return std::nullopt;
@@ -129,7 +145,10 @@ std::string make_token(std::string_view id, std::string_view secret) {
   return std::string(token_start).append(id).append("_").append(secret);
 }
 
-Result<Caller> AccessControl::identify(Caller caller, WallTime now) const {
+Result<Caller> AccessControl::identify(Caller caller, WallTime now, SecretBox* keys) const {
+  if (caller.token.empty() && caller.name == anonymous_peer)
+    return Error{Errc::permission, "a client without a certificate needs a token (--token)"};
+  if (is_task_token(caller.token)) return identify_task(state_, keys, caller, now);
   if (caller.token.empty()) return caller;
   if (auto user = impersonated_caller(caller)) return *std::move(user);
   const auto refuse = [](std::string why) { return Error{Errc::permission, std::move(why)}; };
@@ -160,8 +179,9 @@ bool AccessControl::any_grant(const Caller& caller, F f) const {
   };
   static const std::string everybody = "*";
   // Nobody gets the rights of a group by being called like one.
-  const bool has_name = !caller.name.empty() && !caller.name.starts_with(group_start);
-  return (has_name && any_of(caller.name)) || any_of(everybody) ||
+  const std::string& name = grantee_of(caller);
+  const bool has_name = !name.empty() && !name.starts_with(group_start);
+  return (has_name && any_of(name)) || any_of(everybody) ||
          std::ranges::any_of(caller.groups, [&](const std::string& group) {
            return any_of(std::string(group_start) + group);
          });
@@ -169,13 +189,15 @@ bool AccessControl::any_grant(const Caller& caller, F f) const {
 
 bool AccessControl::concerns(const GrantRecord& grant, const Caller& caller) {
   if (grant.principal == "*") return true;
-  if (!grant.principal.starts_with(group_start)) return grant.principal == caller.name;
+  if (!grant.principal.starts_with(group_start)) return grant.principal == grantee_of(caller);
   const std::string group = grant.principal.substr(group_start.size());
   return std::ranges::find(caller.groups, group) != caller.groups.end();
 }
 
 bool AccessControl::allows(const Caller& caller, Right right, const AccessObject& object) const {
-  if (caller.is_trusted || !is_enforced()) return true;
+  if (caller.workload && !is_in_scope(*caller.workload, right, object)) return false;
+  if (is_ended_task(state_, caller)) return false;
+  if (needs_no_grants(caller) || !is_enforced()) return true;
   return any_grant(caller, [&](const GrantRecord& grant) {
     return has_right(grant, right) && covers(grant, right, object);
   });
@@ -184,7 +206,8 @@ bool AccessControl::allows(const Caller& caller, Right right, const AccessObject
 CallerRights AccessControl::rights_of(const Caller& caller) const {
   CallerRights rights;
   rights.caller_ = caller;
-  rights.has_everything_ = caller.is_trusted || !is_enforced();
+  if (is_ended_task(state_, caller)) return rights;
+  rights.has_everything_ = needs_no_grants(caller) || !is_enforced();
   if (rights.has_everything_) return rights;
   any_grant(caller, [&](const GrantRecord& grant) {
     Rights its;

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/bytes/secret_box.hpp"
 #include "cluster/result.hpp"
 #include "model/access.hpp"
 #include "registry/state/cluster_state.hpp"
@@ -48,12 +49,12 @@ class AccessControl {
  public:
   explicit AccessControl(const ClusterState& state) : state_(state) {}
 
-  // False until the first grant: everybody may do everything.
+  // False until the first grant: everybody but tasks may do everything.
   bool is_enforced() const { return !state_.grants().empty(); }
 
   // Returns the caller as its token describes it; without a token, the caller as it is. Fails with
-  // `permission` if the token is not valid.
-  Result<Caller> identify(Caller caller, WallTime now) const;
+  // `permission` if the token is not valid. The tokens of tasks need `keys`.
+  Result<Caller> identify(Caller caller, WallTime now, SecretBox* keys = nullptr) const;
 
   // Returns why the caller may not do this, and who can change that; "" if it may. The caller must
   // have been identified, also for the functions below.

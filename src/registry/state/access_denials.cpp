@@ -4,6 +4,7 @@
 
 #include "cluster/project_names.hpp"
 #include "registry/state/access_control.hpp"
+#include "registry/state/task_callers.hpp"
 
 namespace cluster::registry {
 namespace {
@@ -57,6 +58,7 @@ std::string scope_hint(const GrantRecord& grant, Right right, const AccessObject
 std::string AccessControl::refusal(const Caller& caller, Right right,
                                    const AccessObject& object) const {
   if (allows(caller, right, object)) return "";
+  if (caller.workload) return refusal_of_task(state_, caller, right, object);
   AccessObject shown = object;
   if (object.is_job && !allows(caller, Right::view, object)) shown.role.clear();
   std::string text = denial_of(caller, right);

@@ -114,7 +114,7 @@ class LauncherWorld {
   const std::vector<std::string>& supervisor_groups() const { return supervisor_groups_; }
 
   std::uint64_t output_bytes_max = 64 << 20;
-  std::unique_ptr<TaskScope> scope;  // For the next `open`.
+  std::unique_ptr<agentlib::TaskScope> scope;  // For the next `open`.
 
   void open(std::vector<TaskRow> known = {}, std::string supervisor = CLUSTER_TEST_SUPERVISOR) {
     seen = std::make_unique<SeenTasks>();

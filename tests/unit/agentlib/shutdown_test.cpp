@@ -29,11 +29,12 @@ class FakeSystemd {
   FakeSystemd(const FakeSystemd&) = delete;
   ~FakeSystemd() { ::setenv("PATH", path_.c_str(), 1); }
 
-  std::unique_ptr<TaskScope> scope() const {
-    return std::make_unique<TaskScope>(TaskScopeOptions{.systemd = {.group = directory_.path()},
-                                                        .cgroup_root = "cluster",
-                                                        .agent = "agent-test",
-                                                        .supervisor = CLUSTER_TEST_SUPERVISOR});
+  std::unique_ptr<agentlib::TaskScope> scope() const {
+    return std::make_unique<agentlib::TaskScope>(
+        TaskScopeOptions{.systemd = {.group = directory_.path()},
+                         .cgroup_root = "cluster",
+                         .agent = "agent-test",
+                         .supervisor = CLUSTER_TEST_SUPERVISOR});
   }
   pid_t holder() const { return pid_in(contents_of(directory_.path() + "/holder")); }
   void remove_scope() const { std::filesystem::remove_all(directory_.path() + "/cluster.slice"); }

@@ -71,7 +71,8 @@ class Generator : public AdminGenerator {
             wire::OpenRelay{.ticket = number()},
             wire::DiskWatchList{{"eng"}, {{"spark", "eng"}}, {{"sha256:00", "eng/web"}}},
             wire::DiskReport{number(), {{"eng", "db.1", number(), number(), number()}}},
-            wire::DiskVerdict{number(), {{"eng", "it is over its limit"}}}};
+            wire::DiskVerdict{number(), {{"eng", "it is over its limit"}}},
+            wire::TaskToken{.task = TaskId("task"), .token = text()}};
   }
 
   std::vector<wire::SchedulerMessage> scheduler_messages() {

@@ -68,6 +68,7 @@ from pylibcluster.api._task_settings import (
     StageFiles,
     StageResults,
     StandardInput,
+    Submitter,
     TaskClass,
     TaskContainer,
     TaskSettings,
@@ -257,13 +258,13 @@ __all__ = [
     "ScheduleSettings", "Seconds", "SecretInfo", "SecretUse", "ServiceAlias", "ServiceAliasPort",
     "ServiceDeployment", "ServiceInfo", "ServiceSettings", "ServiceVersion", "SkippedAgent",
     "SpecChange", "StageCondition", "StageDownload", "StageFiles", "StageInfo", "StageOutcome",
-    "StageResults", "StageSpec", "StandardInput", "StoredData", "TaskClass", "TaskContainer",
-    "TaskDescription", "TaskExit", "TaskInfo", "TaskLogLine", "TaskPressure", "TaskResult",
-    "TaskSettings", "TaskSpec", "TaskState", "TaskTotals", "TaskTransition", "TaskUsage",
-    "TeamInfo", "TeamMember", "TerminalSize", "TokenInfo", "Upload", "UsageHistory", "UsagePoint",
-    "UsageReport", "VersionCount", "VersionDiff", "VolumeBackupInfo", "VolumeInfo", "VolumeKind",
-    "VolumeList", "VolumeMount", "VolumeMoveInfo", "VolumeMoveState", "VolumeRef", "VolumeResult",
-    "VolumeState", "WaitingTasks"
+    "StageResults", "StageSpec", "StandardInput", "StoredData", "Submitter", "TaskClass",
+    "TaskContainer", "TaskDescription", "TaskExit", "TaskInfo", "TaskLogLine", "TaskPressure",
+    "TaskResult", "TaskSettings", "TaskSpec", "TaskState", "TaskTotals", "TaskTransition",
+    "TaskUsage", "TeamInfo", "TeamMember", "TerminalSize", "TokenInfo", "Upload", "UsageHistory",
+    "UsagePoint", "UsageReport", "VersionCount", "VersionDiff", "VolumeBackupInfo", "VolumeInfo",
+    "VolumeKind", "VolumeList", "VolumeMount", "VolumeMoveInfo", "VolumeMoveState", "VolumeRef",
+    "VolumeResult", "VolumeState", "WaitingTasks"
 ]
 
 show_fields({name: globals()[name] for name in __all__})

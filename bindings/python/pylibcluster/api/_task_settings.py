@@ -480,6 +480,17 @@ class RestartCondition(OpenEnum):
 
 
 @dataclass(slots=True, kw_only=True)
+class Submitter:
+    """A task with `identity` acts for this user."""
+    name: str = ""
+    groups: list[str] = field(default_factory=list)
+    #: The job came from a master or its socket, which need no grants.
+    is_master: bool = False
+    #: If another task has submitted the job, that task's `identity_rights` also apply.
+    rights: list[str] = field(default_factory=list)
+
+
+@dataclass(slots=True, kw_only=True)
 class TaskSettings:
     #: The root file system: "alpine:3", "docker://host:port/name:tag@digest", "oci:DIR:tag" or
     #: "docker-archive:FILE". Empty: that of the machine.
@@ -635,3 +646,13 @@ class TaskSettings:
     #: The agent isolates the task from its machine and from other projects, also without an image.
     #: The leader sets it for submitters who lack the permission `host` (docs/security.md).
     confined: bool = False
+    #: For jobs: the task gets a token with its submitter's permissions in its project
+    #: (docs/identity.md).
+    identity: bool = False
+    #: The token has only these of "view", "output", "run", "kill", "exec" and "secrets". Empty:
+    #: all.
+    identity_rights: list[str] = field(default_factory=list)
+    #: Each token lasts this long, at most an hour. 0: 15 minutes.
+    identity_lifetime: Seconds = 0
+    #: The leader sets it for tasks with `identity`, and replaces any value.
+    submitter: Submitter = field(default_factory=Submitter)

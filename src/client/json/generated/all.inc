@@ -134,6 +134,7 @@ template const Shape& public_shape<StageFiles>();
 template const Shape& public_shape<Upload>();
 template const Shape& public_shape<StageResults>();
 template const Shape& public_shape<ImageCheck>();
+template const Shape& public_shape<Submitter>();
 template const Shape& public_shape<TaskSettings>();
 template const Shape& public_shape<Command>();
 template const Shape& public_shape<TaskExit>();

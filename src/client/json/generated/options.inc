@@ -20,4 +20,6 @@ static void describe(Type& type, const ClientOptions& plain) {
   add(type, plain.token, "token",
       "An access token. Default: the runtime's certificate names the caller.");
   add(type, plain.timeout, "timeout", "How long each request waits for a leader.");
+  add(type, plain.token_file, "token_file",
+      "Without `token`, each request reads its token from this file, which may be replaced.");
 }

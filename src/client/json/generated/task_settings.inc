@@ -415,6 +415,16 @@ static void describe(Type& type, const RestartCondition&) {
       "Says after which exits an instance of a service runs again.");
 }
 
+static void describe(Type& type, const Submitter& plain) {
+  set_record(type, "Submitter", "A task with `identity` acts for this user.");
+  add(type, plain.name, "name", "");
+  add(type, plain.groups, "groups", "");
+  add(type, plain.is_master, "is_master",
+      "The job came from a master or its socket, which need no grants.");
+  add(type, plain.rights, "rights",
+      "If another task has submitted the job, that task's `identity_rights` also apply.");
+}
+
 static void describe(Type& type, const TaskSettings& plain) {
   set_record(type, "TaskSettings", "");
   add(type, plain.image, "image",
@@ -561,4 +571,14 @@ static void describe(Type& type, const TaskSettings& plain) {
       "The agent isolates the task from its machine and from other projects, also without an "
       "image. The leader sets it for submitters who lack the permission `host` "
       "(docs/security.md).");
+  add(type, plain.identity, "identity",
+      "For jobs: the task gets a token with its submitter's permissions in its project "
+      "(docs/identity.md).");
+  add(type, plain.identity_rights, "identity_rights",
+      "The token has only these of \"view\", \"output\", \"run\", \"kill\", \"exec\" and \"secrets\". "
+      "Empty: all.");
+  add(type, plain.identity_lifetime, "identity_lifetime",
+      "Each token lasts this long, at most an hour. 0: 15 minutes.");
+  add(type, plain.submitter, "submitter",
+      "The leader sets it for tasks with `identity`, and replaces any value.");
 }

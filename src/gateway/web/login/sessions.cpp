@@ -54,7 +54,8 @@ Sessions::Sessions(const MasterParts& parts, const SessionSettings& settings,
     : parts_(parts), settings_(settings), other_masters_(std::move(other_masters)) {}
 
 Result<Caller> Sessions::identify(HttpRequest& request) const {
-  return admit(request, settings_.admission, parts_.registry.state(), parts_.host.wall_now());
+  return admit(request, settings_.admission, parts_.registry.state(), parts_.host.wall_now(),
+               parts_.master.token_keys());
 }
 
 void Sessions::handle(const WebCall& call) {

@@ -1,0 +1,53 @@
+#include "agentlib/identity/identity_mount.hpp"
+
+#include <unistd.h>
+
+#include "agentlib/container/translate.hpp"
+#include "agentlib/files/confined_directory.hpp"
+#include "base/task/task_identity.hpp"
+
+namespace cluster::agentlib {
+namespace {
+
+void set_identity_variable(LaunchOrder& order, const std::string& path) {
+  const std::string begin = std::string(identity_variable) + "=";
+  std::erase_if(order.environment, [&](const std::string& one) { return one.starts_with(begin); });
+  order.environment.push_back(begin + path);
+}
+
+}  // namespace
+
+Result<void> add_identity_variable(const std::string& agent_directory, const TaskSpec& task,
+                                   LaunchOrder& order) {
+  if (!task.settings.identity) return {};
+  const std::string path = identities_directory(agent_directory) + "/" + task.id.value();
+  if (::access((path + "/" + identity_token_file).c_str(), F_OK) != 0)
+    return Error{Errc::not_found,
+                 "the agent has no token for its identity: the disk is full, or the leading master "
+                 "needs an upgrade"};
+  set_identity_variable(order, path);
+  return {};
+}
+
+Result<void> add_identity_mount(const std::string& agent_directory, const TaskSpec& task,
+                                LaunchOrder& order, std::vector<MountPlan>& mounts) {
+  const TaskSettings& settings = task.settings;
+  const bool is_hidden = !settings.image.empty() || settings.confined || !settings.user.empty() ||
+                         (::geteuid() == 0 && (needs_container(settings) || !mounts.empty()));
+  if (!settings.identity || !is_hidden) return {};
+  std::string target = "/run/cluster-identity";
+  if (settings.image.empty()) {
+    constexpr const char* name = ".identity";
+    auto sandbox = ConfinedDirectory::open(order.sandbox);
+    if (!sandbox) return sandbox.error();
+    if (auto made = sandbox->open_directory(name); !made) return made.error();
+    target = order.sandbox + "/" + name;
+  }
+  mounts.push_back({.target = target,
+                    .source = identities_directory(agent_directory) + "/" + task.id.value(),
+                    .read_only = true});
+  set_identity_variable(order, target);
+  return {};
+}
+
+}  // namespace cluster::agentlib

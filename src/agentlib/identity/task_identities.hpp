@@ -1,0 +1,48 @@
+// Keeps the identity directories of tasks current: the token, the CA's certificates, and the way to
+// the masters. Node thread only.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "agentlib/core.hpp"
+#include "agentlib/identity/task_socket.hpp"
+#include "agentlib/known_masters.hpp"
+#include "runtime/host.hpp"
+
+namespace cluster::agentlib {
+
+class TaskIdentities {
+ public:
+  // Takes over the directories that an earlier agent has left.
+  TaskIdentities(runtime::Host&, const std::string& agent_directory, const AgentCore&,
+                 const KnownMasters&);
+
+  // The files exist on return, unless the disk is full; then they are written later.
+  void on_token(const wire::TaskToken&);
+
+ private:
+  using Files = std::map<std::string, std::string>;  // The keys are their names.
+  struct Entry {
+    std::string token;
+    Time kept_until{};  // A token arrives before its task.
+    Files written;
+    std::unique_ptr<TaskSocket> socket;
+    bool has_failed = false;
+  };
+
+  void on_tick();
+  Files shared_files() const;
+  void update(const TaskId&, Entry&, Files);
+  Result<void> write(const std::string& path, Entry&, const Files&);
+
+  runtime::Host& host_;
+  const std::string directory_;
+  const AgentCore& core_;
+  const KnownMasters& masters_;
+  std::map<TaskId, Entry> entries_;
+  std::unique_ptr<runtime::Alarm> alarm_;
+};
+
+}  // namespace cluster::agentlib
