@@ -80,6 +80,7 @@ std::string AccessControl::refusal(const Caller& caller, Right right,
 }
 
 std::string AccessControl::refusal_without_object(const Caller& caller, Right right) const {
+  if (caller.workload) return refusal_of_task(state_, caller, right, {});
   const CallerRights rights = rights_of(caller);
   std::string options = right == Right::agents ? "" : " --project PROJECT";
   if (right != Right::agents && rights.parts_.size() == 1 && !rights.allows_some(right)) {
