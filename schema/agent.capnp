@@ -88,6 +88,7 @@ struct DiskWatchList {
   roles @0 :List(Text);
   frameworks @1 :List(DiskOwner);
   images @2 :List(DiskOwner);
+  projects @3 :List(DiskOwner);
 }
 
 struct RoleDiskUse {

@@ -26,8 +26,9 @@ struct DiskOwner {
 struct DiskWatchList {
   std::vector<std::string> roles{};     // The agent measures these roles and those within them.
   std::vector<DiskOwner> frameworks{};  // The tasks of frameworks do not name their role.
-  std::vector<DiskOwner> images{};      // Projects hold the built images with these digests.
-  CLUSTER_FIELDS(roles, frameworks, images)
+  std::vector<DiskOwner> images{};      // Projects hold or run the built images with these digests.
+  std::vector<DiskOwner> projects{};    // A volume without a role counts for its project.
+  CLUSTER_FIELDS(roles, frameworks, images, projects)
   friend bool operator==(const DiskWatchList&, const DiskWatchList&) = default;
 };
 

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "agentlib/files/worker.hpp"
-#include "agentlib/volumes/identity_files.hpp"
 
 namespace cluster::agentlib {
 namespace {
@@ -33,7 +32,7 @@ DiskAccounting::DiskAccounting(runtime::Host& host, std::string agent_directory,
 
 void DiskAccounting::on(const wire::DiskWatchList& list) {
   if (list.roles.empty()) {
-    if (list_.roles.empty()) return;
+    was_paused_ = true;
     verdict_ = {};
     growth_ = {};
   }
@@ -43,7 +42,7 @@ void DiskAccounting::on(const wire::DiskWatchList& list) {
 }
 
 void DiskAccounting::on(const wire::DiskVerdict& verdict) {
-  if (verdict.number != report_.number) return;
+  if (was_paused_ || verdict.number != report_.number) return;
   verdict_ = verdict;
   for (const auto& [task, why] : growth_.judge(host_.now(), reported_tasks_, verdict_))
     hooks_.stop(task, why);
@@ -51,14 +50,14 @@ void DiskAccounting::on(const wire::DiskVerdict& verdict) {
 
 Result<void> DiskAccounting::check_quota(const std::string& volume) const {
   if (verdict_.exceeded.empty()) return {};
-  const auto identity = read_identity(volumes_, volume);
-  std::string excess = identity ? excess_in(verdict_, identity->role) : "";
+  std::string excess = excess_in(verdict_, charged_role(list_, volumes_, volume));
   if (excess.empty()) return {};
   return Error{Errc::permission, std::move(excess)};
 }
 
 void DiskAccounting::measure() {
-  if (std::exchange(is_measuring_, true)) return;
+  if (list_.roles.empty() || std::exchange(is_measuring_, true)) return;
+  if (std::exchange(was_paused_, false)) meter_.reset();
   const auto finish =
       lifeline_.guard([this](DiskMeasurement result) { on_measured(std::move(result)); });
   worker_ = start_worker(
@@ -71,7 +70,7 @@ void DiskAccounting::measure() {
 
 void DiskAccounting::on_measured(DiskMeasurement result) {
   is_measuring_ = false;
-  if (list_.roles.empty()) return;
+  if (was_paused_) return measure();
   const Time now = host_.now();
   alarm_->set(now + disk_round_pause);
   const bool is_quiet = verdict_.exceeded.empty() &&

@@ -44,6 +44,7 @@ class DiskAccounting {
   wire::DiskVerdict verdict_;
   DiskGrowth growth_;
   bool is_measuring_ = false;
+  bool was_paused_ = false;  // The earlier measurements then say nothing about growth.
   std::unique_ptr<runtime::Alarm> alarm_;
   DiskMeter meter_;  // `worker_` uses it while `is_measuring_`.
   runtime::Lifeline lifeline_;

@@ -15,6 +15,7 @@
 #include "agentlib/volumes/volume_names.hpp"
 #include "base/task/external_volumes.hpp"
 #include "base/task/spec_rules.hpp"
+#include "cluster/project_names.hpp"
 #include "model/job.hpp"
 #include "model/job_task_ids.hpp"
 #include "wire/spec_codec.hpp"
@@ -52,6 +53,15 @@ std::map<std::string, std::uint64_t> blob_sizes(const std::string& store,
 
 }  // namespace
 
+std::string charged_role(const wire::DiskWatchList& list, const std::string& directory,
+                         const std::string& volume) {
+  const auto identity = read_identity(directory, volume);
+  if (identity && !identity->role.empty() && identity->role != all_roles) return identity->role;
+  const auto project =
+      std::ranges::find(list.projects, project_of_name(volume), &wire::DiskOwner::name);
+  return project == list.projects.end() ? "" : project->role;
+}
+
 bool DiskMeter::Round::watches(const std::string& role) const {
   return std::ranges::any_of(
       list.roles, [&](const std::string& limited) { return rules::is_role_within(role, limited); });
@@ -65,10 +75,9 @@ DiskMeasurement DiskMeter::measure(const wire::DiskWatchList& list,
                                    const std::vector<OpenTask>& tasks,
                                    const std::stop_token& cancel) {
   last_ = std::exchange(round_, Round{.list = list, .cancel = cancel});
-  if (list.roles.empty()) return {};
   for (const OpenTask& task : tasks) add_task(task);
   add_volumes();
-  add_kept_layers();
+  add_ended_tasks();
   add_images();
   DiskMeasurement result;
   for (const auto& [owner, use] : round_.uses) result.uses.push_back(use);
@@ -89,13 +98,10 @@ DiskMeter::Task DiskMeter::describe(const OpenTask& open) const {
       task.volumes.insert(directory_ + "/volumes/" + volume.source);
   }
   for (const std::string& volume : task.volumes) {
-    if (last_.places.contains(volume)) task.use.initial_bytes += last_.places.at(volume).bytes;
+    auto place = last_.places.find(name_of_incoming(volume));  // It may just have arrived.
+    if (place == last_.places.end()) place = last_.places.find(volume);
+    if (place != last_.places.end()) task.use.initial_bytes += place->second.bytes;
   }
-  const auto add_image = [&](const std::string& image) {
-    if (const auto built = parse_built_image(image)) task.built_images.insert(built->digest);
-  };
-  add_image(settings.image);
-  for (const TaskContainer& container : settings.containers) add_image(container.image);
   return task;
 }
 
@@ -138,24 +144,30 @@ void DiskMeter::add_volumes() {
     // A volume that moves counts at its source until it has arrived.
     const bool is_arriving =
         name.ends_with(name_of_incoming("")) && !round_.places.contains(volumes + "/" + name);
-    if (!rules::is_scoped_id(name) || is_arriving) continue;
-    const auto identity = read_identity(volumes, name);
-    if (identity && round_.watches(identity->role))
-      round_.use_of(identity->role).volumes += size_of(volumes + "/" + name, false);
+    if (!rules::is_scoped_id(name)) continue;
+    const std::string role = charged_role(round_.list, volumes, name);
+    if (!round_.watches(role)) continue;
+    const std::uint64_t bytes = size_of(volumes + "/" + name, false);
+    if (!is_arriving) round_.use_of(role).volumes += bytes;
   }
 }
 
-// With `keep_files`, the layer of an ended task waits for the next task of its instance.
-void DiskMeter::add_kept_layers() {
+// Only the leader knows whether their jobs have ended too.
+void DiskMeter::add_ended_tasks() {
   const std::string tasks = tasks_directory(directory_) + "/" + jobs_framework().value();
   for (const std::string& name : subdirectory_names(tasks)) {
     const TaskKey key{jobs_framework(), TaskId(name)};
-    const std::string layer = layer_directory(directory_, key);
-    std::error_code error;
-    if (round_.tasks.contains(key) || !std::filesystem::exists(layer, error)) continue;
-    if (const std::string role = stored_job_role(directory_, key); round_.watches(role))
-      round_.use_of(role, job_of_task_id(name).value()).sandboxes += size_of(layer, false);
+    if (round_.tasks.contains(key)) continue;
+    std::string& role = round_.roles_of_ended[key] = last_.roles_of_ended[key];
+    if (role.empty()) role = stored_job_role(directory_, key);
+    if (round_.watches(role))
+      round_.use_of(role, job_of_task_id(name).value()).sandboxes +=
+          size_of(task_directory(directory_, key), false);
   }
+  // Hundreds of small jobs would make each report long.
+  std::erase_if(round_.uses, [](const auto& use) {
+    return !use.second.job.empty() && use.second.sandboxes < (1 << 20);
+  });
 }
 
 // Each role pays once for a layer or blob, whoever else uses it.
@@ -165,19 +177,14 @@ void DiskMeter::add_images() {
   }
   const std::string store = directory_ + "/built-images";
   std::set<std::pair<std::string, std::string>> counted;
-  const auto add_built = [&](const std::string& role, const std::string& digest) {
+  for (const auto& [digest, role] : round_.list.images) {
     std::error_code error;
-    if (!round_.watches(role) || !std::filesystem::exists(path_of_blob(store, digest), error))
-      return;
+    if (!std::filesystem::exists(path_of_blob(store, digest), error)) continue;
     auto& sizes = round_.blobs.try_emplace(digest, last_.blobs[digest]).first->second;
     if (sizes.empty()) sizes = blob_sizes(store, digest);
     for (const auto& [blob, bytes] : sizes) {
       if (counted.emplace(role, blob).second) round_.use_of(role).images += bytes;
     }
-  };
-  for (const wire::DiskOwner& held : round_.list.images) add_built(held.role, held.name);
-  for (const auto& [key, task] : round_.tasks) {
-    for (const std::string& digest : task.built_images) add_built(task.use.role, digest);
   }
 }
 

@@ -1,5 +1,5 @@
 // Measures what the roles with a disk limit store on this agent. Data that the agent deletes by
-// itself when space runs low does not count: unused images, and the sandboxes of ended tasks.
+// itself when space runs low does not count: unused images, and the sandboxes of ended jobs.
 //
 // It blocks, and only one thread may use it at a time. Directories that cannot have changed are
 // rarely read again.
@@ -24,12 +24,17 @@ struct DiskMeasurement {
   TaskDiskUses tasks;
 };
 
+// Returns the role for which a volume counts. `directory` holds the agent's volumes.
+std::string charged_role(const wire::DiskWatchList&, const std::string& directory,
+                         const std::string& volume);
+
 class DiskMeter {
  public:
   explicit DiskMeter(std::string agent_directory) : directory_(std::move(agent_directory)) {}
 
   DiskMeasurement measure(const wire::DiskWatchList&, const std::vector<OpenTask>&,
                           const std::stop_token& cancel = {});
+  void reset() { round_ = {}; }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -43,7 +48,6 @@ class DiskMeter {
   struct Task {
     TaskDiskUse use{};
     std::set<std::string> volumes{};  // It may write to the volumes at these paths.
-    std::set<std::string> built_images{};
     std::vector<std::string> layers{};
     bool has_order = false;
   };
@@ -52,6 +56,7 @@ class DiskMeter {
     std::stop_token cancel{};
     std::map<std::string, Place> places{};
     std::map<TaskKey, Task> tasks{};
+    std::map<TaskKey, std::string> roles_of_ended{};
     std::map<std::string, std::set<std::string>> layers{};                // The keys are roles.
     std::map<std::string, std::map<std::string, std::uint64_t>> blobs{};  // The keys are images.
     std::map<std::pair<std::string, std::string>, wire::RoleDiskUse> uses{};
@@ -63,7 +68,7 @@ class DiskMeter {
   Task describe(const OpenTask&) const;
   void add_task(const OpenTask&);
   void add_volumes();
-  void add_kept_layers();
+  void add_ended_tasks();
   void add_images();
   std::uint64_t size_of(const std::string& path, bool is_written);
 

@@ -32,6 +32,7 @@ std::vector<wire::DiskOwner> owners_of_held_images(const ClusterState& state) {
 }  // namespace
 
 void DiskQuotas::start(Timestamp at) {
+  for (const auto& [id, job] : parts_.state.jobs()) note_images(id);
   list_ = current_list();
   for (const auto& [name, document] : parts_.state.documents()) {
     if (name.starts_with(registry::disk_quota_documents))
@@ -77,6 +78,9 @@ void DiskQuotas::on(const ClusterEvent& event) {
   using Kind = ClusterEvent::Kind;
   if (event.kind == Kind::agent_lost) replace_uses(event.agent, {});
   if (event.kind == Kind::role_changed) unsettled_.insert(event.role);
+  if (event.kind == Kind::job_submitted ||
+      (event.kind == Kind::job_changed && !list_.roles.empty()) || job_images_.contains(event.job))
+    note_images(event.job);
   is_list_stale_ |=
       event.kind == Kind::role_changed || event.kind == Kind::framework_registered ||
       (event.kind == Kind::document_changed &&
@@ -103,6 +107,25 @@ void DiskQuotas::add_to(LiveView& view) const {
   }
 }
 
+void DiskQuotas::note_images(const JobId& id) {
+  const JobRecord* job = parts_.state.find(id);
+  if (job == nullptr || is_terminal(job->state)) {
+    is_list_stale_ |= job_images_.erase(id) > 0;
+    return;
+  }
+  if (job_images_.contains(id)) return;
+  for (const StageSpec& stage : job->spec.stages) {
+    const auto add = [&](const std::string& image) {
+      const auto built = parse_built_image(image);
+      if (!built) return;
+      job_images_[id].push_back({built->digest, role_of(stage)});
+      is_list_stale_ = true;
+    };
+    add(stage.settings.image);
+    for (const TaskContainer& container : stage.settings.containers) add(container.image);
+  }
+}
+
 wire::DiskWatchList DiskQuotas::current_list() const {
   wire::DiskWatchList list;
   for (const auto& [name, role] : parts_.state.roles()) {
@@ -114,6 +137,13 @@ wire::DiskWatchList DiskQuotas::current_list() const {
       list.frameworks.push_back({id.value(), framework.role});
   }
   list.images = owners_of_held_images(parts_.state);
+  std::set<std::pair<std::string, std::string>> running;
+  for (const auto& [job, images] : job_images_) {
+    for (const wire::DiskOwner& image : images) running.emplace(image.name, image.role);
+  }
+  for (const auto& [digest, role] : running) list.images.push_back({digest, role});
+  for (const ProjectRecord& project : registry::all_projects(parts_.state.tables()))
+    list.projects.push_back({project.name, project.role});
   const auto is_unlimited = [&](const wire::DiskOwner& owner) {
     return std::ranges::none_of(list.roles, [&](const std::string& limited) {
       return rules::is_role_within(owner.role, limited);
@@ -121,6 +151,7 @@ wire::DiskWatchList DiskQuotas::current_list() const {
   };
   std::erase_if(list.frameworks, is_unlimited);
   std::erase_if(list.images, is_unlimited);
+  std::erase_if(list.projects, is_unlimited);
   return list;
 }
 

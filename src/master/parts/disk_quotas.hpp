@@ -25,6 +25,7 @@ class DiskQuotas {
   void add_to(LiveView&) const;
 
  private:
+  void note_images(const JobId&);
   wire::DiskWatchList current_list() const;
   void send_list(const AgentId&, Effects&) const;
   void replace_uses(const AgentId&, std::vector<wire::RoleDiskUse>);
@@ -36,6 +37,7 @@ class DiskQuotas {
   const Parts& parts_;
   wire::DiskWatchList list_;
   bool is_list_stale_ = false;
+  std::map<JobId, std::vector<wire::DiskOwner>> job_images_;  // Only unfinished jobs are here.
   std::map<AgentId, std::vector<wire::RoleDiskUse>> uses_;
   std::map<std::string, StoredData> totals_;  // Each includes the roles within its own.
   std::set<std::string> unsettled_;           // The documents of these roles may be outdated.

@@ -32,7 +32,6 @@ std::string launch_obstacle(const ClusterState& state, const JobRecord& job,
                             const StageSpec& stage) {
   const TaskSettings& settings = stage.settings;
   if (std::string missing = missing_secret(state, settings); !missing.empty()) return missing;
-  if (!settings.keep_files && !writes_local_volume(settings)) return {};
   const std::string role = role_over_disk_limit(state.tables(), settings.role);
   return !role.empty() && awaits_restart_after_failure(job) ? disk_excess_text(role) : "";
 }
