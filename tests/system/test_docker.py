@@ -261,8 +261,8 @@ class DockerTest(ClusterTest):
         self.send("POST", "/images/create?fromImage=" + image, token=tokens["bob"]).read()
         own = self.start(self.create("exit $(id -u)", token=tokens["bob"], Image=image), tokens["bob"])
         self.assertEqual(json.load(self.send("POST", own + "/wait", token=tokens["bob"]))["StatusCode"], 33)
-        other = self.create("true", token=tokens["bob"], Image=image, User="root")
-        self.assertIn(b"run-as --project b", self.send("POST", other + "/start", None, 403, tokens["bob"]).read())
+        other = self.start(self.create("exit $(id -u)", token=tokens["bob"], Image=image, User="root"), tokens["bob"])
+        self.assertEqual(json.load(self.send("POST", other + "/wait", token=tokens["bob"]))["StatusCode"], 0)
         self.send("POST", "/images/create?fromSrc=-&repo=mine", busybox_layer("a"), token=tokens["bob"])
         self.send("POST", "/images/create?fromSrc=-&repo=mine", busybox_layer("a"), 403, tokens["eve"])
         closed = {"Name": "closed", "Options": {"com.docker.network.bridge.enable_icc": "false"}}

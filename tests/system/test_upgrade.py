@@ -151,7 +151,7 @@ class UpgradeTest(unittest.TestCase):
             with open(masters.log(member), encoding="utf-8", errors="replace") as file:
                 said = file.read()
             self.assertEqual(code, 1, said[-2000:])
-            self.assertRegex(said, r"the cluster's state is of format 10, and this program reads up "
+            self.assertRegex(said, r"the cluster's state is of format 11, and this program reads up "
                                    r"to format 4: start version \S+ or a later one here")
             masters.start(member, PROGRAM)
             goes_on()

@@ -101,6 +101,8 @@ void call_for_access(const Client& client) {
   send_only(client.create_token({.principal = "alice"}));
   send_only(client.remove_token("1f0c9a3b"));
   value_of(client.who_am_i());
+  value_of(client.host_privileges());
+  send_only(client.enforce_host_privileges(false));
   value_of(client.audit());
   value_of(client.event_history());
   send_only(client.diff_versions("web"));

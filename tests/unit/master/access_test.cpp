@@ -3,6 +3,7 @@
 #include "base/bytes/sha256.hpp"
 #include "model/caller.hpp"
 #include "registry/state/access_control.hpp"
+#include "registry/state/host_policy.hpp"
 #include "tests/unit/master/world.hpp"
 
 namespace cluster::master::test {
@@ -34,6 +35,12 @@ class RightsWorld : public World {
                     .rights = std::move(rights),
                     .users = std::move(users)}});
     REQUIRE(result_of(last_events));
+  }
+
+  void enforce_host_right() {
+    apply(RaiseFormat{.format = 11});
+    apply(SetDocument{registry::host_policy_document, Bytes("{}"), 0, {}, {}});
+    apply_all();
   }
 
   std::string add_token(const std::string& id, std::string principal, WallTime expires_at) {
@@ -74,8 +81,10 @@ class RightsWorld : public World {
     const SessionId session = open(Lane::agent, std::move(peer));
     auto request = description(std::move(id), "cpus:4;mem:1000");
     request.features = {
-        {.name = "user"},       {.name = "secrets"},    {.name = "secrets.file"},
-        {.name = "containers"}, {.name = "files_from"},
+        {.name = "user"},           {.name = "secrets"},    {.name = "secrets.file"},
+        {.name = "containers"},     {.name = "files_from"}, {.name = "confined"},
+        {.name = "network.bridge"}, {.name = "seccomp"},    {.name = "executor"},
+        {.name = "is_executor"},
     };
     agent_says(session, request);
     apply_all();
@@ -210,6 +219,65 @@ TEST_CASE("tasks as a named user, and tasks with secrets, need a right of their 
   CHECK(updates[0].status.state == TaskState::error);
   CHECK(updates[0].status.reason == "permission");
   CHECK_THAT(updates[0].status.message, Contains(expected));
+}
+
+TEST_CASE("the tasks of a framework without the right host are confined", "[master][access]") {
+  RightsWorld world;
+  world.enforce_host_right();
+  const bool has_right = GENERATE(false, true);
+  if (has_right) world.grant("alice", {"developer", "host"}, "web");
+  world.register_agent(master_peer);
+  const SessionId session = world.subscribe(alice_peer);
+  TaskSpec privileged = task_spec("u");
+  privileged.settings.seccomp = "none";
+
+  world.accept(session, world.offers(session).at(0).id, {task_spec("t"), privileged});
+
+  const auto launches = world.proposals<LaunchTask>();
+  REQUIRE(launches.size() == (has_right ? 2 : 1));
+  const TaskSettings settings = wire::decode_task_spec(launches[0].task.spec.view())->settings;
+  CHECK(settings.confined == !has_right);
+  CHECK(settings.network.mode == (has_right ? NetworkMode::host : NetworkMode::bridge));
+  if (!has_right)
+    CHECK_THAT(world.heard<wire::Update>(session).at(0).status.message,
+               Contains("(seccomp = none)"));
+}
+
+TEST_CASE("only the right host leads into an unconfined executor", "[master][access]") {
+  RightsWorld world;
+  world.grant("alice", {"developer"});
+  const SessionId agent = world.register_agent(master_peer);
+  const SessionId session = world.subscribe(alice_peer);
+  TaskSpec executor = task_spec("e"), task = task_spec("t");
+  executor.settings.is_executor = true;
+  const bool is_confined = executor.settings.confined = GENERATE(false, true);
+  task.settings.executor = "e";
+  world.accept(session, world.offers(session).at(0).id, {executor, task});
+  world.apply_all();
+  world.enforce_host_right();
+  const auto may_enter = [&](const char* framework, const char* id) {
+    world.agent_says(agent, wire::AccessQuery{.id = 5,
+                                              .right = Right::exec,
+                                              .caller = alice_peer.caller,
+                                              .framework = FrameworkId(framework),
+                                              .task = TaskId(id)});
+    return world.heard<wire::AccessVerdict>(agent).back().refusal.empty();
+  };
+
+  CHECK(may_enter("f", "t") == is_confined);
+  CHECK_FALSE(may_enter("", ""));  // Mesos' agent API asks for all tasks at once.
+  task.id = TaskId("next");
+  world.accept(session, world.offers(session).at(0).id, {task});
+  CHECK(world.proposals<LaunchTask>().size() == (is_confined ? 1 : 0));
+}
+
+TEST_CASE("no grant names the right host while a master may not know it", "[master][access]") {
+  RightsWorld world;
+  world.apply(RaiseFormat{.format = 10});
+
+  world.apply(SetGrant{{.principal = "bob", .rights = {"host"}}});
+
+  CHECK_FALSE(world.state.grants().contains("bob"));
 }
 
 TEST_CASE("with permissions only certificates of agents and masters register agents",

@@ -65,6 +65,8 @@ inline std::vector<TableRow> request_table() {
       {"status", wire::GetStatus{}, all},
       {"access", wire::GetAccess{}, all},
       {"check", wire::CheckAccess{}, all},
+      {"host privileges", wire::GetHostPrivileges{}, viewers},
+      {"host policy", wire::SetHostPolicy{}, admins},
       {"metrics", wire::GetMetrics{}, whole_viewers},
       {"agents", wire::GetAgents{}, viewers},
       {"frameworks", wire::GetFrameworks{}, viewers},

@@ -407,6 +407,15 @@ std::vector<ClusterCommand> commands_of_format_10() {
   return commands;
 }
 
+std::vector<ClusterCommand> commands_of_format_11() {
+  std::vector<ClusterCommand> commands = commands_of_format_10();
+  commands.insert(commands.end(),
+                  {RaiseFormat{.format = 11, .by = "a later version"},
+                   SetGrant{{.principal = "monitoring", .rights = {"developer", "host"}}},
+                   SetDocument{"settings/host-privileges", Bytes("{}"), 0, {}, wall(12'000)}});
+  return commands;
+}
+
 // Returns the bytes of a stored file. With CLUSTER_REWRITE_STORED=1, a missing file is created from
 // `made`. Use this only for a new version, never for an old one.
 std::string stored_file(const std::string& name, const std::string& made) {
@@ -560,7 +569,8 @@ std::vector<StoredFormat> stored_formats() {
   return {{"4", commands_of_format_4()},
           {"8", commands_of_format_8()},
           {"9", commands_of_format_9()},
-          {"10", commands_of_format_10()}};
+          {"10", commands_of_format_10()},
+          {"11", commands_of_format_11()}};
 }
 
 }  // namespace

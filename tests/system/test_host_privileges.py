@@ -1,0 +1,146 @@
+"""The permission `host`: what a developer's tasks may ask for, and how an existing cluster begins to enforce it."""
+import http.server
+import json
+import pathlib
+import sys
+import threading
+import unittest
+
+import team_cluster
+from harness import HAS_ADAPTERS, until
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools/acceptance.d"))
+from docker_setup import Registry  # noqa: E402
+
+HOST_NETWORK = 'network.mode = "host"\n'
+
+
+class HostPrivileges(team_cluster.TeamTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.carol = cls.invite("carol", "developer")
+
+    def file(self, name, text):
+        path = self.base / f"{name}.toml"
+        path.write_text(f'name = "{name}"\n{text}')
+        return path
+
+    def service(self, name, more=""):
+        return self.file(name, f'kind = "service"\nshell = "exec sleep 600"\n{more}')
+
+    def denied(self, user, *arguments):
+        errors = user.refused(*arguments)
+        self.assertIn('lacks the right "host"', errors)
+        return errors
+
+    def test_default_settings_run_confined(self):
+        marker = self.file("marker", "")
+        script = ("--", "sh", "-c", f"id -u; test -e {marker} && echo visible || echo hidden")
+        for user, *scope in (self.alice,), (self.carol, "--role", "team-c"), (self.admin, "--project", "shop"):
+            user_id, seen = user("run", *scope, *script).stdout.split()
+            self.assertNotEqual(user_id, "0")
+            self.assertEqual(seen, "hidden")
+        self.assertEqual(self.admin("run", *script).stdout.split(), ["0", "visible"])
+
+    def test_the_host_network_is_refused_and_not_replaced(self):
+        for user in self.alice, self.carol:
+            self.assertIn("network.mode = host", self.denied(user, "run", "--network", "host", "--", "true"))
+            self.denied(user, "run", "--network", "host", "--image", "any", "--", "true")
+            self.denied(user, "deploy", self.service("open", HOST_NETWORK))
+            self.denied(user, "plan", self.service("open", HOST_NETWORK))
+            self.denied(user, "submit", self.file("often", 'shell = "true"\nschedule = "every 1h"\n' + HOST_NETWORK))
+
+    def test_a_grant_gives_the_right_in_one_project(self):
+        dave = self.invite("dave", "developer")
+        self.admin("rights", "grant", "dave", "host", "--project", "blog")
+        dave("run", "--project", "blog", "--network", "host", "--", "true")
+        self.denied(dave, "run", "--project", "shop", "--network", "host", "--", "true")
+
+    def test_a_user_of_an_image_needs_no_right(self):
+        self.assertEqual(self.alice("run", "--image", Registry().image, "--user", "1000", "--", "id", "-u").stdout, "1000\n")
+
+    def test_a_developer_neither_enters_nor_restores_a_privileged_service(self):
+        path = self.service("probe", HOST_NETWORK)
+        self.admin("deploy", "--project", "shop", path)
+        self.denied(self.alice, "exec", "probe", "--", "true")
+        self.denied(self.alice, "cp", path, "probe:copy")
+        self.denied(self.alice, "cp", f"probe:{path}", "copy")
+        self.denied(self.alice, "scale", "probe", "2")
+        self.alice("logs", "probe")
+
+        self.alice("deploy", self.service("probe"))
+
+        self.alice("exec", "probe", "--", "true")
+        self.alice("cp", "probe:stdout", "copy")
+        self.denied(self.alice, "rollback", "probe")
+        self.alice("kill", "probe")
+
+    def test_a_developer_does_not_repeat_privileged_batches(self):
+        self.admin("submit", "--project", "shop", self.file("nightly", 'shell = "true"\nschedule = "0 0 29 2 *"\n' + HOST_NETWORK))
+        self.denied(self.alice, "schedules", "run", "nightly")
+        self.alice("schedules", "remove", "nightly")
+        self.admin.refused("run", "--project", "shop", "--name", "once", "--network", "host", "--", "false")
+        self.denied(self.alice, "retry", "once")
+
+    def test_an_unchanged_file_changes_nothing_whoever_deploys_it(self):
+        path = self.service("steady", 'network.ports = [{name = "http"}]\n')
+        for _ in range(2):
+            self.carol("deploy", "--idempotency-key", "first", path)
+        for user in self.carol, self.admin:
+            user("deploy", path)
+            self.assertEqual([job["id"] for job in self.admin.json("jobs") if job["name"] == "steady"], ["steady.1"])
+        self.carol("kill", "steady")
+
+    @unittest.skipUnless(HAS_ADAPTERS, "the build has no Marathon API")
+    def test_marathon_apps_follow_the_same_rules(self):
+        app = {"id": "/app", "cmd": "sleep 600", "instances": 0}
+        self.assertEqual(self.carol.http("/v2/apps", app | {"networks": [{"mode": "host"}]})[0], 403)
+        self.assertEqual(self.carol.http("/v2/apps", app)[0], 201)
+        self.assertIn("confined = true", self.carol("job", "app", "--file").stdout)
+
+    def test_the_leader_calls_its_own_loopback_only_for_privileged_jobs(self):
+        calls = []
+
+        class Hook(http.server.BaseHTTPRequestHandler):
+            def do_POST(self):
+                calls.append(json.loads(self.rfile.read(int(self.headers["Content-Length"])))["name"])
+                self.send_response_only(204)
+                self.end_headers()
+
+        server = http.server.HTTPServer(("", 0), Hook)  # The test has its own network namespace.
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        for user, name, host in ((self.carol, "local", "localhost"), (self.carol, "public", team_cluster.ADDRESS),
+                                 (self.admin, "trusted", "localhost")):
+            user("submit", self.file(name, f'shell = "false"\non_failure = "http://{host}:{server.server_port}/"\n'))
+
+        until(lambda: len(calls) >= 2 and "is blocked" in (self.base / "node.log").read_text(), 30, "all were tried")
+        self.assertCountEqual(calls, ["public", "trusted"])
+
+    def test_enforcement_begins_without_stopping_jobs(self):
+        self.assertIn('"permissions"', self.carol.refused("rights", "enforce", "--off"))
+        self.assertEqual(self.admin.http("/cluster/v1/host-privileges", {"enforced": False})[0], 200)
+        self.addCleanup(self.admin, "rights", "enforce")
+        path = self.service("earlier")
+        self.alice("deploy", path)
+        self.alice("can-i", "host")
+        advice = self.admin("doctor", check=False).stdout
+        for part in "service shop~earlier", "alice", "cluster rights enforce":
+            self.assertIn(part, advice)
+
+        report = self.admin.json("rights", "enforce")
+
+        self.assertIn({"kind": "service", "name": "shop~earlier", "privileges": ["confined = false"]}, report["workloads"])
+        self.assertNotIn("shop", self.bob("rights", "host").stdout)
+        self.assertNotIn("rights enforce", self.admin("doctor", check=False).stdout)
+        self.admin("exec", "--project", "shop", "earlier", "--", "true")
+        self.assertIn("deploy it again", self.denied(self.alice, "exec", "earlier", "--", "true"))
+        self.alice("deploy", path)
+        self.alice("exec", "earlier", "--", "true")
+        self.alice("kill", "earlier")
+
+
+if __name__ == "__main__":
+    team_cluster.main()
