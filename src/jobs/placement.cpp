@@ -425,7 +425,8 @@ std::optional<JobCore::Place> JobCore::claim_place(Time now, const StageKey& sta
     task.resources = std::move(need);
     if (task.settings.mem_burst)
       task.settings.mem_burst = !registry::has_memory_limit(registry_, task.job_role);
-    registry::restrict_over_disk_limit(registry_, record.spec, spec, task.settings);
+    if (!task.settings.volumes.empty() && unmet_by(agent->id, {"limits"}).empty())
+      registry::restrict_over_disk_limit(registry_, record.spec, spec, task.settings);
     if (task.settings.keep_files) label_kept_files(registry_, record, task);
     task.labels.erase(task_address_label);
     if (address) give_address(task, *address, stage, index);
