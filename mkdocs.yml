@@ -65,6 +65,7 @@ nav:
           - Ansible and cloud-init: provisioning.md
           - Security: security.md
           - Quotas and priorities: sharing.md
+          - Default resources and disk limits: quotas.md
           - Task network: network.md
           - Firewalls and NAT: connectivity.md
           - Network partitions: partitions.md
