@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The routes of the HTTP API. Each response is compared with the OpenAPI document that the master serves."""
+import functools
 import base64
 import http.client
 import json
@@ -123,7 +124,11 @@ class RoutesTest(ApiTest):
 
     def test_each_route_needs_the_permission_that_the_document_names(self):
         rights = self.get("session")["rights"]
-        without = {right: self.token_of("no-" + right, [one for one in rights if one != right]) for right in rights}
+
+        @functools.cache
+        def without(*missing):
+            return self.token_of("no-" + "-".join(missing), [one for one in rights if one not in missing])
+
         job = {**SERVICE, "name": "x"}
         bodies = {"deploy": job, "submit": job, "plan": job, "scale": {"instances": 1}, "scale_job": {"instances": 1},
                   "set_weight": {"weight": 1}, "set_quota": {"limit": "cpus:1"}}
@@ -135,8 +140,9 @@ class RoutesTest(ApiTest):
                     continue
                 request = method.upper(), re.sub("{.*?}", "x", path[1:]) + queries.get(name, ""), bodies.get(name, b"")
                 right = operation["x-permission"]["right"]
+                token = without(right, operation["x-permission"].get("or_cluster_wide", right))
                 with self.subTest(name):
-                    self.assertEqual(self.call(*request, status=403, token=without[right])["right"], right)
+                    self.assertEqual(self.call(*request, status=403, token=token)["right"], right)
                     self.call(*request, status=401, token="")
 
     def test_agents_apply_and_audit_the_permissions_of_the_caller(self):

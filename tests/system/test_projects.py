@@ -174,7 +174,7 @@ class ProjectsTest(ClusterTest):
             self.refused("lacks the right", "projects", "set", "webshop", "--allow", "*", *other)
             self.refused("lacks the right", "submit", "--project", "webshop", *other, "-",
                          input=SMALL + 'role = "web/intern"\nshell = "true"')
-        self.refused("to delete volumes", "projects", "remove", "--volumes", "webshop", *owner)
+            self.refused("to delete volumes", "projects", "remove", "--volumes", "webshop", *other)
         self.ok("projects", "remove", "webshop", *owner)
         self.assertEqual(self.cluster.json("projects", "show", "webshop")["state"], "removed")
 

@@ -41,6 +41,8 @@ def operation_text(method: str, path: str, operation: Json) -> Iterator[str]:
     facts = [f"Operation: `{operation['operationId']}`"]
     if permission := operation.get("x-permission"):
         facts.append(f"Permission: `{permission['right']}`" + " for the whole cluster" * permission["cluster_wide"])
+        if other := permission.get("or_cluster_wide"):
+            facts[-1] += f", or `{other}` for the whole cluster"
     parameters = operation.get("parameters", [])
     headers = [one["$ref"].rpartition("/")[2] for one in parameters if "$ref" in one]
     if optional := [f"`{name}`" for name in headers if name != "X-Cluster-Request"]:

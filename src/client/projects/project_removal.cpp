@@ -144,7 +144,7 @@ Result<void> delete_project_data(const Call& call, const KnownVolumes& known) {
 }
 
 // Without `deletes`, it releases only a project that has no data.
-Result<void> release_project(const Call& call, bool deletes) {
+Result<void> release_project(const Call& call, bool deletes, bool may_release) {
   auto known = project_volumes(call);
   if (!known) return known.error();
   if (deletes) {
@@ -164,11 +164,9 @@ Result<void> release_project(const Call& call, bool deletes) {
                                   [](const auto& one) { return one.answer.rows.empty(); })) {
     return {};
   }
-  const wire::ChangeProjectRequest release{.name = call.project(),
-                                           .action = wire::ProjectAction::release};
-  const auto released = send_removals(call, {release});
-  // A member of this project alone deletes its data, and the name stays reserved for the team.
-  return !released && released.error().code == Errc::permission ? Result<void>() : released;
+  if (!may_release) return {};
+  return send_removals(call, {wire::ChangeProjectRequest{.name = call.project(),
+                                                         .action = wire::ProjectAction::release}});
 }
 
 // Lists omit what the caller may not see, and that data would stay unnoticed.
@@ -190,8 +188,8 @@ Result<void> remove_project_call(const Call& unscoped, const std::string& name,
   const Call call = unscoped.with_project(name);
   const auto access = call.ask<wire::AccessAnswer>(wire::CheckAccess{.right = Right::agents}).get();
   if (!access) return access.error();
-  const bool may_release = removal.volumes || access->refusal.empty();
-  if (removal.volumes && !access->refusal.empty()) {
+  const bool may_release = access->refusal.empty();
+  if (removal.volumes && !may_release) {
     if (auto allowed = check_may_delete_data(call); !allowed) return allowed;
   }
   if (auto noted = remember_kept_volumes(call); !noted) return noted;
@@ -199,8 +197,8 @@ Result<void> remove_project_call(const Call& unscoped, const std::string& name,
   if (auto closed = call.change<void>(close, options).get(); !closed) return closed;
   Result<void> done = drain_project(call);
   if (done) revoke_local_mounts(call, name);
-  if (done && may_release) {
-    const auto released = release_project(call, removal.volumes);
+  if (done && (may_release || removal.volumes)) {
+    const auto released = release_project(call, removal.volumes, may_release);
     if (removal.volumes) done = released;  // Otherwise the name just stays reserved.
   } else if (!done && done.error().code == Errc::not_found && may_release) {
     return {};  // An earlier call with the same idempotency key has released it.

@@ -33,15 +33,8 @@ std::string audit_text(const wire::ChangeProjectRequest& request) {
 }
 
 RequestNeeds needs_for(const Context& context, const wire::ChangeProjectRequest& request) {
-  if (request.action == ProjectAction::release) {
-    // The name belongs to the role, so a grant for the project alone cannot give it away.
-    const auto known = registry::find_project(context.state.tables(), request.name);
-    const bool is_owner =
-        known && registry::AccessControl(context.state)
-                     .allows(context.request.caller, Right::run, {.role = known->role});
-    return is_owner ? RequestNeeds{.what = audit_text(request)}
-                    : needs(audit_text(request), Right::agents);
-  }
+  // The next owner of the name would inherit volumes, so an operator must vouch that none is left.
+  if (request.action == ProjectAction::release) return needs(audit_text(request), Right::agents);
   if (request.name == default_project) return needs(audit_text(request), Right::run);
   ProjectRecord project{.name = request.name, .role = request.role};
   if (request.action != ProjectAction::create)

@@ -91,6 +91,8 @@ class OperationWriter {
     if (route_.right)
       out_["x-permission"] = {{"right", to_string(*route_.right)},
                               {"cluster_wide", route_.is_cluster_wide}};
+    if (route_.other_right)
+      out_["x-permission"]["or_cluster_wide"] = to_string(*route_.other_right);
     add_responses();
     add_path_parameters();
     add_query_parameters();

@@ -35,7 +35,7 @@ void add_project_routes(RouteTable& table) {
       .offers("getMigrations")
       .calls();
   table.post("projects/{name}/remove", "remove_project", "Stop and remove a project")
-      .note("Responds when its tasks have ended. `volumes` also needs the right `agents`.")
+      .note("Responds when its tasks have ended. `volumes` also needs `view` and `secrets`.")
       .needs(Right::run)
       .calls("volumes")
       .guarded(key_and_revision);
