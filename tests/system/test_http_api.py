@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The routes of the HTTP API. Each response is compared with the OpenAPI document that the master serves."""
-import functools
 import base64
+import functools
 import http.client
 import json
 import re

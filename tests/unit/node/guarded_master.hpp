@@ -22,15 +22,19 @@ inline constexpr Duration permissions_patience = std::chrono::seconds(60);
 // One master, and a connection with its own certificate for each principal.
 class GuardedMaster {
  public:
-  explicit GuardedMaster(std::shared_ptr<Gateway> gateway = nullptr) {
+  explicit GuardedMaster(std::shared_ptr<Gateway> gateway = nullptr,
+                         void (*adjust)(NodeOptions&) = nullptr) {
     std::string path = std::filesystem::temp_directory_path() / "cluster-rights-XXXXXX";
     REQUIRE(::mkdtemp(path.data()) != nullptr);
     folder_ = path;
-    auto opened = Node::open(runtime_, {.directory = folder_,
-                                        .log = {.cluster = ClusterUid(7),
-                                                .self = NodeId(1),
-                                                .members = {{NodeId(1), {"127.0.0.1", 0}}}},
-                                        .gateway = std::move(gateway)});
+    NodeOptions options{.directory = folder_,
+                        .log = {.cluster = ClusterUid(7),
+                                .self = NodeId(1),
+                                .members = {{NodeId(1), {"127.0.0.1", 0}}}},
+                        .gateway = std::move(gateway)};
+    if (adjust != nullptr) adjust(options);
+    has_agent_ = options.agent.has_value();
+    auto opened = Node::open(runtime_, std::move(options));
     if (!opened) FAIL(opened.error().message());
     node_.emplace(*std::move(opened));
     REQUIRE(node_->wait_until_serving(permissions_patience).get());
@@ -38,6 +42,7 @@ class GuardedMaster {
   }
   ~GuardedMaster() {
     connections_.clear();
+    if (has_agent_) static_cast<void>(node_->stop_agent(true).get());
     node_.reset();
     std::filesystem::remove_all(folder_);
   }
@@ -49,6 +54,14 @@ class GuardedMaster {
         .ask_at(endpoint_, std::move(body), permissions_patience, std::move(token))
         .get();
   }
+  Result<wire::AdminBody> ask_agent(const std::string& principal, wire::AdminBody body,
+                                    std::string token = {}) {
+    return client_of(principal)
+        .ask_at(node_->status().agent->endpoint, std::move(body), permissions_patience,
+                std::move(token))
+        .get();
+  }
+  const std::string& folder() const { return folder_; }
   // Masters know the requests once they have agreed on the newest format of the state.
   Result<wire::AdminBody> ask_when_able(const std::string& principal, const wire::AdminBody& body) {
     while (true) {
@@ -82,6 +95,7 @@ class GuardedMaster {
   Runtime runtime_ = Runtime::threads(net_test::with_tls(authority_.member(1)));
   std::optional<Node> node_;
   Endpoint endpoint_;
+  bool has_agent_ = false;
   std::map<std::string, std::unique_ptr<Connection>> connections_;
 };
 

@@ -1,0 +1,122 @@
+"""A developer's daily work without an administrator. tests/unit/node/member_matrix_test.cpp has each request."""
+import json
+import re
+import shlex
+import shutil
+import unittest
+
+import team_cluster
+
+SERVICE = """
+name = "db"
+kind = "service"
+cpus = 0.1
+mem = 32
+ordered = true
+volumes = ["data:/data"]
+shell = "echo ready; exec sleep 600"
+"""
+API = "/cluster/v1/"
+
+
+@unittest.skipUnless(all(map(shutil.which, ["nft", "zstd"])), "it needs nft and zstd")
+class MemberTest(team_cluster.TeamTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.carol = cls.invite("carol", "developer", "--role", "team-c")
+        for role in "team-a", "team-b", "team-c":
+            cls.admin("quota", "set", role, "--limit", "cpus:4")
+        for user, more in (cls.alice, ""), (cls.bob, ""), (cls.carol, 'role = "team-c"'):
+            user("deploy", "--wait", "-", input=SERVICE + more)
+
+    def volumes(self, user):
+        return sorted(row["name"] for row in user.json("volumes"))
+
+    def test_lists_show_only_the_own_team(self):
+        commands = (["volumes"], ["top"], ["events"], ["services"], ["tasks"], ["why", "db"], ["logs", "--grep", "ready"])
+        for user, own in (self.alice, "shop~db"), (self.carol, "db"):
+            for command in commands:
+                with self.subTest(user=user.name, command=command):
+                    text = user(*command, "--json").stdout
+                    self.assertIn(own, text)
+                    self.assertNotIn("blog", text)
+        self.assertEqual(set(re.findall("team-.", self.alice("quota", "show").stdout)), {"team-a"})
+        self.alice("usage", "db")
+        self.alice("plan", "-", input=SERVICE)
+        self.assertNotIn("rights grant", self.alice("doctor", check=False).stdout)
+
+    def test_every_http_list_is_filtered_or_for_the_whole_cluster(self):
+        for path, methods in json.loads(self.alice("openapi").stdout)["paths"].items():
+            permission = methods.get("get", {}).get("x-permission")
+            if "{" in path or not permission or path == "/events":  # That stream has no end.
+                continue
+            with self.subTest(path):
+                status, text = self.alice.http(API + path[1:])
+                self.assertEqual(status, 403 if permission["cluster_wide"] else 200, text)
+                self.assertNotRegex(text, "blog|team-b")
+        self.assertIn("shop~db.0.data", self.alice.http(API + "volumes")[1])
+
+    def test_a_team_saves_restores_and_removes_its_volumes(self):
+        for user, prefix in (self.alice, "shop~"), (self.carol, ""):
+            with self.subTest(user.name):
+                user("exec", "db", "--", "sh", "-c", "echo saved > data/rows")
+                user("volumes", "snapshot", "db", "monday")
+                user("volumes", "copy", "db.0.data.monday", "trial")
+                user("volumes", "backup", "--snapshot", "db.0.data", "db.tar.zst")
+                self.assertEqual([row["name"] for row in user.json("volumes", "backups")], [prefix + "db.0.data"])
+                rows = self.base / f"node/agent/volumes/{prefix}trial/rows"
+                rows.write_text("damaged")
+                user("volumes", "restore", "trial", "db.tar.zst")
+                self.assertEqual(rows.read_text(), "saved\n")
+                self.assertEqual(user.http(f"{API}volumes/{prefix}trial/remove", {})[0], 200)
+                for name in set(self.volumes(user)) - {prefix + "db.0.data"}:
+                    user("volumes", "remove", name)
+                self.assertEqual(self.volumes(user), [prefix + "db.0.data"])
+
+    def test_volumes_of_others_can_be_neither_read_nor_replaced(self):
+        dave = self.invite("dave", "developer", "--role", "team-d")
+        dave("run", "--role", "team-d", "--volume", "mine:v", "--", "true")
+        before = self.volumes(self.admin)
+        for other in "blog~db.0.data", "db.0.data":
+            self.assertIn("no connected agent has a volume", dave.refused("volumes", "backup", "--snapshot", other, "x"))
+            for target in other, other + ".planted":
+                self.assertIn("lacks the right", dave.refused("volumes", "copy", "--force", "mine", target))
+        self.assertIn("own project", self.alice.refused("run", "--volume", "blog~data:v", "--", "true"))
+        self.assertEqual(self.volumes(self.admin), before)
+
+    def test_a_job_depends_only_on_projects_that_allow_it(self):
+        def plan(name):
+            return self.alice("plan", "-", input=f'{SERVICE}depends_on = ["blog~{name}"]', check=False)
+
+        self.assertIn('lacks the right "view"', plan("db").stderr)
+        self.assertEqual(plan("db").stderr, plan("none").stderr.replace("none", "db"))
+        self.bob("projects", "set", "blog", "--allow", "shop")
+        self.assertEqual(plan("db").returncode, 0)
+
+    def test_a_team_removes_its_project_with_the_data(self):
+        self.carol("projects", "create", "trial")
+        erin = self.invite("erin", "developer", "--project", "trial")
+        erin("deploy", "--wait", "-", input=SERVICE)
+        self.alice.refused("projects", "remove", "--volumes", "trial")
+
+        erin("projects", "remove", "--volumes", "trial")
+        self.assertNotIn("trial~db.0.data", self.volumes(self.admin))
+        self.assertEqual(self.admin.json("projects", "show", "trial")["state"], "removed")
+        erin("projects", "create", "trial")
+
+    def test_a_denial_advises_a_narrow_grant_that_helps(self):
+        fred = self.invite("fred", "viewer", "--project", "shop")
+        for command, grant in ((["secrets"], "secrets --project shop"),
+                               (["run", "--detach", "--", "true"], "run --project shop"),
+                               (["run", "--detach", "--project", "default", "--name", "report", "--", "true"],
+                                "run --job 'report-*'")):
+            denial = fred.refused(*command)
+            self.assertEqual(denial.strip().split("cluster rights grant fred ")[-1], grant)
+            self.admin("rights", "grant", "fred", *shlex.split(grant))
+            fred(*command)
+        self.assertIn("but has it in project shop", denial)
+
+
+if __name__ == "__main__":
+    team_cluster.main()
