@@ -39,7 +39,7 @@ type HostPrivilegeReport struct {
 	// False: whoever may run a task may give it host privileges.
 	IsEnforced bool                 `json:"is_enforced"`
 	Workloads  []PrivilegedWorkload `json:"workloads"`
-	// The ids of the grants that allow running code, but not "host".
+	// The grants with these ids allow running code, but lack "host".
 	Grants []string `json:"grants"`
 }
 

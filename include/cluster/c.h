@@ -860,9 +860,9 @@ typedef struct cluster_client_options {
   /* "10.0.0.1:5050,...". NULL: those of the runtime's `credentials`, or else the masters, token and
    * project of the task's identity, for which the runtime needs no security options. */
   const char* masters;
-  const char* socket;  /* Replaces `masters`: the directory of a node on this machine. */
-  const char* token;   /* An access token. NULL: the runtime's certificate names the caller. */
-  int64_t timeout_ms;  /* How long each request waits for a leader. 0: 15 seconds. */
+  const char* socket; /* Replaces `masters`: the directory of a node on this machine. */
+  const char* token;  /* An access token. NULL: the runtime's certificate names the caller. */
+  int64_t timeout_ms; /* How long each request waits for a leader. 0: 15 seconds. */
 } cluster_client_options;
 #define CLUSTER_CLIENT_OPTIONS_INIT \
   { sizeof(cluster_client_options), NULL, NULL, NULL, 0 }

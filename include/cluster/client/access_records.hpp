@@ -42,8 +42,8 @@ struct PrivilegedWorkload {
 struct HostPrivilegeReport {
   bool is_enforced = false;  // False: whoever may run a task may give it host privileges.
   std::vector<PrivilegedWorkload> workloads{};
-  std::vector<std::string>
-      grants{};  // The ids of the grants that allow running code, but not "host".
+  // The grants with these ids allow running code, but lack "host".
+  std::vector<std::string> grants{};
   CLUSTER_FIELDS(is_enforced, workloads, grants)
   friend bool operator==(const HostPrivilegeReport&, const HostPrivilegeReport&) = default;
 };

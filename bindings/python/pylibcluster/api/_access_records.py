@@ -42,7 +42,7 @@ class HostPrivilegeReport:
     #: False: whoever may run a task may give it host privileges.
     is_enforced: bool = False
     workloads: list[PrivilegedWorkload] = field(default_factory=list)
-    #: The ids of the grants that allow running code, but not "host".
+    #: The grants with these ids allow running code, but lack "host".
     grants: list[str] = field(default_factory=list)
 
 

@@ -35,7 +35,7 @@ static void describe(Type& type, const HostPrivilegeReport& plain) {
       "False: whoever may run a task may give it host privileges.");
   add(type, plain.workloads, "workloads", "");
   add(type, plain.grants, "grants",
-      "The ids of the grants that allow running code, but not \"host\".");
+      "The grants with these ids allow running code, but lack \"host\".");
 }
 
 static void describe(Type& type, const AuditEntry& plain) {
