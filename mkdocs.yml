@@ -32,7 +32,7 @@ nav:
       - Jobs and scheduling: jobs.md
       - Agents and containers: agent.md
       - Inside a container: containers.md
-      - Inside a container: containers.md
+      - Confined tasks: isolation.md
       - Replicated log: log.md
       - Key-value store: registry.md
       - Sharding work: work.md

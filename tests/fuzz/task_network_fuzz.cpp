@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "agentlib/network/address_range.hpp"
 #include "base/check.hpp"
 #include "base/task/extra_ports.hpp"
 #include "proxy/network/filter_rules.hpp"
@@ -16,6 +17,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace cluster;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   parse_subnet_address(text);
+  if (const auto range = agentlib::parse_address_range(std::string(text)))
+    CLUSTER_CHECK(range->first <= range->last, "a range is not empty");
   const std::vector<PortMapping> ports = parse_extra_ports(text);
   CLUSTER_CHECK(parse_extra_ports(extra_ports_text(ports)) == ports, "ports survive printing");
   const auto rows = wire::parse_message<wire::InstanceRows>(text);
