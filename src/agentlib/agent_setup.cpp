@@ -118,9 +118,17 @@ ConfinementOptions confinement_of(const AgentOptions& options) {
 ConfinementOptions confinement_of_downloads(const AgentOptions& options) {
   ConfinementOptions confinement = confinement_of(options);
   if (options.network.range != "none") confinement.blocked_ranges.push_back(options.network.range);
+  confinement.blocked_ranges.push_back(options.network.bridge_range);
   for (std::string& path : unmarked_host_paths(options.host_paths))
     confinement.visible_paths.push_back(std::move(path));
   return confinement;
+}
+
+Ranges offered_ports(const AgentOptions& options) {
+  const Resources all = resources_of(options, {});
+  const auto ports = all.values().find("ports");
+  const auto* ranges = ports == all.values().end() ? nullptr : std::get_if<Ranges>(&ports->second);
+  return ranges == nullptr ? Ranges() : *ranges;
 }
 
 AgentSupport support_of_launcher(const TaskLauncher& launcher) {
@@ -319,6 +327,7 @@ AgentSupport find_support(const AgentOptions& options, const AgentId& agent,
                    .has_overlay = host.no_overlay.empty()};
   support.files.confinement = confinement_of(options);
   support.files.downloads.confinement = confinement_of_downloads(options);
+  support.files.downloads.task_ports = offered_ports(options);
   support.files.images.blocked_ranges = options.confinement.blocked_ranges;
   support.files.agent_directory = options.directory;
   support.files.network = {.directory = network_directory(options.directory),

@@ -174,6 +174,7 @@ Result<void> Node::Impl::open_agent(Runtime& runtime) {
   if (with.version.empty()) with.version = options.version;
   if (with.directory.empty()) with.directory = options.directory + "/agent";
   with.confinement.hidden_paths.push_back(options.directory);
+  with.confinement.hidden_paths.push_back(options.secrets_key_file);
   if (options.is_member) {
     const Endpoint own = master ? master->endpoint() : options.listen;
     if (with.masters.empty()) with.masters.push_back(own_endpoint(own));

@@ -173,6 +173,8 @@ class ConfinedTasks(team_cluster.TeamTest):
                 refusal = self.alice.refused("run", "--download", f"http://{host}:{WEB_PORT}/{name}", "--", "true")
                 self.assertIn("a confined task cannot download", refusal)
         self.assertEqual(set(CALLED), {ADDRESS})
+        of_task = f"http://{ADDRESS}:31000/file"
+        self.assertIn("a confined task cannot download", self.alice.refused("run", "--download", of_task, "--", "true"))
 
     def test_a_registry_cannot_redirect_the_agent_to_a_blocked_address(self):
         self.assertEqual(self.shell("id -u", "--image", f"127.0.0.1:{WEB_PORT}/probe:1"), ["0"])

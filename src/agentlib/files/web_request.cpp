@@ -14,13 +14,8 @@
 namespace cluster::agentlib {
 namespace {
 
-const sockaddr_in& as_ipv4(const sockaddr& address) {
-  return *reinterpret_cast<const sockaddr_in*>(&address);
-}
-
 bool has_port_of_proxy(const sockaddr& address) {
-  // IPv6 has its port at the same place.
-  const std::string port = ":" + std::to_string(ntohs(as_ipv4(address).sin_port));
+  const std::string port = ":" + std::to_string(port_of_address(address));
   return std::ranges::any_of(tool_environment(), [&](const auto& variable) {
     const std::string name = lower_case(variable.first);
     return name.ends_with("_proxy") && name != "no_proxy" &&
@@ -28,22 +23,30 @@ bool has_port_of_proxy(const sockaddr& address) {
   });
 }
 
-// The addresses of services have a local route, but belong to no interface.
-bool may_be_of_service(const sockaddr& address) {
-  if (address.sa_family != AF_INET) return is_in_ranges(address, {"0.0.0.0/0"});
-  const in_addr_t wanted = as_ipv4(address).sin_addr.s_addr;
-  const OwnedFile probe(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));  // It sends nothing.
-  sockaddr_in source{};
-  socklen_t size = sizeof source;
-  if (::connect(probe.get(), &address, size) != 0) return !probe;
+// The route to an address of this machine has that address as its source.
+bool has_local_route(const sockaddr& address) {
+  const OwnedFile probe(::socket(address.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  if (!probe) return true;
+  sockaddr_in6 source{};
+  socklen_t size = address.sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof source;
+  if (::connect(probe.get(), &address, size) != 0) return false;  // This sends nothing.
   ::getsockname(probe.get(), reinterpret_cast<sockaddr*>(&source), &size);
-  if (source.sin_addr.s_addr != wanted) return false;
+  return bytes_of_address(*reinterpret_cast<sockaddr*>(&source)) == bytes_of_address(address);
+}
+
+bool may_lead_to_task(const sockaddr& address, const Ranges& task_ports) {
+  if (!has_local_route(address)) return false;
+  const std::uint16_t port = port_of_address(address);
+  if (std::ranges::any_of(task_ports,
+                          [&](const Interval& one) { return one.first <= port && port < one.end; }))
+    return true;
+  // The addresses of services belong to no interface.
   ifaddrs* all = nullptr;
   if (::getifaddrs(&all) != 0) return true;
   bool is_assigned = false;
   for (const ifaddrs* one = all; one != nullptr; one = one->ifa_next) {
-    is_assigned |= one->ifa_addr != nullptr && one->ifa_addr->sa_family == AF_INET &&
-                   as_ipv4(*one->ifa_addr).sin_addr.s_addr == wanted;
+    is_assigned |=
+        one->ifa_addr != nullptr && bytes_of_address(*one->ifa_addr) == bytes_of_address(address);
   }
   ::freeifaddrs(all);
   return !is_assigned;
@@ -62,11 +65,13 @@ void block_ranges(net::WebRequest& request, const std::vector<std::string>& rang
   request.is_blocked = [ranges](const sockaddr& address) { return is_in_ranges(address, ranges); };
 }
 
-void block_ranges_and_machine(net::WebRequest& request, const std::vector<std::string>& ranges) {
-  request.is_blocked = [ranges](const sockaddr& address) {
+void block_ranges_and_machine(net::WebRequest& request, const std::vector<std::string>& ranges,
+                              const Ranges& task_ports) {
+  request.is_blocked = [ranges, task_ports](const sockaddr& address) {
     if (is_in_ranges(address, {"127.0.0.1", "::1"})) return !has_port_of_proxy(address);
     return is_in_ranges(address, ranges) ||
-           is_in_ranges(address, {"127.0.0.0/8", "0.0.0.0", "::"}) || may_be_of_service(address);
+           is_in_ranges(address, {"127.0.0.0/8", "0.0.0.0", "::"}) ||
+           may_lead_to_task(address, task_ports);
   };
 }
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/resources.hpp"
 #include "net/web_request.hpp"
 
 namespace cluster::agentlib {
@@ -16,7 +17,8 @@ net::WebRequest request_for(std::string url);
 void block_ranges(net::WebRequest& request, const std::vector<std::string>& ranges);
 
 // Also blocks the addresses that only this machine reaches: loopback, except for the agent's proxy,
-// and the addresses of services.
-void block_ranges_and_machine(net::WebRequest& request, const std::vector<std::string>& ranges);
+// and the addresses of services. At its other addresses it blocks `task_ports`.
+void block_ranges_and_machine(net::WebRequest& request, const std::vector<std::string>& ranges,
+                              const Ranges& task_ports = {});
 
 }  // namespace cluster::agentlib

@@ -9,7 +9,6 @@
 #include "agentlib/process/record_fields.hpp"
 
 namespace cluster::agentlib {
-namespace {
 
 std::string_view bytes_of_address(const sockaddr& address) {
   if (address.sa_family == AF_INET) {
@@ -22,7 +21,10 @@ std::string_view bytes_of_address(const sockaddr& address) {
   return IN6_IS_ADDR_V4MAPPED(&v6) ? bytes.substr(sizeof v6 - sizeof(in_addr)) : bytes;
 }
 
-}  // namespace
+std::uint16_t port_of_address(const sockaddr& address) {
+  // IPv6 has its port at the same place.
+  return ntohs(reinterpret_cast<const sockaddr_in*>(&address)->sin_port);
+}
 
 std::optional<AddressRange> parse_address_range(const std::string& text) {
   const std::size_t slash = text.find('/');

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 struct sockaddr;
@@ -24,7 +25,11 @@ struct AddressRange {
 // Parses an address or a CIDR block.
 std::optional<AddressRange> parse_address_range(const std::string& text);
 
-// An IPv4-mapped IPv6 address counts as its IPv4 address. A malformed range contains nothing.
+// An IPv4-mapped IPv6 address counts as its IPv4 address. Other families have no bytes.
+std::string_view bytes_of_address(const sockaddr& address);
+std::uint16_t port_of_address(const sockaddr& address);
+
+// A malformed range contains nothing.
 bool is_in_ranges(const sockaddr& address, const std::vector<std::string>& ranges);
 
 }  // namespace cluster::agentlib

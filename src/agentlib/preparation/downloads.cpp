@@ -339,7 +339,8 @@ Result<void> Downloads::transfer(const Download& download, const std::string& pa
   net::WebRequest request = request_for(download.url);
   if (!etag.empty()) request.headers.push_back("If-None-Match: " + etag);
   request.redirects_max = 10;
-  if (is_confined) block_ranges_and_machine(request, options_.confinement.blocked_ranges);
+  if (is_confined)
+    block_ranges_and_machine(request, options_.confinement.blocked_ranges, options_.task_ports);
   request.connect_time_max = std::chrono::seconds(20);
   request.silence_max = std::chrono::seconds(60);
   request.take = take;

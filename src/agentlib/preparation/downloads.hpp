@@ -21,6 +21,7 @@
 #include "agentlib/files/shared_jobs.hpp"
 #include "cluster/agent_extensions.hpp"
 #include "cluster/confinement.hpp"
+#include "cluster/resources.hpp"
 #include "cluster/task_settings.hpp"
 
 namespace cluster::agentlib {
@@ -33,6 +34,7 @@ struct DownloadOptions {
   std::map<std::string, DownloadScheme> schemes{};  // By name: "s3".
   std::function<bool()> is_full{};                  // True if the disk has no room for more.
   ConfinementOptions confinement{};                 // Limits the sources of confined tasks.
+  Ranges task_ports{};  // They cannot download from these ports of this machine.
 };
 
 class Downloads {
