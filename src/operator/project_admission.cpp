@@ -8,6 +8,7 @@
 
 #include "base/task/spec_rules.hpp"
 #include "cluster/project_names.hpp"
+#include "model/host_privileges.hpp"
 #include "model/project_scope.hpp"
 #include "operator/host_admission.hpp"
 #include "operator/migration/admission.hpp"
@@ -74,6 +75,13 @@ Result<void> check_active(const ClusterState& state, const std::string& name) {
                    "; `cluster projects create " + name + "` creates it"};
 }
 
+// No agent would start a confined task with these settings.
+bool defeats_confinement(const TaskSettings& settings) {
+  return settings.host_users || settings.network.mode == NetworkMode::host ||
+         (settings.image.empty() &&
+          (settings.user == "root" || !settings.add_capabilities.empty()));
+}
+
 // `key` is the id of the job, or the name of its service or schedule.
 Result<void> check_job(const ClusterState& state, const JobSpec& job, const std::string& key) {
   const std::string project(project_of_name(key));
@@ -82,6 +90,11 @@ Result<void> check_job(const ClusterState& state, const JobSpec& job, const std:
     if (stage.settings.project != project) {
       return Error{Errc::invalid_argument,
                    key + " is not in the job's project; write a plain name, and set `project`"};
+    }
+    if (stage.settings.confined && defeats_confinement(stage.settings)) {
+      return Error{
+          Errc::invalid_argument,
+          host_privileges_text(host_privileges_of(stage.settings)) + "leave out `confined`"};
     }
     if (!rules::is_role_within(role_of(stage), role)) {
       return Error{Errc::invalid_argument, "the role is " + role_of(stage) + ", but project " +

@@ -51,6 +51,9 @@ class HostPrivileges(team_cluster.TeamTest):
             self.denied(user, "plan", self.service("open", HOST_NETWORK))
             self.denied(user, "submit", self.file("often", 'shell = "true"\nschedule = "every 1h"\n' + HOST_NETWORK))
 
+    def test_a_confined_task_cannot_have_the_host_network(self):
+        self.assertIn("leave out `confined`", self.admin.refused("deploy", self.service("both", "confined = true\n" + HOST_NETWORK)))
+
     def test_a_grant_gives_the_right_in_one_project(self):
         dave = self.invite("dave", "developer")
         self.admin("rights", "grant", "dave", "host", "--project", "blog")
