@@ -99,7 +99,7 @@ struct JobInfo {                  # ours
   service @4 :Text;               # The job is a version of this service.
   version @5 :UInt32;
   settings @6 :Text;              # JSON: src/model/job_settings.hpp
-  hostNetworkStages @7 :List(Text); # Only requests have it.
+  namesHostNetwork @7 :Bool;      # Only in requests: the mode `host` of its stages is explicit.
 
   enum Kind {
     batch @0;

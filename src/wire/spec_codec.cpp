@@ -166,8 +166,8 @@ void write(spec::JobInfo::Builder out, const JobSpec& value) {
   for (unsigned i = 0; i < stages.size(); ++i) write_stage(stages[i], value.stages[i]);
   if (!value.service.empty()) out.setService(to_text(value.service));
   out.setVersion(value.version);
-  if (const auto& names = value.host_network_stages; !names.empty())
-    write_texts(out.initHostNetworkStages(list_size(names)), names);
+  // A list would change the bytes of every job, which receipts and schedules compare.
+  out.setNamesHostNetwork(!value.host_network_stages.empty());
   if (value.settings != JobSettings{}) out.setSettings(to_text(to_json(value.settings)));
 }
 
@@ -180,7 +180,10 @@ JobSpec read(Decoding& decoding, spec::JobInfo::Reader in) {
   for (auto stage : in.getStages()) job.stages.push_back(read_stage(decoding, stage));
   job.service = from_text(in.getService());
   job.version = in.getVersion();
-  job.host_network_stages = read_texts(in.getHostNetworkStages());
+  for (const StageSpec& stage : job.stages) {
+    if (in.getNamesHostNetwork() && stage.settings.network.mode == NetworkMode::host)
+      job.host_network_stages.push_back(stage.name);
+  }
   if (in.hasSettings()) {
     auto settings = read_job_settings(from_text(in.getSettings()));
     if (settings) job.settings = *std::move(settings);
