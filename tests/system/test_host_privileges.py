@@ -2,6 +2,7 @@
 import http.server
 import json
 import pathlib
+import socket
 import sys
 import threading
 import unittest
@@ -74,8 +75,8 @@ class HostPrivileges(team_cluster.TeamTest):
 
         self.alice("deploy", self.service("probe"))
 
-        self.alice("exec", "probe", "--", "true")
-        self.alice("cp", "probe:stdout", "copy")
+        self.alice("exec", "shop~probe.2.main.0.1", "--", "true")
+        self.alice("cp", "shop~probe.2.main.0.1:stdout", "copy")
         self.denied(self.alice, "rollback", "probe")
         self.alice("kill", "probe")
 
@@ -94,6 +95,13 @@ class HostPrivileges(team_cluster.TeamTest):
             user("deploy", path)
             self.assertEqual([job["id"] for job in self.admin.json("jobs") if job["name"] == "steady"], ["steady.1"])
         self.carol("kill", "steady")
+
+    def test_a_confined_service_keeps_its_port_on_the_machine(self):
+        self.carol("deploy", self.file("site", 'kind = "service"\nshell = "exec busybox httpd -f -p $PORT_HTTP"\n'
+                                       'network.ports = [{name = "http", host_port = 31900}]\n'
+                                       'checks = [{kind = "tcp", interval = "200ms"}]\n'))
+        socket.create_connection((team_cluster.ADDRESS, 31900), 10).close()
+        self.carol("kill", "site")
 
     @unittest.skipUnless(HAS_ADAPTERS, "the build has no Marathon API")
     def test_marathon_apps_follow_the_same_rules(self):
@@ -141,7 +149,7 @@ class HostPrivileges(team_cluster.TeamTest):
         self.admin("exec", "--project", "shop", "earlier", "--", "true")
         self.assertIn("deploy it again", self.denied(self.alice, "exec", "earlier", "--", "true"))
         self.alice("deploy", path)
-        self.alice("exec", "earlier", "--", "true")
+        self.alice("exec", "shop~earlier.2.main.0.1", "--", "true")
         self.alice("kill", "earlier")
 
 
