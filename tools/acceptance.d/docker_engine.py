@@ -18,9 +18,11 @@ import docker_setup
 import installation
 import local_mesos
 import machines
+import team_machines
 from docker_setup import Docker
 from local_mesos import Failure, until
 
+AGENT_VARIABLE = "TC_HOST"  # It names a machine with the published ports, also for testcontainers.
 COMPOSE = """
 services:
   db:
@@ -57,7 +59,7 @@ def expect_in(part: str, text: str) -> None:
 
 
 def page_at(published: str) -> str:
-    url = f"http://127.0.0.1:{published.rpartition(':')[2]}"
+    url = f"http://{os.environ[AGENT_VARIABLE]}:{published.rpartition(':')[2]}"
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     return str(until(lambda: str(opener.open(url, timeout=5).read(), "utf-8").strip(), 30, f"{url} responds"))
 
@@ -103,9 +105,10 @@ def run_commands(docker: Docker, image: str) -> None:
 def use_terminals(docker: Docker, image: str) -> None:
     expect(converse(docker, ["run", "--rm", "-it", image], b"exit 5\n"), 5)
     detach = b"\x10\x11"
-    expect(converse(docker, ["run", "-it", "--name", "left", image], detach), 1)
+    has_tls = "DOCKER_TLS_VERIFY" in docker.environment  # Only then does the CLI notice that it has detached.
+    expect(converse(docker, ["run", "-it", "--name", "left", image], detach), 0 if has_tls else 1)
     expect(converse(docker, ["attach", "left"], detach), 1)
-    expect(converse(docker, ["exec", "-it", "left", "ash"], detach), 0)
+    expect(converse(docker, ["exec", "-it", "left", "ash"], detach), 1 if has_tls else 0)
     docker.run("exec", "left", "pidof", "ash")
     docker.run("rm", "-f", "left")
     docker.run("run", "-dit", "--name", "shell", image)
@@ -202,20 +205,22 @@ def enter_a_service(docker: Docker, image: str) -> None:
     docker.run("service", "rm", "api")
 
 
-def use(cluster: local_mesos.Cluster, docker: Docker, python: str) -> None:
+def use(cluster: local_mesos.Servers, docker: Docker, image: str, python: str) -> None:
     def kill_leader(docker: Docker, _: str) -> None:
         before = docker.run("ps", "-q")
         cluster.kill(cluster.leader())
+        if isinstance(cluster, team_machines.TeamCluster):
+            docker.read_variables()  # Only masters on one machine share an address.
         until(lambda: docker.attempt(["ps"]).returncode == 0, 60, "another master serves the address")
         expect(docker.run("ps", "-q"), before)
 
     def use_python(_: Docker, name: str) -> None:
         environment = dict(docker.environment, TESTCONTAINERS_RYUK_DISABLED="true",
                            TESTCONTAINERS_CONNECTION_MODE="docker_host")
+        environment[AGENT_VARIABLE] = os.environ[AGENT_VARIABLE]
         program = pathlib.Path(__file__).with_name("docker_python.py")
         expect(subprocess.run([python, program, name], env=environment, timeout=300, check=False).returncode, 0)
 
-    image = docker_setup.Registry().image
     story: list[Callable[[Docker, str], None]] = [
         run_commands, use_terminals, copy_files, keep_an_image, start_servers, compose_up, kill_leader,
         remove_servers, compose_down, use_python, enter_a_service]
@@ -228,15 +233,34 @@ def use(cluster: local_mesos.Cluster, docker: Docker, python: str) -> None:
 def run(build: pathlib.Path, cache: installation.Cache) -> None:
     programs = docker_setup.install(cache)
     python = cache.python("docker-py-7.2.0", "docker==7.2.0", "testcontainers==4.15.0") / "bin/python"
-    machines.run_apart(__file__, str(build), str(programs), str(python))
+    for who in ("the owner of one machine", "a developer under a quota"):
+        print(f"\nas {who}", flush=True)
+        machines.run_apart(__file__, str(build), str(programs), str(python), who)
+
+
+def use_as_owner(build: pathlib.Path, programs: pathlib.Path, python: str) -> None:
+    os.environ[AGENT_VARIABLE] = "127.0.0.1"
+    with local_mesos.Cluster(build) as cluster:
+        use(cluster, Docker(cluster, programs), docker_setup.Registry().image, python)
+
+
+def use_as_developer(build: pathlib.Path, programs: pathlib.Path, python: str) -> None:
+    with team_machines.team_cluster(build) as cluster:
+        registry = docker_setup.Registry(team_machines.LAPTOP)
+        cluster.create(f"--insecure-registry {registry.address}")
+        cluster.invite("shop")
+        os.environ[AGENT_VARIABLE] = cluster.network["agent-3"].address
+        docker = Docker(cluster, programs, cluster.admin)
+        use(cluster, docker, registry.image, python)
+        for option in ("--network=host", "--privileged", "--volume=/etc:/host", "--device=/dev/fuse"):
+            expect_in('the right "host"', docker.run("run", "--rm", option, registry.image, "true", code=125))
 
 
 def main() -> None:
     signal.signal(signal.SIGTERM, compose_shop.end)
-    build, programs, python = sys.argv[1:]
+    build, programs, python, who = sys.argv[1:]
     machines.go_apart()
-    with local_mesos.Cluster(pathlib.Path(build)) as cluster:
-        use(cluster, Docker(cluster, pathlib.Path(programs)), python)
+    (use_as_developer if "developer" in who else use_as_owner)(pathlib.Path(build), pathlib.Path(programs), python)
 
 
 if __name__ == "__main__":

@@ -75,8 +75,9 @@ class RegistryHandler(http.server.BaseHTTPRequestHandler):
 class Registry(http.server.ThreadingHTTPServer):
     """Serves `image` until this process ends. Its file /www/index.html says "one"."""
 
-    def __init__(self) -> None:
-        super().__init__(("127.0.0.1", 0), RegistryHandler)
+    def __init__(self, host: str = "127.0.0.1") -> None:
+        super().__init__((host, 0), RegistryHandler)
+        self.address = f"{host}:{self.server_port}"
         self.contents = {"": ("application/json", b"{}")}
         self.image = self.push("latest", "one")
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -97,20 +98,26 @@ class Registry(http.server.ThreadingHTTPServer):
             "rootfs": {"type": "layers", "diff_ids": [layer["digest"]]}})
         manifest = self.put("manifest.v1+json", {"schemaVersion": 2, "config": config, "layers": [layer]})
         self.contents[tag] = self.contents[str(manifest["digest"])]
-        return f"127.0.0.1:{self.server_port}/" + (tag if ":" in tag else f"busybox:{tag}")
+        return f"{self.address}/" + (tag if ":" in tag else f"busybox:{tag}")
 
 
 class Docker:
     """Enables the API, and runs the CLI with a configuration of its own."""
 
-    def __init__(self, cluster: local_mesos.Cluster, programs: pathlib.Path) -> None:
+    def __init__(self, cluster: local_mesos.Servers, programs: pathlib.Path,
+                 admin: local_mesos.Operator | None = None) -> None:
+        """`admin` enables the API if the cluster's user may not."""
+        self.user = local_mesos.Operator(cluster)
         self.program = str(programs / "docker")
         self.home = pathlib.Path(cluster.directory, "docker-home")
         (self.home / ".docker/cli-plugins").mkdir(parents=True)
         (self.home / ".docker/cli-plugins/docker-compose").symlink_to(programs / "docker-compose")
-        api = json.loads(local_mesos.Operator(cluster).run("apis", "enable", "docker", "--json"))
-        self.environment = {"PATH": f"{programs}:{os.defpath}", "HOME": str(self.home), "DOCKER_CLI_HINTS": "false",
-                            "DOCKER_HOST": api["environment"]["DOCKER_HOST"]}
+        self.environment = {"PATH": f"{programs}:{os.defpath}", "HOME": str(self.home), "DOCKER_CLI_HINTS": "false"}
+        (admin or self.user).run("apis", "enable", "docker")
+        self.read_variables()
+
+    def read_variables(self) -> None:
+        self.environment |= json.loads(self.user.run("apis", "env", "docker", "--json"))
 
     def attempt(self, arguments: collections.abc.Sequence[str], given: str = "") -> subprocess.CompletedProcess[str]:
         try:
