@@ -3,9 +3,17 @@ import json
 import re
 import shlex
 import shutil
+import ssl
+import sys
 import unittest
+from pathlib import Path
 
 import team_cluster
+from harness import HAS_ADAPTERS
+from optional_apis import Api
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "tools/acceptance.d"))
+from docker_setup import Registry  # noqa: E402
 
 SERVICE = """
 name = "db"
@@ -13,7 +21,7 @@ kind = "service"
 cpus = 0.1
 mem = 32
 ordered = true
-volumes = ["data:/data"]
+volumes = ["data:data"]
 shell = "echo ready; exec sleep 600"
 """
 API = "/cluster/v1/"
@@ -49,13 +57,33 @@ class MemberTest(team_cluster.TeamTest):
     def test_every_http_list_is_filtered_or_for_the_whole_cluster(self):
         for path, methods in json.loads(self.alice("openapi").stdout)["paths"].items():
             permission = methods.get("get", {}).get("x-permission")
-            if "{" in path or not permission or path == "/events":  # That stream has no end.
+            if "{" in path or not permission or path in ("/events", "/events/watch", "/key-changes"):  # These wait.
                 continue
             with self.subTest(path):
                 status, text = self.alice.http(API + path[1:])
                 self.assertEqual(status, 403 if permission["cluster_wide"] else 200, text)
                 self.assertNotRegex(text, "blog|team-b")
         self.assertIn("shop~db.0.data", self.alice.http(API + "volumes")[1])
+
+    @unittest.skipUnless(HAS_ADAPTERS and shutil.which("skopeo") and shutil.which("busybox"),
+                         "it needs the adapters, skopeo and busybox")
+    def test_docker_shows_the_statistics_of_own_containers(self):
+        api = Api(self.admin.json("apis", "enable", "docker"), ssl.create_default_context(cafile=self.admin.authority))
+        token, image = self.alice("tokens", "make").stdout.strip(), Registry().image
+
+        def send(method, path, body=None):
+            status, response = api.request(method, path, body, token)
+            self.assertLess(status, 300, response)
+            return response
+
+        send("POST", "/images/create?fromImage=" + image)
+        send("POST", "/containers/create?name=idle", {"Image": image, "Cmd": ["sleep", "600"]})
+        self.addCleanup(send, "DELETE", "/containers/idle?force=1")
+        send("POST", "/containers/idle/start")
+        self.assertGreater(send("GET", "/containers/idle/stats?stream=0")["memory_stats"]["usage"], 0)
+        hidden, missing = (str(api.request("GET", f"/projects/{name}/containers/json", token=token)).replace(name, "")
+                           for name in ("blog", "none"))
+        self.assertEqual(hidden, missing)
 
     def test_a_team_saves_restores_and_removes_its_volumes(self):
         for user, prefix in (self.alice, "shop~"), (self.carol, ""):
@@ -108,8 +136,8 @@ class MemberTest(team_cluster.TeamTest):
     def test_a_denial_advises_a_narrow_grant_that_helps(self):
         fred = self.invite("fred", "viewer", "--project", "shop")
         for command, grant in ((["secrets"], "secrets --project shop"),
-                               (["run", "--detach", "--", "true"], "run --project shop"),
-                               (["run", "--detach", "--project", "default", "--name", "report", "--", "true"],
+                               (["run", "--", "true"], "run --project shop"),
+                               (["run", "--project", "default", "--name", "report", "--", "true"],
                                 "run --job 'report-*'")):
             denial = fred.refused(*command)
             self.assertEqual(denial.strip().split("cluster rights grant fred ")[-1], grant)

@@ -98,9 +98,9 @@ inline MemberRows member_lists() {
           {common, wire::GetFrameworks{}},
           {common, wire::GetBookings{}},
           {common, wire::GetMigrations{}},
-          {common, wire::GetAuthority{}},
+          {common, wire::GetAuthority{}, Errc::not_found},  // The test brings its own CA.
           {common, wire::GetHostPaths{}},
-          {common, wire::GetNode{}, Errc::invalid_argument},
+          {common, wire::GetNode{}, Errc::protocol},  // Only the socket of a node serves it.
           {common, wire::RemoveFrameworkRequest{FrameworkId("none")}, Errc::not_found},
           {common, wire::MakeTokenRequest{.principal = "alice", .lifetime = hour}},
           {denied, wire::GetMetrics{}},
@@ -118,7 +118,7 @@ inline MemberRows member_lists() {
 inline MemberRows member_requests_to_agents(const MatrixTeam& team) {
   using enum MemberRule;
   using Kind = wire::VolumeOperationKind;
-  const FrameworkId jobs = jobs_framework();
+  const FrameworkId& jobs = jobs_framework();
   const auto operation = [&](Kind kind, const wire::VolumePart& part) {
     return wire::StartVolumeOperation{.operation = team.session + static_cast<unsigned>(kind),
                                       .kind = kind,
