@@ -2,6 +2,7 @@
 
 A stand-in plays the metadata service, at documentation addresses in this file's own network namespace.
 """
+import ctypes
 import http.server
 import json
 import socket
@@ -11,6 +12,7 @@ from pathlib import Path
 
 import ordinary_user
 import team_cluster
+from harness import Cluster, until
 from namespaces import command
 from probe_image import write_probe_image
 from team_cluster import ADDRESS
@@ -18,6 +20,7 @@ from team_cluster import ADDRESS
 BLOCKED, BLOCKED_V6, OPEN_V6 = "198.51.100.7", "2001:db8:1::7", "2001:db8:2::7"
 BLOCKING = ("--blocked-range", "198.51.100.0/24", "--blocked-range", "2001:db8:1::/48")
 REGISTRY_PORT, WEB_PORT = 5000, 8000
+PR_CAPBSET_DROP, CAP_NET_ADMIN = 24, 12
 CALLED = []  # Lists the addresses at which requests have arrived.
 
 
@@ -132,6 +135,11 @@ class ConfinedTasks(team_cluster.TeamTest):
             after = ["first"]
             shell = "grep uploaded inputs/first/both && grep hello inputs/first/both"'''))
 
+    def test_an_executor_reaches_its_socket(self):
+        connect = "perl -MIO::Socket::UNIX -e 'exit !IO::Socket::UNIX->new(\".executor\")'"
+        line = f"until test -S .executor; do sleep 0.05; done; {connect} && echo connected"
+        self.assertEqual(self.shell(line, "--set=is_executor=true"), ["connected"])
+
     def test_a_volume_that_root_has_written_stays_usable(self):
         run = ("run", "--volume", "old:/data")
         self.admin(*run, "--", "sh", "-c", "umask 077; mkdir data/db; id -u >data/db/rows")
@@ -179,7 +187,7 @@ class ConfinedTasks(team_cluster.TeamTest):
     def test_a_registry_cannot_redirect_the_agent_to_a_blocked_address(self):
         self.assertEqual(self.shell("id -u", "--image", f"127.0.0.1:{WEB_PORT}/probe:1"), ["0"])
         refusal = self.alice.refused("run", "--image", f"127.0.0.1:{WEB_PORT}/moved:1", "--", "true")
-        self.assertIn("not permitted", refusal)
+        self.assertIn("leads to a blocked address", refusal)
         self.assertNotIn(BLOCKED, CALLED)
 
     def test_settings_that_would_end_the_confinement_are_refused(self):
@@ -189,7 +197,8 @@ class ConfinedTasks(team_cluster.TeamTest):
 
     def test_malformed_options_are_refused(self):
         for option, value in (("--blocked-range", "198.51.100.0/33"), ("--confined-path", "/")):
-            refusal = self.admin.refused("agent", "--masters", "127.0.0.1:1", "--dir", self.base / "other", option, value)
+            refusal = self.admin.refused("agent", "--insecure", "--masters", "127.0.0.1:1", "--dir", self.base / "other",
+                                         option, value)
             self.assertIn(f'"{value}"', refusal)
 
 
@@ -203,13 +212,26 @@ def network_named(name):
     raise AssertionError(f"no process is in {name}")
 
 
-class RootlessAgent(unittest.TestCase):
-    def test_it_hides_its_users_files_and_blocks_addresses(self):
+class LimitedAgents(unittest.TestCase):
+    def restart_agent(self, cluster, *arguments, **options):
+        cluster.kill("agent-1")
+        agent = cluster.start("agent-1", *arguments, **options)
+        self.addCleanup(agent.wait)
+        self.addCleanup(cluster.remove)
+
+    def test_one_that_cannot_filter_packets_gets_no_confined_task(self):
+        cluster = Cluster("--masters", "1", "--agents", "1")
+        prctl = ctypes.CDLL(None).prctl
+        self.restart_agent(cluster, preexec_fn=lambda: prctl(PR_CAPBSET_DROP, CAP_NET_ADMIN, 0, 0, 0))
+        reason = "refuses the nftables rules"
+        until(lambda: reason in cluster("agents", "--features").stdout, 20, "the agent says why")
+        job = cluster.submit('name = "waits"\nconfined = true\ncommand = ["true"]\n')
+        until(lambda: reason in cluster("why", job).stdout, 10, "the job waits for another agent")
+
+    def test_a_rootless_one_hides_its_users_files_and_blocks_addresses(self):
         user = ordinary_user.OrdinaryUser()
         cluster = ordinary_user.UserCluster(user, "--masters", "1", "--agents", "1")
-        self.addCleanup(cluster.remove)
-        cluster.kill("agent-1")
-        cluster.start("agent-1", *BLOCKING)
+        self.restart_agent(cluster, *BLOCKING)
         line = f"ls {user.home};" + fetch(ADDRESS) + fetch(BLOCKED)
         for confined, expected in (("false", ["run", "hello", "hello"]), ("true", ["hello", "refused"])):
             done = cluster("run", "--network", "cluster", f"--set=confined={confined}", "--", "sh", "-c", line, check=True)

@@ -22,6 +22,9 @@ constexpr const char* image_policy_path = "/etc/containers/policy.json";
 constexpr std::size_t message_size_max = 64 << 10;
 constexpr std::size_t document_size_max = 8 << 20;  // Limits manifests and configurations.
 
+constexpr const char* blocked_answer =
+    "connect: operation not permitted";  // See connect_filter.hpp.
+
 // Registries answer in many words for the same few reasons.
 Errc kind_of_answer(std::string answer) {
   answer = lower_case(answer);
@@ -32,6 +35,7 @@ Errc kind_of_answer(std::string answer) {
   // A cached image must not replace a rejected one, as it does after errors of the registry.
   if (says({"image rejected", "rejected by policy", "trust policy", "signature was required"}))
     return Errc::invalid_argument;
+  if (says({blocked_answer})) return Errc::invalid_argument;
   if (says({"toomanyrequests", "too many requests", "timeout", "connection refused", "no such host",
             "connection reset", "no route", "unreachable", "unexpected eof", "status 5",
             "service unavailable", "bad gateway", "x509", "tls:"})) {
@@ -334,6 +338,9 @@ Result<SkopeoImage::Answer> SkopeoImage::receive(const std::stop_token& cancel) 
 
 Error SkopeoImage::explain(const std::string& answer) const {
   const Errc kind = kind_of_answer(answer);
+  if (answer.find(blocked_answer) != answer.npos)
+    return {kind, "the registry " + name_.host +
+                      " leads to a blocked address (--blocked-range): " + answer};
   if (name_.is_remote()) return {kind, "the registry " + name_.host + " answered: " + answer};
   // A file that is there but cannot be read as an image will not get better elsewhere.
   return {kind == Errc::unreachable ? Errc::corrupt : kind, answer};
