@@ -1,6 +1,7 @@
 // `cluster deploy compose.yaml`
 #include <fmt/format.h>
 
+#include <cctype>
 #include <cstdio>
 #include <sstream>
 
@@ -32,6 +33,18 @@ void print_checked_application(ApplicationSpec spec, bool as_json) {
   std::printf("%s\n", (as_json ? record_to_json(spec, 2)
                                : fmt::format("project {} is valid: {}", spec.project, names))
                           .c_str());
+}
+
+bool is_named_after_directory(const ApplicationSpec& spec) {
+  const auto letters = [](const std::string& name) {
+    std::string kept;
+    for (const char one : name) {
+      const auto byte = static_cast<unsigned char>(one);
+      if (std::isalnum(byte) != 0) kept += static_cast<char>(std::tolower(byte));
+    }
+    return kept;
+  };
+  return letters(spec.project) == letters(spec.directory.substr(spec.directory.rfind('/') + 1));
 }
 
 int follow_application(const Client& client, const ApplicationSpec& spec,
@@ -79,8 +92,14 @@ int deploy_application(const DeployOptions& options) {
   // Errors in the files are reported before those of the connection.
   Result<std::unique_ptr<CliClient>> client = std::unique_ptr<CliClient>();
   if (!options.check) client = CliClient::open(options.client);
-  if (request->project.empty() && client && *client) request->project = (*client)->found().project;
   ImportedApplication imported = import_application(*request);
+  // A name such as COMPOSE_PROJECT_NAME=staging must not replace the services of the user's
+  // project.
+  if (request->project.empty() && client && *client && !(*client)->found().project.empty() &&
+      is_named_after_directory(imported.spec)) {
+    request->project = (*client)->found().project;
+    imported = import_application(*request);
+  }
   if (!is_named) imported.spec.origin = imported.spec.directory;
   imported.spec.role = options.role;
   const int code = print_import_errors(imported.errors);
