@@ -48,7 +48,12 @@ int cmd_create_team(const TeamCommand& options) {
   fmt::print("team {0} has the project {0} and the role {1}\n", team->project, team->role);
   for (const TeamMember& member : team->members) {
     if (member.invitation.empty()) {
-      fmt::print("{} is a member, with their present login\n", member.name);
+      const bool is_user = member.name.find_first_of(":@") == std::string::npos;
+      fmt::print(
+          "{} is a member{}\n", member.name,
+          is_user ? "; this user exists, so a new login needs `cluster join-tokens create user " +
+                        member.name + "`"
+                  : "");
     } else {
       fmt::print("{} is invited for {}: cluster login {}\n", member.name,
                  to_text(settings->lifetime), member.invitation);

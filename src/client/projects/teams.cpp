@@ -16,6 +16,7 @@ namespace {
 
 std::string problem_of_team(const std::string& name, const TeamOptions& team) {
   if (name == default_project) return "a team needs a project of its own; choose another name";
+  if (team.role == "*") return "a team needs a role of its own; leave the role out";
   for (const std::string& member : team.members) {
     if (!pki::is_user_name(member) && !member.starts_with("group:") &&
         member.find('@') == std::string::npos) {
@@ -64,16 +65,24 @@ Result<ProjectInfo> provide_team_project(const Client& client, const std::string
 }
 
 // An invitation carries no rights, so a member whose grant is removed cannot regain it by a login.
-Result<void> invite_team(const Client& client, const TeamOptions& team, WallTime now,
-                         std::vector<TeamMember>& members) {
+Result<void> invite_team(const Client& client, const std::string& name, const TeamOptions& team,
+                         WallTime now, std::vector<TeamMember>& members) {
   const auto known = client.identities().get();
   if (!known) return known.error().code == Errc::not_found ? Result<void>() : known.error();
+  const auto grants = client.grants().get();
+  if (!grants) return grants.error();
   for (TeamMember& member : members) {
-    const auto is_own = [&](const IdentityInfo& one) {
-      return one.kind == IdentityKind::user && one.name == member.name && !one.is_revoked &&
-             one.expires_at > now;
+    // A list of members must neither readmit a revoked user nor hand out somebody's other rights.
+    const auto is_known = [&](const IdentityInfo& one) {
+      return one.kind == IdentityKind::user && one.name == member.name &&
+             (one.is_revoked || one.expires_at > now);
     };
-    if (!pki::is_user_name(member.name) || std::ranges::any_of(*known, is_own)) continue;
+    const auto reaches_further = [&](const GrantRecord& one) {
+      return one.principal == member.name && !is_in_project(name, one.job);
+    };
+    if (!pki::is_user_name(member.name) || std::ranges::any_of(*known, is_known) ||
+        std::ranges::any_of(*grants, reaches_further))
+      continue;
     const JoinTokenOptions settings{.kind = IdentityKind::user,
                                     .user = member.name,
                                     .lifetime = team.lifetime,
@@ -110,7 +119,7 @@ Result<TeamInfo> set_up_team(const Call& call, const Client& client, const std::
     if (!granted) return incomplete(granted.error());
     info.members.push_back({.name = member});
   }
-  const auto invited = invite_team(client, team, call.host().wall_now(), info.members);
+  const auto invited = invite_team(client, name, team, call.host().wall_now(), info.members);
   if (!invited) return incomplete(invited.error());
   return info;
 }
