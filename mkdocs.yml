@@ -45,6 +45,7 @@ nav:
           - Building images: builds.md
           - Importing files: import.md
           - Projects: projects.md
+          - Teams: teams.md
           - Services: services.md
           - Service discovery: discovery.md
           - Ingress: ingress.md
