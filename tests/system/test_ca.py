@@ -47,12 +47,11 @@ class Authority(unittest.TestCase):
             self.call("projects", "create", project)
         invite = ("join-tokens", "create", "user", "carol", "--project", "shop")
 
-        refused = self.call(*invite, "--rights", "developer", check=False)
-
-        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn("--rights developer", self.call(*invite, check=False).stderr)
         self.assertNotIn("carol", self.call("join-tokens").stdout)
-        self.call(*refused.stderr.split("`")[1].split()[1:])  # The advice.
-        self.call("login", self.call(*invite).stdout.strip(), "--context", "carol")
+
+        self.call("login", self.call(*invite, "--rights", "developer").stdout.strip(), "--context", "carol")
+
         store = ("secrets", "set", "password", "--context", "carol", "--project")
         self.call(*store, "shop", input="x")
         self.assertIn("lacks the right", self.call(*store, "blog", input="x", check=False).stderr)

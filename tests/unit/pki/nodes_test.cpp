@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "cluster/certificates.hpp"
+#include "cluster/contexts.hpp"
 #include "cluster/credentials.hpp"
 #include "pki/holder/folder.hpp"
 #include "pki/token.hpp"
@@ -276,6 +277,23 @@ TEST_CASE("certificates renew themselves, also after the cluster was off beyond 
   CHECK(becomes([&] {
     return alice.identity().expires_at > now() && alice.identity().expires_at < now() + 1h;
   }));
+}
+
+TEST_CASE("the client of a member's context works in the team's project", "[pki][nodes][teams]") {
+  Site site;
+  site.create();
+  value_of(site.admin().grant("root", {"admin"}));
+  const TeamInfo team = value_of(site.admin().create_team("shop", {.members = {"alice"}}));
+  value_of(Credentials::enroll(site.folder + "/cluster/contexts/work",
+                               {.token = team.members.at(0).invitation}));
+  ::setenv("XDG_CONFIG_HOME", site.folder.c_str(), 1);
+  const auto alice = ContextClient::open("work");
+  ::unsetenv("XDG_CONFIG_HOME");
+  REQUIRE(alice);
+
+  value_of(alice->client().set_secret("key", Bytes("x")));
+
+  CHECK(value_of(site.admin().secrets()).at(0).name == "shop~key");
 }
 
 TEST_CASE("a cluster with certificate files opts in one machine at a time", "[pki][nodes]") {

@@ -1,0 +1,138 @@
+"""An admin sets up teams and invites users, who then work without naming their project."""
+import json
+import shlex
+import shutil
+import subprocess
+import unittest
+
+import team_cluster
+from harness import SLOWNESS
+from team_cluster import TeamTest, User
+
+PRINT_PROJECT = ("run", "--cpus", "0.01", "--mem", "32", "--", "printenv", "CLUSTER_PROJECT")
+
+
+class Teams(TeamTest):
+    def log_in(self, name, invitation):
+        user = User(self.base, name)
+        user("login", invitation)
+        return user
+
+    def invitation(self, name, *scope, **options):
+        return self.admin("join-tokens", "create", "user", name, "--rights", "developer", *scope, **options).stdout.strip()
+
+    def writable(self, user):
+        return [project for project in ("blog", "default", "shop")
+                if user("secrets", "set", f"{project}~{user.name}", input="x", check=False).returncode == 0]
+
+    def test_an_invitation_grants_only_its_scope(self):
+        for name, scope, variables, expected in (("ann", ("--project", "shop"), {}, ["shop"]),
+                                                 ("ben", ("--role", "team-b"), {}, ["blog"]),
+                                                 ("cat", (), {"CLUSTER_PROJECT": "blog"}, ["blog"]),
+                                                 ("dan", (), {}, ["blog", "default", "shop"])):
+            with self.subTest(name):
+                user = self.log_in(name, self.invitation(name, *scope, variables=variables))
+                self.assertEqual(self.writable(user), expected)
+        self.assertIn("no project nowhere", self.admin.refused(
+            "join-tokens", "create", "user", "eve", "--rights", "view", "--project", "nowhere"))
+        self.assertIn("a user's token", self.admin.refused("join-tokens", "create", "agent", "--role", "team-a"))
+
+    def test_an_open_invitation_keeps_the_name_of_its_project_from_other_roles(self):
+        self.admin("projects", "create", "brief")
+        self.invitation("fay", "--project", "brief")
+
+        self.assertIn("an invitation names it", self.admin.refused("projects", "remove", "--volumes", "brief"))
+
+    def test_one_command_creates_a_team_and_another_call_adds_members(self):
+        first = self.admin.json("teams", "create", "wiki", "--limit", "cpus:1;mem:256",
+                                "--default-resources", "mem:48", "--member", "gil")
+        gil = self.log_in("gil", first["members"][0]["invitation"])
+        self.assertIn("wiki", gil(*PRINT_PROJECT).stdout)
+        self.assertEqual(self.writable(gil), [])
+
+        status, text = self.admin.http("/cluster/v1/teams", {"name": "wiki", "members": ["gil", "hal", "group:docs"]})
+
+        self.assertEqual(status, 200, text)
+        invitations = [member["invitation"] for member in json.loads(text)["members"]]
+        self.assertEqual([bool(one) for one in invitations], [False, True, False])
+        self.log_in("hal", invitations[1])("can-i", "run")
+        self.assertIn("256", gil("quota", "--project", "wiki").stdout)
+        self.assertIn("48", gil("projects", "show", "wiki", "--json").stdout)
+        self.admin("rights", "remove", "gil", "--project", "wiki")
+        gil.refused("can-i", "run", "--project", "wiki")
+
+    def test_a_team_that_failed_halfway_has_no_members_until_it_is_completed(self):
+        create = ("teams", "create", "mail", "--member", "ida")
+
+        self.assertIn("incomplete", self.admin.refused(*create, "--guarantee", "cpus:9999"))
+
+        self.assertEqual(self.admin.json("rights", "--project", "mail"), [])
+        self.log_in("ida", self.admin(*create, "--limit", "cpus:1").stdout.split()[-1])("can-i", "run")
+
+    def test_a_team_hands_out_no_login_of_a_revoked_or_privileged_user(self):
+        self.invite("lee")
+        self.admin("identities", "revoke", "lee")
+        self.admin("rights", "grant", "ci", "operator")
+
+        team = self.admin.json("teams", "create", "news", "--member", "lee", "--member", "ci")
+
+        self.assertEqual([member["invitation"] for member in team["members"]], ["", ""])
+
+    def test_a_wrong_team_changes_nothing(self):
+        self.assertIn("lacks the right", self.alice.refused("teams", "create", "none"))
+        self.assertIn("cannot be a member", self.admin.refused("teams", "create", "none", "--member", "*"))
+        self.assertIn("no right", self.admin.refused("teams", "create", "none", "--member", "jo", "--rights", "boss"))
+        self.assertIn("team-a", self.admin.refused("teams", "create", "shop", "--role", "other", "--member", "jo"))
+        self.assertEqual(self.admin.json("projects", "--project", "none"), [])
+        self.assertNotIn("jo", [grant["principal"] for grant in self.admin.json("rights")])
+
+    def test_only_a_single_project_becomes_the_default(self):
+        kim = self.invite("kim", "developer", "--project", "shop")
+        kim("secrets", "set", "first", input="x")
+        kim.refused("can-i", "keys")
+        self.admin("rights", "grant", "kim", "developer", "--project", "blog")
+        kim.refused("secrets", "set", "second", input="x")
+        self.admin("rights", "grant", "kim", "secrets")
+        kim("secrets", "set", "third", input="x")
+
+        self.assertLessEqual({"shop~first", "third"}, {row["name"] for row in self.admin.json("secrets")})
+
+    def test_an_application_goes_to_the_only_project(self):
+        (self.bob.home / "compose.yaml").write_text(
+            "services: {web: {image: web, secrets: [key]}}\nsecrets: {key: {external: true}}\n")
+
+        self.assertIn("secrets set --project blog", self.bob.refused("deploy", "compose.yaml"))
+        self.assertIn("staging", self.bob.refused("deploy", "compose.yaml", variables={"COMPOSE_PROJECT_NAME": "staging"}))
+
+    def test_a_member_gets_keys_for_ecs_only_on_request(self):
+        self.assertIn("cluster apis enable ecs", self.alice.refused("apis", "env", "ecs"))
+        self.admin("apis", "enable", "ecs")
+
+        self.assertNotIn("AWS_ACCESS_KEY_ID", self.alice.json("apis", "env"))
+        variables = self.alice.json("apis", "env", "ecs")
+        self.assertEqual(variables["AWS_CA_BUNDLE"], f"{self.alice.home}/.config/cluster/contexts/default/pki/ca.pem")
+        self.bob("can-i", "run", "--project", "shop", "--token", variables["AWS_SECRET_ACCESS_KEY"])
+
+    @unittest.skipUnless(shutil.which("docker"), "needs Docker's CLI")
+    def test_docker_works_for_a_member_across_a_ca_rotation(self):
+        def docker(setup, *arguments):
+            self.assertIn(f"tcp://{team_cluster.ADDRESS}:", setup)
+            done = subprocess.run(["sh", "-c", setup + shlex.join(["docker", *arguments])], env=self.alice.environment,
+                                  capture_output=True, text=True, timeout=30 * SLOWNESS, check=False)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return done.stdout
+
+        self.admin("apis", "enable", "docker")
+        wrapped = self.alice("apis", "env", "--wrap-docker").stdout
+        docker(self.alice("apis", "env").stdout, "network", "create", "of-alice")
+        self.assertIn("of-alice", docker(self.admin("apis", "env", "--project", "shop").stdout, "network", "ls"))
+        as_bob = self.alice("apis", "env", "--token", self.bob("tokens", "make").stdout.strip()).stdout
+        self.assertNotIn("of-alice", docker(as_bob, "network", "ls"))
+
+        self.admin("ca", "rotate", "--wait")
+
+        self.assertIn("of-alice", docker(wrapped, "network", "ls"))
+
+
+if __name__ == "__main__":
+    team_cluster.main()

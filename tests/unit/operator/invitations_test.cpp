@@ -1,0 +1,30 @@
+// Invitations with a scope, while masters of two versions run.
+#include "pki/authority/documents.hpp"
+#include "registry/state/format.hpp"
+#include "tests/unit/operator/tool_world.hpp"
+#include "wire/identity_messages.hpp"
+
+namespace cluster::operators::test {
+
+TEST_CASE("a scoped invitation is stored only when every master would obey its scope",
+          "[operator][invitations]") {
+  const bool is_upgraded = GENERATE(false, true);
+  ToolWorld world;
+  world.apply(RaiseFormat{.format = registry::format_of_teams - (is_upgraded ? 0U : 1U)});
+  world.apply(pki::set_document(world.state, std::string(pki::authority_document), "{}", {}));
+  world.apply(SetGrant{{.id = "*", .principal = "*", .rights = {"admin"}}});
+
+  world.ask(wire::AddJoinTokenRequest{.hash = std::string(64, 'a'),
+                                      .kind = IdentityKind::user,
+                                      .user = "carol",
+                                      .rights = {},
+                                      .lifetime = 1h,
+                                      .scoped_rights = {"developer"},
+                                      .project = "shop"});
+  world.apply_requests();
+
+  CHECK(world.outcome().value_or(Error()).context == (is_upgraded ? "" : wire::format_is_too_old));
+  CHECK(pki::Documents::of(world.state).tokens.size() == (is_upgraded ? 1 : 0));
+}
+
+}  // namespace cluster::operators::test
