@@ -65,6 +65,7 @@ nav:
           - Running under systemd: systemd.md
           - Ansible and cloud-init: provisioning.md
           - Security: security.md
+          - Workload identity: identity.md
           - Quotas and priorities: sharing.md
           - Default resources and disk limits: quotas.md
           - Task network: network.md
