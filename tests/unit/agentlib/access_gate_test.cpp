@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cluster/runtime.hpp"
+#include "model/caller.hpp"
 #include "tests/unit/agentlib/support.hpp"
 
 using namespace agent_test;
@@ -135,5 +136,26 @@ TEST_CASE("without a master an agent serves only if there were no permissions",
     CHECK_FALSE(world.check(bob)->empty());
     world.is_old = true;  // A master of a version without permissions, or none at all.
     CHECK(world.check(bob)->empty());
+  });
+}
+
+TEST_CASE("without grants, tasks and clients without a certificate still need the leader's verdict",
+          "[agentlib][access]") {
+  const Caller caller = GENERATE(Caller{.name = anonymous_peer},
+                                 Caller{.name = "agent:a", .token = "cluster_task.x"});
+  GateWorld::run([&](GateWorld& world) {
+    world.gate.on_verdict({.is_enforced = false});
+
+    const auto verified = world.check(caller);
+    CHECK(*verified == not_decided);
+    world.gate.on_verdict({.id = 1, .is_verified = true});
+    CHECK(verified->empty());
+
+    const auto by_old_leader = world.check(caller, Right::exec);
+    world.answer(false);
+    CHECK(by_old_leader->ends_with("upgrade it"));
+
+    world.has_master = false;
+    CHECK(AccessGate::is_undecided(*world.check(caller, Right::kill)));
   });
 }
