@@ -6,6 +6,7 @@
 #include "base/text/hex.hpp"
 #include "gateway/admission.hpp"
 #include "master/driver.hpp"
+#include "model/task_token.hpp"
 #include "operator/access.hpp"
 #include "operator/service.hpp"
 #include "registry/driver.hpp"
@@ -92,6 +93,12 @@ Op<wire::AdminBody> CallerBackend::send_to_agent(admin::Envelope envelope) {
   if (!parts_.master.is_leading()) {
     on_deposed_(deposed_error());
     return fail(deposed_error());
+  }
+  // Without grants, an agent verifies only the tokens of tasks.
+  if (is_task_token(sender_.token) &&
+      !registry::AccessControl(parts_.registry.state()).is_enforced()) {
+    envelope.token = sender_.token;
+    return network().send(std::move(envelope));
   }
   const AgentId agent = envelope.agent->id;
   std::string& token = delegations_[agent];
