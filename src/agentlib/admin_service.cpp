@@ -81,9 +81,8 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
                             answerer(session, decoded->id));
   }
   // The later messages about this command need the same.
-  if (const auto* start = decoded->body.get_if<wire::StartExec>()) {
-    started_[session].emplace(start->session, need);
-  }
+  const auto* start = decoded->body.get_if<wire::StartExec>();
+  const bool is_new = start != nullptr && started_[session].emplace(start->session, need).second;
   // The requests of a task may arrive with the certificate of its agent.
   const bool is_borrowed = is_task_token(caller.token) && ImageService::serves(decoded->body);
   if (need.is_met && !is_borrowed) return serve(session, decoded->id, decoded->body);
@@ -96,10 +95,11 @@ void AdminService::on_message(runtime::SessionId session, Bytes message) {
                           .job = need.job,
                           .enters_task = need.enters_task};
   gate_.check(std::move(query),
-              lifeline_.guard([this, session, id = decoded->id,
+              lifeline_.guard([this, session, is_new, id = decoded->id,
                                body = std::move(decoded->body)](const std::string& refusal) {
                 if (!sessions_.contains(session)) return;
                 if (refusal.empty()) return serve(session, id, body);
+                if (is_new) started_[session].erase(body.get<wire::StartExec>().session);
                 refuse(session, id, Errc::permission, refusal);
               }));
 }

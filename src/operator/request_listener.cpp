@@ -43,8 +43,7 @@ RequestListener::~RequestListener() {
 
 void RequestListener::on_open(SessionId id, const Endpoint& peer) {
   const runtime::PeerIdentity& identity = host_.transport().peer(id);
-  // Strangers cannot use up the sessions of peers that have a certificate.
-  if (sessions_.size() >= limits_.sessions_max / (identity.is_anonymous ? 2 : 1)) {
+  if (sessions_.size() >= limits_.sessions_max) {
     ++counts_.sessions_refused;
     return host_.transport().close(id);
   }

@@ -92,6 +92,19 @@ const std::array<char, wire::frame_header_size>& SessionContext::frame_header(
   return frame_header_;
 }
 
+std::shared_ptr<void> SessionContext::count_anonymous(const std::string& host) {
+  constexpr long of_host_max = 500;
+  constexpr long total_max = 10'000;
+  std::erase_if(anonymous_, [](const auto& one) { return one.second.expired(); });
+  long total = 0;
+  for (const auto& one : anonymous_) total += one.second.use_count();
+  std::weak_ptr<void>& of_host = anonymous_[host];
+  if (total >= total_max || of_host.use_count() >= of_host_max) return nullptr;
+  std::shared_ptr<void> counted = of_host.lock();
+  if (!counted) of_host = counted = std::make_shared<char>();
+  return counted;
+}
+
 void SessionContext::flush_later(std::shared_ptr<TcpSession> session) {
   to_flush_.push_back(std::move(session));
   if (to_flush_.size() == 1) asio::post(io, [this] { flush_now(); });

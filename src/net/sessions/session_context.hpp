@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string_view>
 #include <vector>
@@ -101,6 +102,10 @@ class SessionContext {
   // acknowledged.
   void watch_acks(std::weak_ptr<TcpSession>);
 
+  // Counts a session without a certificate while the result lives. Returns null if there are too
+  // many, from this host or in all.
+  std::shared_ptr<void> count_anonymous(const std::string& host);
+
   // Logs a warning about a peer, at most once a second: peers must not be able to fill our log.
   void warn(std::string_view event, const Endpoint& peer, std::string_view why);
 
@@ -129,6 +134,7 @@ class SessionContext {
   asio::steady_timer ack_timer_;  // Set while `unacknowledged_` is not empty.
   Bytes framed_;                  // The payload whose header is cached, until it is sent.
   std::array<char, wire::frame_header_size> frame_header_{};
+  std::map<std::string, std::weak_ptr<void>> anonymous_;  // The sessions of a host share one.
   Time warned_at_ = Time::min();
   std::uint64_t unsaid_ = 0;
 };

@@ -239,7 +239,9 @@ void TcpSession::on_preamble(const wire::Preamble& preamble) {
   handler_ = may_use_lane ? context_.find_handler(listener_, lane_) : nullptr;
   if (peer().is_anonymous) {
     reader_ = wire::FrameReader(anonymous_message_max);
-    if (handler_ != nullptr && !handler_->accepts_anonymous()) handler_ = nullptr;
+    if (handler_ != nullptr && handler_->accepts_anonymous())
+      counted_ = context_.count_anonymous(peer_.host);
+    if (!counted_) handler_ = nullptr;
   }
   auto reply = wire::encode_preamble({.lane = handler_ == nullptr ? std::uint8_t{0} : preamble.lane,
                                       .side = wire::Side::acceptor});

@@ -121,6 +121,7 @@ class TcpSession : public std::enable_shared_from_this<TcpSession> {
   Endpoint peer_;
   std::unique_ptr<TlsStream> tls_;  // None for plain text, or before the connection exists.
   State state_ = State::connecting;
+  std::shared_ptr<void> counted_;  // See `SessionContext::count_anonymous`.
 
   WatchedSocket socket_;
   asio::steady_timer timer_;
