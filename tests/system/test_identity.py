@@ -68,6 +68,11 @@ class Identity(team_cluster.TeamTest):
         self.deploy(self.alice, "owned")
         self.inside("owned", "cluster jobs")
 
+    def test_the_tasks_of_a_revoked_user_are_rejected(self):
+        self.deploy(self.invite("dave", "developer", "--project", "shop"), "left")
+        self.admin("identities", "revoke", "dave")
+        until(lambda: "dave is revoked" in self.inside("left", "cluster jobs", check=False).stderr, 30, "it is rejected")
+
     def test_a_token_needs_no_certificate_and_ends_with_its_task(self):
         self.deploy(self.alice, "brief")
         holder = copy.copy(self.bob)

@@ -6,6 +6,7 @@
 #include "base/check.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/host_policy.hpp"
+#include "registry/state/revoked_users.hpp"
 
 namespace cluster::pki {
 namespace {
@@ -180,6 +181,20 @@ struct Round {
     return std::nullopt;
   }
 
+  // A mark outlasts the records of the revoked keys, until the user logs in again.
+  Change mark_revoked_users() const {
+    std::map<std::string, bool> has_key;
+    for (const auto& [id, identity] : documents.identities) {
+      if (identity.info.kind == IdentityKind::user && !identity.has_left)
+        has_key[registry::revoked_user_document(identity.info.name)] |= !identity.info.is_revoked;
+    }
+    for (const auto& [name, is_valid] : has_key) {
+      if (state.documents().contains(name) != is_valid) continue;
+      return is_valid ? remove_document(state, name) : set_document(state, name, "{}", input.now);
+    }
+    return std::nullopt;
+  }
+
   Change begin_rotation() const {
     // The users of an imported CA may have certificates that a rotation would invalidate.
     const bool is_due = !authority.is_imported && input.now >= authority.roots.back().rotate_at;
@@ -251,8 +266,8 @@ Change next_change(const ClusterState& state, const Documents& documents,
   const Round round{state, documents, *documents.authority, input};
   for (const auto step :
        {&Round::record_members, &Round::revoke_obsolete, &Round::publish_revocations,
-        &Round::remove_revoked_agents, &Round::remove_revoked_tokens, &Round::begin_rotation,
-        &Round::continue_rotation, &Round::remove_expired}) {
+        &Round::remove_revoked_agents, &Round::remove_revoked_tokens, &Round::mark_revoked_users,
+        &Round::begin_rotation, &Round::continue_rotation, &Round::remove_expired}) {
     if (auto change = (round.*step)()) return change;
   }
   return std::nullopt;

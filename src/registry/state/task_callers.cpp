@@ -9,6 +9,7 @@
 #include "model/task_token.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/access_objects.hpp"
+#include "registry/state/revoked_users.hpp"
 
 namespace cluster::registry {
 namespace {
@@ -99,6 +100,10 @@ Result<Caller> identify_task(const ClusterState& state, SecretBox* keys, const C
   if (!caller || find_live_task(state, claims->task)->launched_at != claims->launched_at)
     return Error{Errc::permission,
                  "task " + claims->task.value() + " has ended, and its token with it"};
+  const TaskScope& scope = *caller->workload;
+  if (!scope.is_of_master && state.documents().contains(revoked_user_document(scope.submitter)))
+    return Error{Errc::permission, "the task's submitter " + scope.submitter +
+                                       " is revoked; another user must deploy it again"};
   caller->from = sender.from;
   caller->members = sender.members;
   return *std::move(caller);
