@@ -14,7 +14,7 @@ class Identity(team_cluster.TeamTest):
         file.write_text(f"""name = "{name}"\nkind = "service"\nproject = "shop"\nidentity = true\n{settings}
             command = ["sleep", "600"]\nresources = "cpus:0.05;mem:128"\ndeployment.healthy_for = "0s"\n""")
         user("deploy", file)
-        self.addCleanup(self.admin, "stop", f"shop~{name}", check=False)
+        self.addCleanup(self.admin, "kill", f"shop~{name}", check=False)
 
     def inside(self, name, script, check=True):
         return self.admin("exec", f"shop~{name}", "--", "sh", "-c", script, check=check)
@@ -83,7 +83,7 @@ class Identity(team_cluster.TeamTest):
         self.assertIn("shop~brief", holder.http("/cluster/v1/jobs")[1])
         self.assertIn("damaged", holder.refused(*jobs, holder.token[:-4]))
 
-        self.alice("stop", "brief")
+        self.alice("kill", "brief")
         until(lambda: holder.http("/cluster/v1/jobs")[0] == 401, 30, "the token is rejected")
         self.assertIn("has ended", holder.refused(*jobs, holder.token))
 

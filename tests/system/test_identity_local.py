@@ -2,6 +2,7 @@
 import secrets
 import shutil
 import subprocess
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -12,13 +13,17 @@ SMALL = ("--resources", "cpus:0.05;mem:64")
 
 
 class LocalIdentity(ClusterTest):
-    up = ("--masters", "3", "--agents", "1")
+    @classmethod
+    def setUpClass(cls):
+        cls.images = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.up = ("--masters", "3", "--agents", "1", "--host-path", cls.images)
+        super().setUpClass()
 
     def start(self, lifetime):
         """Returns a running job, and the directory of its identity."""
         job = self.cluster.submit(f"""identity = true\nidentity_lifetime = "{lifetime}"\nresources = "cpus:0.05;mem:64"
                                       shell = "echo ready; exec sleep 600"\n""")
-        self.addCleanup(self.cluster, "stop", job)
+        self.addCleanup(self.cluster, "kill", job)
         until(lambda: self.cluster.running(job), 30, "the task runs")
         return job, Path(self.cluster("exec", job, "--", "printenv", "CLUSTER_IDENTITY", check=True).stdout.strip())
 
@@ -42,7 +47,7 @@ class LocalIdentity(ClusterTest):
     @unittest.skipUnless(shutil.which("busybox") and shutil.which("skopeo"), "needs busybox and skopeo")
     def test_an_image_has_the_files_read_only(self):
         script = "cd $CLUSTER_IDENTITY && test -S socket && ! busybox touch new && busybox cat token"
-        done = self.cluster("run", *SMALL, "--identity", "--image", busybox_image(self.cluster.base + "/image"),
+        done = self.cluster("run", *SMALL, "--identity", "--image", busybox_image(self.images),
                             "--", "/bin/busybox", "sh", "-c", script, check=True)
         self.assertRegex(done.stdout, r"^cluster_task\.")
 
@@ -73,7 +78,7 @@ class LocalIdentity(ClusterTest):
             file.write_text(key + "\n")
         self.await_expiry(before)
         self.cluster("exec", job, "--", PROGRAM, "jobs", check=True)
-        self.cluster("stop", job, check=True)
+        self.cluster("kill", job, check=True)
         until(lambda: not identity.exists(), 30, "the files are removed")
 
 
