@@ -66,14 +66,14 @@ class HostPrivileges(team_cluster.TeamTest):
 
     def test_a_developer_neither_enters_nor_restores_a_privileged_service(self):
         path = self.service("probe", HOST_NETWORK)
-        self.admin("deploy", "--project", "shop", path)
+        self.admin("deploy", "--wait", "--project", "shop", path)
         self.denied(self.alice, "exec", "probe", "--", "true")
         self.denied(self.alice, "cp", path, "probe:copy")
         self.denied(self.alice, "cp", f"probe:{path}", "copy")
         self.denied(self.alice, "scale", "probe", "2")
         self.alice("logs", "probe")
 
-        self.alice("deploy", self.service("probe"))
+        self.alice("deploy", "--wait", self.service("probe"))
 
         self.alice("exec", "shop~probe.2.main.0.1", "--", "true")
         self.alice("cp", "shop~probe.2.main.0.1:stdout", "copy")
@@ -90,14 +90,14 @@ class HostPrivileges(team_cluster.TeamTest):
     def test_an_unchanged_file_changes_nothing_whoever_deploys_it(self):
         path = self.service("steady", 'network.ports = [{name = "http"}]\n')
         for _ in range(2):
-            self.carol("deploy", "--idempotency-key", "first", path)
+            self.carol("deploy", "--wait", "--idempotency-key", "first", path)
         for user in self.carol, self.admin:
             user("deploy", path)
             self.assertEqual([job["id"] for job in self.admin.json("jobs") if job["name"] == "steady"], ["steady.1"])
         self.carol("kill", "steady")
 
     def test_a_confined_service_keeps_its_port_on_the_machine(self):
-        self.carol("deploy", self.file("site", 'kind = "service"\nshell = "exec busybox httpd -f -p $PORT_HTTP"\n'
+        self.carol("deploy", "--wait", self.file("site", 'kind = "service"\nshell = "exec busybox httpd -f -p $PORT_HTTP"\n'
                                        'network.ports = [{name = "http", host_port = 31900}]\n'
                                        'checks = [{kind = "tcp", interval = "200ms"}]\n'))
         socket.create_connection((team_cluster.ADDRESS, 31900), 10).close()
@@ -135,7 +135,7 @@ class HostPrivileges(team_cluster.TeamTest):
         self.assertEqual(self.admin.http("/cluster/v1/host-privileges", {"enforced": False})[0], 200)
         self.addCleanup(self.admin, "rights", "enforce")
         path = self.service("earlier")
-        self.alice("deploy", path)
+        self.alice("deploy", "--wait", path)
         self.alice("can-i", "host")
         advice = self.admin("doctor", check=False).stdout
         for part in "service shop~earlier", "alice", "cluster rights enforce":
@@ -148,7 +148,7 @@ class HostPrivileges(team_cluster.TeamTest):
         self.assertNotIn("rights enforce", self.admin("doctor", check=False).stdout)
         self.admin("exec", "--project", "shop", "earlier", "--", "true")
         self.assertIn("deploy it again", self.denied(self.alice, "exec", "earlier", "--", "true"))
-        self.alice("deploy", path)
+        self.alice("deploy", "--wait", path)
         self.alice("exec", "shop~earlier.2.main.0.1", "--", "true")
         self.alice("kill", "earlier")
 

@@ -59,7 +59,7 @@ Finding finding_of_host_report(const HostPrivilegeReport& report) {
     finding.todo.push_back("Review what has host privileges: " + abridged_names(names) + ".");
   if (!report.grants.empty()) {
     finding.todo.push_back(
-        "These users would lose them, unless you run `cluster rights grant NAME host`: " +
+        "These users would lose host privileges without `cluster rights grant NAME host`: " +
         abridged_names(report.grants) + ".");
   }
   finding.todo.emplace_back(
