@@ -1,8 +1,11 @@
 #include "daemon.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <atomic>
+#include <cerrno>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -46,16 +49,24 @@ LogLevel level_of(const std::string& name) {
   return LogLevel::info;
 }
 
+bool has_room_for_log(const std::string& directory) {
+  constexpr unsigned bytes_needed = 32 << 20;
+  std::error_code error;
+  if (std::filesystem::space(directory, error).available < bytes_needed) return false;
+  // Only an allocation shows whether a quota of the file system or a lack of inodes is in the way.
+  const int file = ::open(directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+  const int code = file < 0 ? errno : ::posix_fallocate(file, 0, bytes_needed);
+  if (file >= 0) ::close(file);
+  return code != ENOSPC && code != EDQUOT;
+}
+
 // Waits like `SignalWait::wait`, but returns none once the directory has room for the log again.
 std::optional<int> wait_for_space(SignalWait& signals, const std::string& directory,
                                   const std::atomic<bool>& is_asked_to_stop) {
-  constexpr std::uint64_t bytes_needed = 32 << 20;
   while (!is_asked_to_stop) {
     const int signal = signals.wait(std::chrono::seconds(3));
     if (signal != 0 || is_asked_to_stop) return signal;
-    std::error_code error;
-    const auto space = std::filesystem::space(directory, error);
-    if (error || space.available >= bytes_needed) return std::nullopt;
+    if (has_room_for_log(directory)) return std::nullopt;
   }
   return 0;
 }
