@@ -1,6 +1,7 @@
 #include "replog/storage/snapshot_files.hpp"
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -263,6 +264,7 @@ class FileReader final : public SnapshotReader {
   explicit FileReader(const std::string& path) : path_(path), file_(path, O_RDONLY) {}
   Result<void> open() {
     if (!file_.is_open()) return failed("open", path_);
+    ::flock(file_.fd(), LOCK_SH);  // The reserve reuses no file that is being read.
     auto contents = read_contents(file_, path_);
     if (!contents) return std::move(contents).error();
     contents_ = *std::move(contents);

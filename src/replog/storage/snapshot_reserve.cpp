@@ -1,10 +1,12 @@
 #include "replog/storage/snapshot_reserve.hpp"
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
 #include <filesystem>
 #include <vector>
@@ -34,6 +36,15 @@ std::uint64_t free_bytes_in(const std::string& directory) {
   std::error_code error;
   const auto space = std::filesystem::space(directory, error);
   return error ? 0 : space.available;
+}
+
+bool has_reader(const std::string& path) {
+  const int file = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
+  if (file < 0) return false;
+  const bool is_locked = ::flock(file, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  ::flock(file, LOCK_UN);  // A child process may have inherited the descriptor.
+  ::close(file);
+  return is_locked;
 }
 
 void allocate_beyond_end(const std::string& path, std::uint64_t bytes, int flags) {
@@ -72,7 +83,8 @@ void SnapshotReserve::fill() const {
 bool SnapshotReserve::take(const std::string& path) const {
   if (file_bytes_ == 0) return false;
   const auto spares = files_ending_in(directory_, ".spare");
-  return !spares.empty() && std::rename(spares.front().c_str(), path.c_str()) == 0;
+  const auto unread = std::ranges::find_if_not(spares, has_reader);
+  return unread != spares.end() && std::rename(unread->c_str(), path.c_str()) == 0;
 }
 
 void SnapshotReserve::give_back(const std::string& path) const {

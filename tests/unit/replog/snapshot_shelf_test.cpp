@@ -12,7 +12,9 @@ using namespace std::chrono_literals;
 namespace {
 
 struct Shelf {
-  Shelf() : shelf(std::make_shared<SnapshotShelf>(*open_snapshot_files(folder / "snapshots"))) {}
+  explicit Shelf(std::uint64_t reserve = 0)
+      : shelf(
+            std::make_shared<SnapshotShelf>(*open_snapshot_files(folder / "snapshots", reserve))) {}
 
   void put(std::uint64_t id) {
     auto sink = shelf->files().create(
@@ -110,4 +112,19 @@ TEST_CASE("snapshots in reused files are read without a reserve too", "[replog][
     REQUIRE(read.has_value());
     CHECK((read->view() == state));
   }
+}
+
+TEST_CASE("the file of a snapshot is not reused while it is read", "[replog][snapshot]") {
+  Shelf at(1 << 20);
+  at.put(1);
+  const auto reader = *at.shelf->files().open(1);
+
+  for (std::uint64_t id : {2u, 3u, 4u, 5u}) {
+    at.put(id);
+    at.shelf->clear_up(Time{});
+  }
+
+  const auto read = reader->read(100);
+  REQUIRE(read.has_value());
+  CHECK(read->view() == "state 1");
 }
