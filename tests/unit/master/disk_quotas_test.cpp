@@ -1,0 +1,83 @@
+// Tests how the leader adds up the data that agents report for roles.
+#include "registry/state/disk_quota.hpp"
+#include "registry/state/format.hpp"
+#include "tests/unit/master/world.hpp"
+
+namespace cluster::master::test {
+namespace {
+
+struct DiskQuotaWorld : World {
+  DiskQuotaWorld() {
+    apply(RaiseFormat{registry::format_of_teams});
+    apply(SetQuota{.role = "eng", .limit = {{"disk", Scalar::whole(10)}}});
+  }
+  void enforce() {
+    apply(SetDocument{.name = "disk-quota/eng", .value = Bytes(registry::disk_quota_within)});
+  }
+  SessionId reporter(std::string id) {
+    const SessionId session = open(Lane::agent);
+    auto request = description(std::move(id), "cpus:1");
+    request.features = {{wire::feature_disk_reports}};
+    agent_says(session, request);
+    apply_all();
+    REQUIRE(heard<wire::DiskWatchList>(session).size() == 1);
+    return session;
+  }
+  // Returns true if the verdict names a role.
+  bool report(SessionId session, const char* role, std::uint64_t mebibytes) {
+    agent_says(session, wire::DiskReport{1, {{.role = role, .volumes = mebibytes << 20}}});
+    return !heard<wire::DiskVerdict>(session).at(0).exceeded.empty();
+  }
+  bool is_stored_as_over() {
+    apply_all();
+    return registry::role_over_disk_limit(state.tables(), "eng/web") == "eng";
+  }
+};
+
+}  // namespace
+
+TEST_CASE("data on all agents and in sub-roles counts, and only a crossing is logged",
+          "[master][quota]") {
+  DiskQuotaWorld world;
+  world.enforce();
+  const SessionId a = world.reporter("a");
+  const SessionId b = world.reporter("b");
+
+  CHECK_FALSE(world.report(a, "eng", 5));
+  CHECK_FALSE(world.report(a, "eng", 6));
+  CHECK(world.proposed.empty());
+  CHECK(world.report(b, "eng/web", 6));
+  CHECK(world.is_stored_as_over());
+  CHECK(world.report(b, "eng/web", 7));
+  CHECK(world.proposed.empty());
+  CHECK_FALSE(world.report(a, "eng", 3));
+  CHECK_FALSE(world.is_stored_as_over());
+}
+
+TEST_CASE("a new leader keeps a role over its limit until all agents have reported",
+          "[master][quota]") {
+  DiskQuotaWorld world;
+  world.enforce();
+  world.report(world.reporter("a"), "eng", 6);
+  world.report(world.reporter("b"), "eng", 6);
+  REQUIRE(world.is_stored_as_over());
+
+  world.lead();
+
+  world.report(world.reporter("a"), "eng", 6);
+  CHECK(world.is_stored_as_over());
+  world.report(world.reporter("b"), "eng", 1);
+  CHECK_FALSE(world.is_stored_as_over());
+}
+
+TEST_CASE("a disk limit of an earlier version is measured but stops nothing", "[master][quota]") {
+  DiskQuotaWorld world;
+
+  CHECK(world.heard<wire::DiskWatchList>(world.agent("old")).empty());
+  CHECK_FALSE(world.report(world.reporter("new"), "eng", 50));
+
+  CHECK_FALSE(world.is_stored_as_over());
+  CHECK(world.core->view(world.at).stored.at("eng") == StoredData{.volume_bytes = 50 << 20});
+}
+
+}  // namespace cluster::master::test
