@@ -65,7 +65,7 @@ std::string disk_excess_text(const std::string& role) {
 
 std::string disk_excess_advice() {
   return "remove volumes or snapshots (`cluster volumes`), images or services, or delete files "
-         "with `cluster run --volume NAME:v -- rm v/FILE`";
+         "with `cluster run --image IMAGE --volume NAME:/v -- rm /v/FILE`";
 }
 
 }  // namespace cluster::registry
