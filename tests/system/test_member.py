@@ -135,14 +135,13 @@ class MemberTest(team_cluster.TeamTest):
 
     def test_a_denial_advises_a_narrow_grant_that_helps(self):
         fred = self.invite("fred", "viewer", "--project", "shop")
-        for command, grant in ((["secrets"], "secrets --project shop"),
-                               (["run", "--", "true"], "run --project shop"),
-                               (["run", "--project", "default", "--name", "report", "--", "true"],
-                                "run --job 'report-*'")):
-            denial = fred.refused(*command)
+        job = 'name = "report"\nshell = "true"'
+        for command, grant in ((["secrets"], "secrets --project shop"), (["submit", "-"], "run --project shop"),
+                               (["submit", "--project", "default", "-"], "run --job 'report-*'")):
+            denial = fred.refused(*command, input=job)
             self.assertEqual(denial.strip().split("cluster rights grant fred ")[-1], grant)
             self.admin("rights", "grant", "fred", *shlex.split(grant))
-            fred(*command)
+            fred(*command, input=job)
         self.assertIn("but has it in project shop", denial)
 
 
