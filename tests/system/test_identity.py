@@ -13,7 +13,7 @@ class Identity(team_cluster.TeamTest):
         file = user.home / f"{name}.toml"
         file.write_text(f"""name = "{name}"\nkind = "service"\nproject = "shop"\nidentity = true\n{settings}
             command = ["sleep", "600"]\nresources = "cpus:0.05;mem:128"\ndeployment.healthy_for = "0s"\n""")
-        user("deploy", file)
+        user("deploy", "--wait", file)
         self.addCleanup(self.admin, "kill", f"shop~{name}", check=False)
 
     def inside(self, name, script, check=True):
