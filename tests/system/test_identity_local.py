@@ -1,4 +1,5 @@
 """Workload identity with `cluster up`, which has no grants and listens on loopback."""
+import os
 import secrets
 import shutil
 import subprocess
@@ -49,6 +50,12 @@ class LocalIdentity(ClusterTest):
         script = "cd $CLUSTER_IDENTITY && test -S socket && ! busybox touch new && busybox cat token"
         done = self.cluster("run", *SMALL, "--identity", "--image", busybox_image(self.images),
                             "--", "/bin/busybox", "sh", "-c", script, check=True)
+        self.assertRegex(done.stdout, r"^cluster_task\.")
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root runs tasks as another user")
+    def test_another_user_reads_its_token_below_a_private_directory(self):
+        done = self.cluster("run", *SMALL, "--identity", "--user", "nobody", "--", "sh", "-c",
+                            "cd / && cat $CLUSTER_IDENTITY/token", check=True)
         self.assertRegex(done.stdout, r"^cluster_task\.")
 
     def test_a_client_outlives_its_token(self):

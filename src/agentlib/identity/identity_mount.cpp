@@ -1,6 +1,9 @@
 #include "agentlib/identity/identity_mount.hpp"
 
+#include <sys/stat.h>
 #include <unistd.h>
+
+#include <cerrno>
 
 #include "agentlib/container/translate.hpp"
 #include "agentlib/files/confined_directory.hpp"
@@ -13,6 +16,14 @@ void set_identity_variable(LaunchOrder& order, const std::string& path) {
   const std::string begin = std::string(identity_variable) + "=";
   std::erase_if(order.environment, [&](const std::string& one) { return one.starts_with(begin); });
   order.environment.push_back(begin + path);
+}
+
+bool is_closed_to_others(std::string directory) {
+  for (; !directory.empty(); directory.erase(directory.rfind('/'))) {
+    struct stat info {};
+    if (::stat(directory.c_str(), &info) != 0 || (info.st_mode & S_IXOTH) == 0) return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -36,7 +47,12 @@ Result<void> add_identity_mount(const std::string& agent_directory, const TaskSp
                          (::geteuid() == 0 && (needs_container(settings) || !mounts.empty()));
   if (!settings.identity || !is_hidden) return {};
   std::string target = "/run/cluster-identity";
-  if (settings.image.empty()) {
+  // Below a directory such as /root, the task's user cannot use the path of its sandbox.
+  const bool has_target =
+      !settings.image.empty() ||
+      (!settings.confined && ::geteuid() == 0 && is_closed_to_others(agent_directory + "/tasks") &&
+       (::mkdir(target.c_str(), 0755) == 0 || errno == EEXIST));
+  if (!has_target) {
     constexpr const char* name = ".identity";
     auto sandbox = ConfinedDirectory::open(order.sandbox);
     if (!sandbox) return sandbox.error();
