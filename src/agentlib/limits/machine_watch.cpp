@@ -45,10 +45,14 @@ std::optional<DiskSpace> read_disk_space(const std::string& directory) {
   if (::statvfs(directory.c_str(), &info) != 0 || info.f_blocks == 0) return std::nullopt;
   // File systems keep a reserve that only the superuser may use.
   const bool is_superuser = ::geteuid() == 0;
-  return DiskSpace{.free_bytes = (is_superuser ? info.f_bfree : info.f_bavail) * info.f_frsize,
-                   .bytes = info.f_blocks * info.f_frsize,
-                   .free_files = is_superuser ? info.f_ffree : info.f_favail,
-                   .files = info.f_files};
+  // The free blocks of ext4 include some for its metadata, which not even the superuser gets.
+  const std::uint64_t unusable =
+      std::min<std::uint64_t>({info.f_blocks / 50, 4096, info.f_bfree - info.f_bavail});
+  return DiskSpace{
+      .free_bytes = (is_superuser ? info.f_bfree - unusable : info.f_bavail) * info.f_frsize,
+      .bytes = info.f_blocks * info.f_frsize,
+      .free_files = is_superuser ? info.f_ffree : info.f_favail,
+      .files = info.f_files};
 }
 
 double memory_pressure(std::string_view text) {
