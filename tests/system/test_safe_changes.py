@@ -99,10 +99,14 @@ class ServicesTest(ChangesTest):
     def test_requesting_nothing_does_not_bypass_a_limit(self):
         self.deploy("early", role="team/sub", mem=0)
         self.cluster("quota", "set", "team", "--limit", "cpus:0.5;mem:64", check=True)
-        self.deploy("free", role="team/sub", mem=0, cpus=0)
-        self.assertIn("mem:32", self.cluster.json("quota", "show", "team")[0]["used"])
+        job = {"name": "free", "shell": "exec sleep 600", "role": "team/sub", "mem": 0}
+        for command, more in (("submit", {}), ("deploy", {"name": "served", "kind": "service", "cpus": 0, "mem": 32})):
+            self.cluster(command, "-", input=json.dumps(job | more), check=True)
+            self.addCleanup(self.cluster, "kill", "--wait", (job | more)["name"])
+        self.cluster("submit", "-", input=json.dumps(job | {"name": "daily", "schedule": "@yearly"}), check=True)
         self.rejected("must request mem", "scale", "early", "2")
         self.cluster("scale", "early", "0", check=True)
+        until(lambda: self.cluster.json("quota", "show", "team")[0]["used"] == "cpus:0.2;mem:64", 20, "the defaults count")
 
     def test_targets_of_volumes_without_an_image(self):
         def check(target, **more):
