@@ -21,6 +21,7 @@ kind = "service"
 cpus = 0.1
 mem = 32
 ordered = true
+deployment.healthy_for = "0s"
 volumes = ["data:data"]
 shell = "echo ready; exec sleep 600"
 """

@@ -72,7 +72,9 @@ class BackupTest(ClusterTest):
         until(lambda: not self.staged(), 30, "temporary files are removed")
         until(lambda: self.running() == self.tasks, 30, "the same tasks run")
         self.assertNotIn("wait", self.cluster("why", self.name, check=True).stdout)
-        self.assertNotIn(self.name, self.cluster("doctor").stdout)
+        for finding in self.cluster("doctor").stdout.split("\n\n"):
+            if not finding.startswith("The permission host is not enforced"):  # It lists every plain task.
+                self.assertNotIn(self.name, finding)
 
     def test_a_viewer_can_neither_read_nor_replace_data(self):
         self.deploy("guarded")
