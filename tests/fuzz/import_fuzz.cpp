@@ -102,5 +102,8 @@ template { data = "{{with service `c`}}{{(index . 0).Address}}{{else}}{{env `D`}
       "update_config": {"update_strategy": {"batch_sizes": [1, 2]}},
       "task": {"resources": {"ram": 1}, "constraints": [{"order": ["a", "b"]}], "processes": [
       {"name": "a", "cmdline": "{{mesos.instance}}"}, {"name": "b", "cmdline": "{{thermos.ports[x]}}"}]}})");
+  add(0,
+      "services:\n  a:\n    image: b\n    x-cluster: {expose: [{host: c.test, port: 80}]}\n"
+      "    labels: [cluster.expose.d.port=81, 'cluster.expose.d.auth=e:f']\n");
   return corpus;
 }

@@ -76,6 +76,28 @@ TEST_CASE("an embedded ingress listens until it is destroyed", "[ingress]") {
   CHECK(get().empty());
 }
 
+TEST_CASE("a node runs its ingress until it is closed", "[ingress]") {
+  EmbeddedCluster cluster(1, 0);
+  const Endpoint http{"127.0.0.1", free_port()};
+  const auto checked = Ingress::check({.directory = cluster.folder, .http = http});
+  if (!checked && checked.error().code == Errc::unsupported)
+    return MARK_SKIPPED("haproxy is not installed");
+  const auto get = [&] {
+    return exchange_with(SOCK_STREAM, http.port, "GET / HTTP/1.1\r\nHost: unknown\r\n\r\n");
+  };
+  cluster.nodes[0].close();
+  NodeOptions options{.directory = cluster.folder + "/0", .ingress = IngressOptions{.http = http}};
+
+  Node node = value_of(Node::open(cluster.runtime, options));
+
+  CHECK(comes_true([&] { return get().starts_with("HTTP/1.1 404"); }));
+  node.close();
+  CHECK(get().empty());
+  options.ingress->https = Endpoint{"127.0.0.1", free_port()};
+  options.ingress->acme.emplace();
+  CHECK(Node::open(cluster.runtime, options).error().context.ends_with("needs TLS"));
+}
+
 TEST_CASE("the DNS server and the ingress reject invalid options", "[dns][ingress]") {
   EmbeddedCluster cluster(1, 0);
   const Client client = cluster.connect();

@@ -53,6 +53,17 @@ TEST_CASE("a service on an internal network has names there, and still publishes
                                                      {"tasks.web._back", {}, true}});
 }
 
+TEST_CASE("the labels of a service declare ingress routes", "[swarm]") {
+  const auto service = convert_patched_service(
+      R"({"Labels":{"cluster.expose.host":"a.test","cluster.expose.port":"80"}})");
+
+  CHECK(service.value().job.service_settings.expose == ExposeSettings{.hosts = {"a.test"}});
+  CHECK(service.value().job.stages.front().settings.network.ports.at(0).port == 80);
+  CHECK(convert_patched_service(R"({"Labels":{"cluster.expose.hots":"a"}})")
+            .error()
+            .context.find("hots") != std::string::npos);
+}
+
 TEST_CASE("a global job has a stage for each node that its constraints allow", "[swarm]") {
   const std::vector<AgentInfo> agents{{.id = AgentId("a"), .labels = {{"os", "1.2"}}},
                                       {.id = AgentId("b"), .labels = {{"os", "132"}}},
