@@ -154,6 +154,17 @@ struct Round {
     return std::nullopt;
   }
 
+  // The name of a joined agent derives from its key, so nobody can use this grant again.
+  Change remove_revoked_ingresses() const {
+    for (const std::string& id : documents.revoked) {
+      const GrantRecord* grant = state.grants().get("agent:agent-" + id);
+      if (grant == nullptr || grant->rights != std::vector<std::string>{"ingress"}) continue;
+      return by_masters("remove the grant of the revoked " + grant->id, input.now,
+                        RemoveGrant{grant->id});
+    }
+    return std::nullopt;
+  }
+
   // Whoever has stolen a user's key may have created tokens with it.
   Change remove_revoked_tokens() const {
     std::map<std::string, WallTime> users;
@@ -266,8 +277,9 @@ Change next_change(const ClusterState& state, const Documents& documents,
   const Round round{state, documents, *documents.authority, input};
   for (const auto step :
        {&Round::record_members, &Round::revoke_obsolete, &Round::publish_revocations,
-        &Round::remove_revoked_agents, &Round::remove_revoked_tokens, &Round::mark_revoked_users,
-        &Round::begin_rotation, &Round::continue_rotation, &Round::remove_expired}) {
+        &Round::remove_revoked_agents, &Round::remove_revoked_ingresses,
+        &Round::remove_revoked_tokens, &Round::mark_revoked_users, &Round::begin_rotation,
+        &Round::continue_rotation, &Round::remove_expired}) {
     if (auto change = (round.*step)()) return change;
   }
   return std::nullopt;
