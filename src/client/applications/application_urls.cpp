@@ -29,8 +29,8 @@ Result<void> warn_of_dropped_routes(ApplicationRun& run) {
   for (const ApplicationJob& job : run.spec.jobs) {
     const auto found =
         run.call.ask<wire::ServiceRows>(wire::GetServices{.name = run.key(job.spec.name)}).get();
-    if (!found) return found.error();
-    if (found->rows.empty()) continue;
+    if (auto ended = run.call.ended()) return *std::move(ended);
+    if (!found || found->rows.empty()) continue;  // The rollout compares them again.
     for (const std::string& warning :
          dropped_route_warnings(found->rows.front().record, job.spec.service_settings))
       run.warn(job.spec.name, warning);
