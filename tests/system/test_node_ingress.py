@@ -96,8 +96,13 @@ class NodeIngress(team_cluster.TeamTest):
         node.kill()
         node.wait()
         self.assertEqual(status(81, "new.test"), 200)
-        self.join("edge", "--ingress=false")
+        node, _ = self.join("edge", "--ingress=false")
         until(lambda: status(81) == 0, 30, "the proxy of the killed node has ended")
+        node.terminate()
+        node.wait()
+        self.join("edge", "--ingress-http", ":85")
+        until(lambda: status(85, "new.test") == 200, 30, "an option turns it on again")
+        self.assertIn("nothing has changed", self.admin("join", "--ingress", "--dir", self.base / "edge").stdout)
 
     def test_other_agents_wait_for_an_admin(self):
         operator = self.invite("olga", "operator")
@@ -136,6 +141,7 @@ class NodeIngress(team_cluster.TeamTest):
         node.wait()
         self.admin("leave", "--yes", "--dir", self.base / "secure")
         until(lambda: status(84) == 0, 30, "leaving has ended the proxy")
+        until(lambda: "ingress" not in self.admin("rights").stdout, 30, "its grant is removed")
 
 
 if __name__ == "__main__":

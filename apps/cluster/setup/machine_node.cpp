@@ -144,6 +144,12 @@ std::vector<std::string> merge_options(std::vector<std::string> stored,
     std::string value = word.substr(name.size() + 1);
     std::ranges::replace(value, '\n', ' ');  // JSON for --resources may have several lines.
     if (without_spaces(value).empty()) continue;
+    // This option implies --ingress, so it also overrides a stored --ingress=false.
+    if (name.starts_with("--ingress-") &&
+        std::ranges::count(given, "--ingress", option_name_in) == 0)
+      std::ranges::replace_if(
+          stored, [](const std::string& one) { return one.starts_with("--ingress="); },
+          "--ingress=true");
     std::error_code ignored;
     if (paths.contains(name) && !value.starts_with("unix:"))
       value = std::filesystem::absolute(value, ignored);

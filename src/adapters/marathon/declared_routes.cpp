@@ -62,6 +62,9 @@ Result<ExposeSettings> parse_declared_route(Json fields, NetworkSettings& networ
   for (auto field = fields.begin(); field != fields.end(); ++field) {
     if (field->is_string()) *field = typed_route_value(field.key(), field->get<std::string>());
   }
+  for (const auto& [key, value] : fields.items()) {
+    if (value.is_null()) return Error{Errc::invalid_argument, "expose." + key + " has no value"};
+  }
   const Json wanted = fields["port"];
   fields.erase("port");
   auto parsed = parse_service_settings(printed(Json{{"expose", fields}}));
@@ -91,12 +94,24 @@ bool DeclaredRoutes::read_labels(const Json& labels, const std::string& place) c
   constexpr std::string_view prefix = "cluster.expose.";
   std::map<std::string, Json> routes;
   for (const auto& [label, value] : labels.items()) {
+    if (label == "cluster.expose")
+      findings.push_back(
+          fatal_finding(place, "has cluster.expose; add a key, as in cluster.expose.host"));
     if (!label.starts_with(prefix)) continue;
     const std::size_t dot = label.rfind('.');
     routes[label.substr(0, dot)][label.substr(dot + 1)] = value;
   }
   for (const auto& [name, fields] : routes) read(fields, place);
   return !routes.empty();
+}
+
+void read_container_labels(ObjectReader& container) {
+  for (const auto& [label, value] : container.map("Labels")) {
+    if (label.starts_with("cluster.expose."))
+      return container.note("Labels",
+                            "declare no route for a container; use `cluster deploy`, or the labels "
+                            "of a Swarm service (deploy.labels)");
+  }
 }
 
 }  // namespace cluster::marathon

@@ -24,4 +24,7 @@ struct DeclaredRoutes {
   bool read_labels(const Json& labels, const std::string& place) const;
 };
 
+// Reads the field "Labels" of Docker's API, and warns if it declares routes.
+void read_container_labels(ObjectReader& container);
+
 }  // namespace cluster::marathon

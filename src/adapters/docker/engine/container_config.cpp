@@ -9,6 +9,7 @@
 #include "adapters/docker/common/body_schema.hpp"
 #include "adapters/docker/common/fields.hpp"
 #include "adapters/docker/resources/attachments.hpp"
+#include "adapters/marathon/declared_routes.hpp"
 #include "adapters/marathon/option_findings.hpp"
 #include "cluster/rules.hpp"
 #include "model/service_volumes.hpp"
@@ -34,7 +35,7 @@ void read_container_program(ObjectReader& in, StageSpec& stage) {
   stage.kill_grace = timeout < 0 ? rules::kill_grace_max
                                  : std::min(in.seconds("StopTimeout", 10), rules::kill_grace_max);
   settings.await_reader = in.truth("AttachStdout", false) || in.truth("AttachStderr", false);
-  in.map("Labels");
+  marathon::read_container_labels(in);
   in.skip({"AttachStdin", "AttachStdout", "AttachStderr", "StdinOnce", "ArgsEscaped", "OnBuild",
            "Shell"});
 }

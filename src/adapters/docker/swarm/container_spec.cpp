@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "adapters/docker/swarm/service_conversion.hpp"
+#include "adapters/marathon/declared_routes.hpp"
 #include "adapters/marathon/option_findings.hpp"
 #include "base/text/lower_case.hpp"
 #include "cluster/rules.hpp"
@@ -183,7 +184,7 @@ void read_container_spec(ObjectReader& task, const std::string& service_id,
     settings.hostname_suffix = HostnameSuffix::task;
   read_service_options(task, in, stage);
   drop_anonymous_volumes(settings);
-  in.map("Labels");
+  marathon::read_container_labels(in);
   if (in.text("Isolation") != "default") warn_if_set(in, {"Isolation"});
   warn_if_set(in, {"OomScoreAdj"});
   in.finish();
