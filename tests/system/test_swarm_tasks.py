@@ -1,6 +1,10 @@
 """The tasks of Swarm services: restart policies, options, and the addresses that discovery reads."""
+import shutil
+import unittest
+
 from docker_api import DockerApiTest
 from harness import until
+from ingress_probes import Ingress
 from namespaces import run_in_namespaces
 
 
@@ -33,6 +37,21 @@ class SwarmTasksTest(DockerApiTest):
         spec["TaskTemplate"]["ContainerSpec"]["Image"] = self.registry.push("sick", "one", Healthcheck=check)
         self.call("POST", "/services/api/update?version=1", spec)
         until(lambda: self.call("GET", "/services/api")["UpdateStatus"]["State"] == "rollback_completed", 40, "undone")
+
+    @unittest.skipUnless(shutil.which("haproxy"), "needs haproxy")
+    def test_labels_of_a_service_declare_routes(self):
+        ingress = Ingress(self.cluster)
+        self.addCleanup(ingress.stop)
+        labels = {"cluster.expose.host": "site.test", "cluster.expose.port": "80",
+                  "cluster.expose.etc.host": "etc.test", "cluster.expose.etc.port": "81"}
+        spec = self.deploy("site", "httpd -p 81 -h /etc; httpd -f -h /www", Labels=labels)
+        until(lambda: ingress.status("site.test/") == ingress.status("etc.test/group") == 200, 30, "both ports serve")
+
+        spec["TaskTemplate"]["ContainerSpec"]["Labels"] = spec.pop("Labels")
+        warnings = "\n".join(self.call("POST", "/services/site/update?version=1", spec)["Warnings"])
+
+        self.assertIn("removes the route site.test/", warnings)
+        self.assertIn("declare no route for a container", warnings)
 
     def test_services_tasks_and_containers_have_addresses(self):
         back = self.call("POST", "/networks/create", {"Name": "back", "Driver": "overlay"}, 201)["Id"]
