@@ -87,9 +87,9 @@ std::vector<std::string> dropped_route_warnings(const ServiceRecord& service,
   std::vector<std::string> warnings;
   for (const std::string& address : routed_addresses(ingress_routes(service))) {
     if (kept.contains(address)) continue;
-    warnings.push_back(
-        "this deployment removes the route " + for_terminal(address) +
-        "; to keep it, declare it in the file (`expose`; in Compose, `x-cluster.expose`)");
+    warnings.push_back("this deployment removes the route " + for_terminal(address) +
+                       "; to keep it, declare it (job files: [expose]; Compose: x-cluster.expose; "
+                       "Swarm: labels cluster.expose.*)");
   }
   return warnings;
 }
