@@ -444,6 +444,15 @@ Metrics Node::Impl::count() const {
 void Node::Impl::fail(const Error& error) {
   if (failure) return;
   failure = error;
+  // A stopped log knows no leader, so local tools and the ingress must ask the other members.
+  if (master && error.code == Errc::disk_full) {
+    std::vector<Endpoint> masters{own_endpoint(master->endpoint())};
+    for (const MemberInfo& member : master->log().members().members) {
+      if (member.id != master->log().self()) masters.push_back(member.endpoint);
+    }
+    if (socket) socket->set_masters(masters);
+    if (backend != nullptr) backend->set_masters(masters);
+  }
   if (!on_failed || is_leaving) return;
   outer.delivery()->execute(
       [weak = weak_from_this(), observer = std::exchange(on_failed, nullptr), error] {

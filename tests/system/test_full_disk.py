@@ -75,7 +75,7 @@ class FullDiskTest(unittest.TestCase):
         node = self.create()
         self.fill_disk()
 
-        for number in range(120):
+        for number in range(90):
             value, stored = self.put(900_000 - number * 1000)
             if number % 2:
                 self.cluster("kv", "compact", str(json.loads(stored)["revision"]))
@@ -101,6 +101,7 @@ class FullDiskTest(unittest.TestCase):
         until(lambda: self.put(900_000, check=False) and "replica stopped" in self.log(), 60, "the log is full")
         until(lambda: "the agent continues" in self.log() or node.poll(), 30, "the node has noticed")
         self.assertIsNone(node.poll())
+        self.assertIn("filler", self.cluster("services", "--socket", f"{self.disk}/node"))
         self.assertIn("disk full", self.cluster("doctor", f"{self.disk}/node", check=False))
         self.remove_filler()
 
