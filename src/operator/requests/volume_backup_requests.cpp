@@ -32,15 +32,32 @@ Result<wire::VolumeBackupRows> decode_volume_backups(const DocumentRecord* docum
   return Error{Errc::unsupported, "a later version has recorded backups: " + reader.problem};
 }
 
-// Keeps the newest record of each volume first, then its second newest, and so on.
+// Callers can invent subroles, so these share the space of their top role.
+std::string owner_of_backup(const VolumeBackupInfo& row) {
+  const std::string project(project_of_name(row.name));
+  return project.empty() ? row.role.substr(0, row.role.find('/')) : '/' + project;
+}
+
+// Drops records of the owners that use the most space. An owner keeps the newest record of each
+// volume first, then its second newest, and so on.
 void trim_volume_backups(std::vector<VolumeBackupInfo>& rows) {
-  std::map<std::string, std::size_t> counts;
+  std::map<std::pair<std::string, std::string>, std::size_t> counts;
   std::multimap<std::size_t, VolumeBackupInfo*> by_rank;
-  for (VolumeBackupInfo& row : rows) by_rank.emplace(counts[row.name]++, &row);
-  std::size_t size = 0;
+  for (VolumeBackupInfo& row : rows) by_rank.emplace(counts[{row.role, row.name}]++, &row);
+  std::map<std::string, std::size_t> used;
+  std::multimap<std::size_t, std::pair<VolumeBackupInfo*, std::size_t>> by_use;
   for (const auto& [rank, row] : by_rank) {
-    size += printed(fields::json_of(*row)).size();
-    if (rank >= backups_of_volume_max || size > backup_records_size_max) row->name.clear();
+    if (rank >= backups_of_volume_max) {
+      row->name.clear();
+      continue;
+    }
+    const std::size_t size = printed(fields::json_of(*row)).size();
+    by_use.emplace(used[owner_of_backup(*row)] += size, std::pair(row, size));
+  }
+  std::size_t total = 0;
+  for (const auto& [use, sized] : by_use) {
+    total += sized.second;
+    if (total > backup_records_size_max) sized.first->name.clear();
   }
   std::erase_if(rows, [](const VolumeBackupInfo& row) { return row.name.empty(); });
 }
@@ -126,8 +143,8 @@ void record_volume_backups(const Call& call, const wire::RecordVolumeBackupsRequ
   const auto may_forget = [rights =
                                registry::AccessControl(call.state).rights_of(call.request.caller)](
                               const VolumeBackupInfo& row) {
-    return row.is_dump || rights.allows(Right::agents, {}) ||
-           rights.allows(Right::run, object_of_backup(row));
+    return rights.allows(Right::agents, {}) ||
+           rights.allows(row.is_dump ? Right::exec : Right::run, object_of_backup(row));
   };
   const auto make = [change, may_forget](const DocumentRecord* known) -> Result<ChangedDocument> {
     auto records = decode_volume_backups(known);

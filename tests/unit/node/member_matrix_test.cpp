@@ -184,4 +184,35 @@ TEST_CASE("a member works in the own project, and neither sees nor changes anoth
   }
 }
 
+TEST_CASE("a team's backup records do not displace those of another", "[node][access][member]") {
+  GuardedMaster node;
+  REQUIRE(node.ask_when_able("admin",
+                             wire::SetGrantRequest{{.principal = "admin", .rights = {"admin"}}}));
+  for (const char* team : {"a", "b"}) {
+    REQUIRE(node.ask("admin", wire::SetGrantRequest{
+                                  {.principal = team, .role = team, .rights = {"developer"}}}));
+  }
+  const VolumeBackupInfo kept{.name = "data", .place = "/kept", .role = "b"};
+  REQUIRE(node.ask_when_able("b", wire::RecordVolumeBackupsRequest{.added = {kept}}));
+  const bool has_same_name = GENERATE(false, true);
+  wire::RecordVolumeBackupsRequest many;
+  for (int i = 0; i < 300; ++i) {
+    const std::string number = std::to_string(i);
+    many.added.push_back({.name = has_same_name ? "data" : "data" + number,
+                          .place = std::string(1000, '/') + number,
+                          .role = "a/sub" + number});
+  }
+
+  REQUIRE(node.ask("a", many));
+
+  const auto count = [&](const char* team) {
+    return node.ask(team, wire::GetVolumeBackups{})
+        .value()
+        .get<wire::VolumeBackupRows>()
+        .rows.size();
+  };
+  CHECK(count("b") == 1);
+  CHECK(count("a") < many.added.size());
+}
+
 }  // namespace cluster::test
