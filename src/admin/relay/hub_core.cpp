@@ -62,8 +62,10 @@ void HubCore::connect(Time now, SessionId id, const Connect& request, HubEffects
   const std::size_t of_caller = ++of_caller_[account_of(client.caller)];
   const std::size_t of_agent = ++of_agent_[request.agent.value()];
   ++connections_;
-  if (connections_ > limits_.connections_max || of_caller > limits_.of_caller_max ||
-      of_agent > limits_.of_agent_max) {
+  // The hub sees no tokens, so strangers must not take the room of clients with certificates.
+  const std::size_t divisor = client.caller.name == anonymous_peer ? 2 : 1;
+  if (connections_ > limits_.connections_max / divisor || of_caller > limits_.of_caller_max ||
+      of_agent > limits_.of_agent_max / divisor) {
     return close(id, {Errc::overloaded, "too many connections are relayed; try again"}, effects);
   }
   while (!client.ticket || tickets_.contains(client.ticket)) client.ticket = Ticket(random_());
@@ -73,6 +75,8 @@ void HubCore::connect(Time now, SessionId id, const Connect& request, HubEffects
 }
 
 void HubCore::attach(Time now, SessionId id, Ticket ticket, HubEffects& effects) {
+  if (sessions_.at(id).caller.name == anonymous_peer)
+    return close(id, {Errc::permission, "an agent needs a certificate"}, effects);
   const auto waiting = tickets_.extract(ticket);
   if (!waiting) return close(id, {Errc::not_found, "no client waits for this ticket"}, effects);
   Session& agent = sessions_.at(id);

@@ -1,6 +1,7 @@
 #include "admin/relay/channel.hpp"
 #include "admin/relay/hub_core.hpp"
 #include "base/random.hpp"
+#include "model/caller.hpp"
 #include "tests/catch.hpp"
 
 namespace cluster::relay {
@@ -105,6 +106,23 @@ TEST_CASE_METHOD(HubUnderTest, "one caller cannot take all of the hub's connecti
 
   CHECK(after(std::chrono::seconds(4)).closes == std::vector{client, third});
   CHECK(core.connections() == 0);
+  CHECK(say(client, request, "alice").invitations.size() == 1);
+}
+
+TEST_CASE_METHOD(HubUnderTest, "a peer without a certificate cannot act as an agent", "[relay]") {
+  const Ticket ticket = say(client, request, "alice").invitations.at(0).second;
+
+  CHECK(say(third, Attach{ticket}, anonymous_peer).closes == std::vector{third});
+  CHECK(say(agent, Attach{ticket}, "agent:a").closes.empty());
+}
+
+TEST_CASE_METHOD(HubUnderTest, "clients without a certificate leave room for others", "[relay]") {
+  for (std::uint64_t id = 10; id < 10 + HubLimits().of_agent_max; ++id) {
+    core.on_open({}, SessionId(id), {.name = anonymous_peer, .from = std::to_string(id)});
+    say(SessionId(id), request);
+  }
+
+  CHECK(core.connections() == HubLimits().of_agent_max / 2);
   CHECK(say(client, request, "alice").invitations.size() == 1);
 }
 
