@@ -13,6 +13,7 @@ namespace {
 constexpr Duration verdict_lifetime = std::chrono::seconds(3);
 constexpr Duration answer_time_max = std::chrono::seconds(5);
 constexpr std::size_t known_max = 1000;
+constexpr std::size_t access_query_size_max = 16u << 10;
 constexpr const char* undecided_refusal =
     "this agent cannot ask the leading master for your permissions: ";
 
@@ -63,6 +64,9 @@ void AccessGate::check(wire::AccessQuery question, OnVerdict on_verdict) {
     return on_verdict("");
   question.id = last_id_ + 1;
   const std::string key = key_of(question);
+  // Strangers get this far. They must not fill the cache, or break the session with the leader.
+  if (key.size() > access_query_size_max)
+    return on_verdict("the token or a name in the request is too long");
   const Time now = host_.now();
   if (const auto known = known_.find(key); known != known_.end() && known->second.until > now) {
     return on_verdict(known->second.refusal);

@@ -268,7 +268,7 @@ AccessQuery read_access_query(Decoding& decoding, agent::AccessQuestion::Reader 
           .caller = std::move(caller),
           .framework = read_optional_id<FrameworkId>(decoding, in.getFramework(), "framework"),
           .task = read_optional_id<TaskId>(decoding, in.getTask(), "task"),
-          .reader = read_optional_id<TaskId>(decoding, in.getReader(), "reader"),
+          .reader = read_optional_id<TaskId>(decoding, in.getReader(), "task"),
           .volume = from_text(in.getVolume()),
           .job = from_text(in.getJob()),
           .role = from_text(in.getRole()),

@@ -159,3 +159,22 @@ TEST_CASE("without grants, tasks and clients without a certificate still need th
     CHECK(AccessGate::is_undecided(*world.check(caller, Right::kill)));
   });
 }
+
+TEST_CASE("an oversized token is refused without asking the leader", "[agentlib][access]") {
+  GateWorld::run([](GateWorld& world) {
+    const auto refusal = world.check({.name = anonymous_peer, .token = std::string(1 << 20, 'x')});
+
+    CHECK(refusal->ends_with("too long"));
+    CHECK(world.questions.empty());
+  });
+}
+
+TEST_CASE("the leader can decode a query whose reader is in a project", "[agentlib][access]") {
+  wire::AccessQuery query;
+  query.reader = TaskId("shop~report.1");
+
+  const auto decoded = wire::decode_agent_message(wire::encode(wire::AgentMessage(query)).view());
+
+  REQUIRE(decoded);
+  CHECK(decoded->get<wire::AccessQuery>().reader == query.reader);
+}
