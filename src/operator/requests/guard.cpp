@@ -28,10 +28,11 @@ std::uint64_t short_sha256(ByteView bytes) {
 }
 
 // The receipts that earlier versions have stored do not cover these fields.
-void clear_project_roles(wire::AdminBody& body) {
+void clear_admission_fields(wire::AdminBody& body) {
   const auto clear = [](JobSpec& job) {
     job.host_network_stages.clear();
     for (StageSpec& stage : job.stages) {
+      stage.assumed_resources = {};
       if (!stage.settings.project.empty()) stage.settings.role.clear();
     }
   };
@@ -44,7 +45,7 @@ void clear_project_roles(wire::AdminBody& body) {
 // Leaves out what a client may compute differently each time, and the values of secrets, which
 // could be guessed from their hash.
 std::uint64_t fingerprint_of(wire::AdminBody body) {
-  clear_project_roles(body);
+  clear_admission_fields(body);
   if (auto* deploy = body.get_if<wire::DeployRequest>()) {
     deploy->job.id = {};
     deploy->images.clear();

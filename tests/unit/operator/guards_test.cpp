@@ -69,6 +69,17 @@ TEST_CASE("a later leader answers a repeated change with its first response",
   CHECK(world.response<wire::Deployed>() == response);
 }
 
+TEST_CASE("an idempotency key still applies after the client was upgraded", "[operator][guards]") {
+  GuardWorld world;
+  wire::DeployRequest request = web_version("1");
+  REQUIRE(world.commit(request, keyed("k")) == Errc::ok);
+
+  request.job.stages.front().assumed_resources = request.job.stages.front().resources;
+  request.job.host_network_stages = {"main"};
+
+  CHECK(world.commit(request, keyed("k")) == Errc::ok);
+}
+
 TEST_CASE("a repeated change that had nothing to do undoes no later one", "[operator][guards]") {
   GuardWorld world;
   REQUIRE(world.commit(web_version("1")) == Errc::ok);
