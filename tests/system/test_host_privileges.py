@@ -137,6 +137,7 @@ class HostPrivileges(team_cluster.TeamTest):
         path = self.service("earlier")
         self.alice("deploy", "--wait", path)
         self.alice("can-i", "host")
+        self.assertRegex(self.alice.http("/cluster/v1/access?right=host")[1], r'"is_allowed": ?true')
         advice = self.admin("doctor", check=False).stdout
         for part in "service shop~earlier", "alice", "cluster rights enforce":
             self.assertIn(part, advice)

@@ -14,7 +14,7 @@ from harness import PROGRAM, SLOWNESS, Submitter, free_ports, kill_all, processe
 PREVIOUS = os.environ.get("CLUSTER_PREVIOUS", "")
 MEMBERS = (1, 2, 3)
 # The newest format of the cluster's state that each version reads.
-FORMAT = {PREVIOUS: 4, PROGRAM: 10}
+FORMAT = {PREVIOUS: 4, PROGRAM: 11}
 
 
 class Masters:
@@ -123,6 +123,7 @@ class UpgradeTest(unittest.TestCase):
             self.assertEqual(masters.format_of(member), FORMAT[PREVIOUS])
             # The command waits as long as it may for the masters to be able to store the job.
             self.assertIn("can't hold this yet", submit_with_settings(patience=2).stderr)
+        self.assertIn("can't hold this yet", masters.ask("can-i", "ingress", patience=2).stderr)
         masters.stop(MEMBERS[-1])
         goes_on()
         compares(MEMBERS[0])

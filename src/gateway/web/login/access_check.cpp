@@ -8,6 +8,7 @@
 #include "operator/queries/group_names.hpp"
 #include "registry/state/access_control.hpp"
 #include "registry/state/access_objects.hpp"
+#include "registry/state/host_policy.hpp"
 
 namespace cluster::gateway {
 namespace {
@@ -52,7 +53,9 @@ Result<std::string> check_access(const WebCall& call, const ClusterState& state)
   const Caller who = is_about_caller ? call.caller : caller_named(principal);
   const AccessObject named{
       .role = call.parameter("role"), .job = call.parameter("job"), .user = call.parameter("user")};
-  const std::string why = access.refusal(who, *right, registry::with_role(state, named));
+  const bool is_free = *right == Right::host && !registry::enforces_host_privileges(state.tables());
+  const std::string why =
+      is_free ? "" : access.refusal(who, *right, registry::with_role(state, named));
   std::string text;
   JsonWriter out(text);
   out.open_object();
