@@ -1,5 +1,5 @@
-// Words the denials of `AccessControl`. Each advises the narrowest grant that would help, and reads
-// the same for a hidden object as for one that does not exist.
+// Builds the denials of `AccessControl`. Each advises the narrowest grant that would help, and
+// reads the same for a hidden object as for one that does not exist.
 #include <string>
 
 #include "cluster/project_names.hpp"
