@@ -1,4 +1,4 @@
-"""Every command of the program obeys or rejects the common options.
+"""Every command of the program obeys or rejects the common options, or warns of a harmless one.
 
 The commands come from the program's help. A new one fails here until a table below says what shows the effect.
 """
@@ -47,16 +47,19 @@ ARGUMENTS = {
 }
 # These concern the whole cluster, or their argument is another project.
 REJECTING = commands("""
-    agents, agents deactivate, agents drain, agents gone, agents label, agents maintain, agents reactivate, agents remove,
-    apis, apis disable, apis enable, audit, backup, backup-schedule, backup-schedule remove, backup-schedule set, build,
-    ca, ca import, ca rotate, ca set, ca show, demand, dns, doctor, elect, export, frameworks, frameworks remove,
-    identities, identities remove, identities revoke, ingress, join-tokens remove, kv, kv compact, kv del, kv get,
-    kv leases, kv leases remove, kv namespace, kv namespaces, kv namespaces remove, kv put, kv range, kv remove, kv txn,
-    kv watch, lock, masters, masters remove, members, members add, members move, members promote, members remove,
-    members replace, members transfer, metrics, migrate, pools, pools pause, pools remove, pools remove-machine,
-    pools resume, pools set, pools show, projects create, projects remove, projects set, projects show, quota remove,
-    quota set, reservations remove, reserve, rights enforce, rights host, roles remove, secrets reseal, teams create,
-    tokens, tokens make, tokens remove, ui""")
+    agents deactivate, agents drain, agents gone, agents label, agents maintain, agents reactivate, agents remove,
+    apis disable, backup, backup-schedule remove, backup-schedule set, ca import, ca rotate, ca set, export,
+    frameworks remove, identities remove, identities revoke, join-tokens remove, kv compact, kv leases remove,
+    kv namespace, kv namespaces remove, masters remove, members add, members move, members promote, members remove,
+    members replace, members transfer, migrate, pools pause, pools remove, pools remove-machine, pools resume,
+    pools set, projects create, projects remove, projects set, projects show, quota remove, quota set,
+    reservations remove, reserve, rights enforce, rights host, roles remove, secrets reseal, teams create,
+    tokens make, tokens remove""")
+# Released scripts pass the option to these, whose result is the same for all projects.
+WARNING = commands("""
+    agents, apis, apis enable, audit, backup-schedule, build, ca, ca show, demand, dns, doctor, elect, frameworks,
+    identities, ingress, kv, kv del, kv get, kv leases, kv namespaces, kv put, kv range, kv remove, kv txn,
+    kv watch, lock, masters, members, metrics, pools, pools show, tokens, ui""")
 # Their result or their error names an object of the project.
 NAMING = commands("""
     attach, cancel, cp, deploy, exec, job, jobs remove, kill, logs, outputs, pause, promote, restart, result, resume,
@@ -118,6 +121,10 @@ class CommonOptions(TeamTest):
             with self.subTest(name):
                 if kind in REJECTING:
                     self.assertIn("leave out --project", self.admin.refused(*name.split(), "--project", "shop", *arguments))
+                elif kind in WARNING:  # Without a cluster, servers and watches end after the warning.
+                    printed = self.output(name, "--project", "shop", "--context", "marked", *arguments)
+                    self.assertIn("--project has no effect", printed)
+                    self.assertIn("marked", printed)
                 elif kind in NAMING:
                     self.assertIn("shop~", self.output(name, "--project", "shop", *arguments))
                 elif kind in SHOWING:
@@ -130,8 +137,13 @@ class CommonOptions(TeamTest):
 
     def test_a_project_from_the_environment_does_not_hinder_cluster_wide_lists(self):
         for name, _ in self.having("--project"):
-            if name.endswith(" list") and name.removesuffix(" list") in REJECTING:
+            if name.endswith(" list") and name.removesuffix(" list") in REJECTING | WARNING:
                 self.admin(*name.split(), variables={"CLUSTER_PROJECT": "shop"})
+
+    def test_a_script_that_passes_its_project_to_every_command_keeps_working(self):
+        self.admin("kv", "put", "--project", "shop", "colour", "blue")
+        self.assertEqual(self.admin("kv", "get", "--project", "shop", "colour").stdout.strip(), "blue")
+        self.assertEqual(len(self.admin.json("agents", "--project", "shop")), 1)
 
     def test_role_takes_effect(self):
         # Each line prints the role, or the second one shows where it was stored.
