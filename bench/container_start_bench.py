@@ -29,8 +29,10 @@ DOCKER_MODEL = ("init=false", "own_system_files=true", "new_privileges=true", "h
 # Our setting and podman's option, as a Compose file would choose them.
 NETWORKS = {"host": ("host_users=true", "--network=host"), "private": ("network.mode=cluster", "--network=private")}
 # A confined task always has a network of its own, so each network is also measured alone.
-ISOLATIONS = {"plain": [], **{f"{mode}{', confined' * confined}": [f"--network={mode}", *["--set=confined=true"] * confined]
-                              for mode in ("none", "cluster", "bridge") for confined in (False, True)}}
+ISOLATIONS: dict[str, list[str]] = {"plain": []}
+for network in ("none", "cluster", "bridge"):
+    ISOLATIONS[network] = [f"--network={network}"]
+    ISOLATIONS[f"{network}, confined"] = [f"--network={network}", "--set=confined=true"]
 
 
 def milliseconds(run: Callable[[], object]) -> float:

@@ -78,7 +78,8 @@ class Faults(unittest.TestCase):
 
     def test_a_machine_gets_imdsv2_with_one_hop_unless_it_inherits_its_options(self) -> None:
         restricted = {"MetadataOptions.HttpTokens": "required", "MetadataOptions.HttpPutResponseHopLimit": "1"}
-        for settings, expected in (({}, restricted), ({"metadata": "inherit"}, {})):
+        cases: list[tuple[dict[str, str], dict[str, str]]] = [({}, restricted), ({"metadata": "inherit"}, {})]
+        for settings, expected in cases:
             self.settings |= settings
             self.call("create", error(400, "VcpuLimitExceeded"))
             self.assertEqual({key: value for key, value in Handler.seen[0].items() if "Metadata" in key}, expected)
