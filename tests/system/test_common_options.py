@@ -13,6 +13,7 @@ SMALL = 'cpus = 0.01\nmem = 32\n'
 FILES = {
     "job.toml": SMALL + 'name = "once"\nshell = "true"\n',
     "idle.toml": SMALL + 'name = "idle"\nshell = "exec sleep 600"\n',
+    "guarded.toml": SMALL + 'name = "guarded"\nshell = "exec sleep 600"\n',
     "nightly.toml": SMALL + 'name = "nightly"\nshell = "true"\nschedule = "@yearly"\n',
     "web.toml": SMALL + """name = "web"
 kind = "service"
@@ -75,6 +76,10 @@ SHOWING = dict.fromkeys(commands("""
     "plan": "nothing would change"}
 # test_teams.py logs in with the invitation, and test_migration.py has the second cluster.
 TESTED_ELSEWHERE = {"join-tokens create", "migrations"}
+# A change with a guard gets these objects instead of "ghost", by its first word. The default is the service.
+EXISTING = {"agents": "AGENT", "jobs": "guarded", "projects": "blog", "quota": "team-a", "retry": "idle", "roles": "team-a",
+            "schedules": "nightly", "secrets": "key", "tasks": "guarded", "volumes": "data"}
+GUARDED = {"projects set": "ghost --allow shop", "roles": "ghost --weight 3"}  # These replace their ARGUMENTS.
 
 
 def walk(path=()):
@@ -155,6 +160,17 @@ class CommonOptions(TeamTest):
             with self.subTest(name):
                 printed = self.output(name, "--role", "marked", *lines[name][0].split())
                 self.assertIn("marked", self.output(lines[name][1]) if lines[name][1:] else printed)
+
+    def test_the_guards_of_a_change_take_effect(self):
+        self.admin("roles", "first-use", "--weight", "2", "--idempotency-key", "used")
+        self.admin("submit", "--project", "shop", "guarded.toml")
+        agent = self.admin.json("agents")[0]["id"]
+        for option, value, says in ("--idempotency-key", "used", "different change"), ("--expect-revision", "99999", "99999"):
+            for name, arguments in self.having(option):
+                existing = EXISTING.get(name.split()[0], "web").replace("AGENT", agent)
+                words = [existing if word == "ghost" else word for word in shlex.split(GUARDED.get(name, "")) or arguments]
+                with self.subTest(name, option=option):
+                    self.assertIn(says, self.output(name, option, value, *words, variables={"CLUSTER_PROJECT": "shop"}))
 
     def test_the_options_that_select_a_cluster_and_a_user_take_effect(self):
         # This user has no cluster, so a command that ignores an option cannot change anything.
