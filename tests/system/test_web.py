@@ -271,7 +271,8 @@ class LoginTest(unittest.TestCase):
                 ("POST", "tasks/NAME/kill", place), ("POST", "jobs/NAME/stop", job)):
             with self.subTest(path=path):
                 answers = []
-                for name in (hidden, "no/thing" if "/" in hidden else "nothing"):
+                missing = "vault-00000000" if hidden == job else "nothing"  # The advice depends on the name's form.
+                for name in (hidden, "no/thing" if "/" in hidden else missing):
                     where = "/cluster/v1/" + path.replace("NAME", name)
                     answer = eve.request(method, where, headers=CHANGE)
                     text = answer.text
