@@ -119,7 +119,7 @@ class Docs(unittest.TestCase):
         self.assertGreater(len(keys), 100)
         manual = "".join(read(f"docs/{page}.md") for page in ("jobfile", "services", "ingress", "storage"))
         rows = re.findall(r"^\| `(?:\w+\.)?(\w+)` \| [^|]+ \| [^|]+ \| `[^|]+ \| .+ \|$", manual, re.MULTILINE)
-        generated = {"digest", "files_from", "results_from", "more_routes"}
+        generated = {"digest", "files_from", "results_from", "more_routes", "submitter", "is_master", "rights"}
         in_parent_row = {"soft", "hard", "from", "change"}
         self.assertEqual(set(), keys - generated - in_parent_row - set(rows))
 
