@@ -79,6 +79,8 @@ const std::map<std::string, WebRequest>& web_requests() {
       {"quota", {"POST", "roles/web%2Ffront/quota", R"({"limit": "none"})"}},
       {"grant", {"POST", "grants", R"({"principal": "zoe", "rights": ["view"]})"}},
       {"remove grant", {"POST", "grants/nobody-has-this/remove"}},
+      {"host privileges", {.path = "host-privileges"}},
+      {"host policy", {"POST", "host-privileges", R"({"enforced": false})"}},
       {"make token", {"POST", "tokens", R"({"principal": "zoe", "lifetime": "1h"})"}},
       {"make own token", {"POST", "tokens", R"({"principal": "web", "lifetime": "1h"})"}},
       {"make own token for ever",
