@@ -73,11 +73,11 @@ Result<void> connect_stage(const RunOptions& options, StageSpec& stage) {
 }
 
 Result<JobSpec> job_of(const RunOptions& options) {
-  std::vector<SettingOption> given = options.settings;
-  if (options.identity) given.push_back({"--identity", "identity", "true"});
-  auto settings = settings_of(given);
+  std::vector<SettingOption> wanted_settings = options.settings;
+  if (options.identity) wanted_settings.push_back({"--identity", "identity", "true"});
+  auto settings = settings_of(wanted_settings);
   if (!settings) return std::move(settings).error();
-  auto of_job = job_settings_of(given);
+  auto of_job = job_settings_of(wanted_settings);
   if (!of_job) return std::move(of_job).error();
   if (options.command.empty() && settings->image.empty()) {
     return Error{Errc::invalid_argument,
