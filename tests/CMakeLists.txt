@@ -20,7 +20,6 @@ set(catch_header catch_all.hpp)
 if(Catch2_VERSION_MAJOR EQUAL 2)
   set(catch_header catch.hpp)
 endif()
-# A header of the project here would keep ccache from sharing the tests' objects between clones.
 cluster_precompile(cluster_precompiled_test LINK catch_main cluster_base
   HEADERS <sstream> <catch2/${catch_header}>)
 
