@@ -10,6 +10,8 @@ set(is_clang $<COMPILE_LANG_AND_ID:CXX,Clang>)
 
 include_directories(BEFORE ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/include)
 add_compile_definitions(_GLIBCXX_ASSERTIONS)
+# A namespace of its own lets programs link another version of the JSON library.
+add_compile_definitions(nlohmann=cluster_nlohmann)
 add_compile_options(
   "$<${is_cxx}:-Wall;-Wextra;-Wpedantic;-Wshadow;-Wconversion;-Wno-missing-field-initializers>"
   "$<${is_gcc}:-Wno-mismatched-new-delete;-Wno-restrict>"

@@ -107,6 +107,10 @@ endif()
 # The libraries use only fmt's headers, so that programs which link them need no fmt, or may have another version.
 find_package(fmt QUIET)
 cluster_dependency(fmt DEBIAN libfmt-dev FEDORA fmt-devel FOUND fmt_FOUND LINK $<BUILD_INTERFACE:fmt::fmt-header-only>)
+add_library(cluster_private_fmt INTERFACE)
+target_compile_definitions(cluster_private_fmt INTERFACE
+  "FMT_BEGIN_NAMESPACE=namespace fmt { inline namespace cluster_private {" "FMT_END_NAMESPACE=}}")
+list(APPEND cluster_link_fmt $<BUILD_INTERFACE:cluster_private_fmt>)
 cluster_dependency(fmt_library DEBIAN libfmt-dev FEDORA fmt-devel FOUND fmt_FOUND LINK fmt::fmt)
 
 find_package(CLI11 QUIET)
