@@ -21,6 +21,7 @@
 #include "cluster/members.hpp"
 #include "cluster/metrics.hpp"
 #include "cluster/op.hpp"
+#include "cluster/replicated_state.hpp"
 #include "cluster/result.hpp"
 #include "cluster/runtime.hpp"
 #include "cluster/state_machine.hpp"
@@ -119,6 +120,11 @@ struct LogOptions {
   // their own, so the log continues on a full disk (docs/journal.md). It is 0 or at least 64 MiB,
   // and needs a journal that this log does not share.
   std::uint64_t reserved_bytes = 0;
+
+  // A state in memory or a `DurableState`, in place of `state_machine`; `propose` requires it. Must
+  // outlive the log.
+  ReplicatedState* state = nullptr;
+  std::shared_ptr<Executor> apply_on{};  // Calls `state`; if empty, the runtime's workers do.
 };
 
 // Names the leader. A term has one leader, and terms only grow. `is_self` becomes true once this
@@ -145,6 +151,7 @@ struct Health {
 
 class Log {
  public:
+  class Entries;
   class Writer;
 
   // Opens the replica and recovers what the disk holds. It never repairs by dropping data: it fails
@@ -175,6 +182,12 @@ class Log {
   Op<std::vector<Position>> append(std::span<const Bytes> entries,
                                    const CallOptions& options = default_call);
 
+  // Has every member apply `command` exactly once, and yields what `ReplicatedState::apply`
+  // returned. It works from any member, and retries across changes of leader until its timeout.
+  // After an error with `Outcome::maybe` the command is applied once or never. Concurrent proposals
+  // are not ordered. See docs/state-machines.md for the limits.
+  Op<Bytes> propose(Bytes command, const CallOptions& options = default_call);
+
   // Reads entries in [from, to), up to `bytes_max` but at least one entry if there is one. Other
   // members may have newer entries: call `catch_up` first if that matters. Fails with `truncated`
   // if `from` is before `range().first`, or `invalid_argument` if `to` is after `range().end`.
@@ -187,8 +200,10 @@ class Log {
 
   // Calls `observer` with batches of entries from `from` on, in order, each entry exactly once. The
   // next batch is read after the observer has returned. Each call adds one observer; all end with
-  // the log.
+  // the log. An observer whose next entries are truncated ends with a warning in the runtime's log.
   void follow(Position from, std::function<void(const std::vector<Entry>&)> observer);
+  // Returns a reader of the same batches, which reports errors and can be stopped.
+  Entries entries(Position from);
 
   // Calls `observer` with the current leadership and then with each change. Changes that arrive
   // faster than the observer returns are merged into the latest one.
@@ -209,6 +224,9 @@ class Log {
   // Waits until the state machine has applied everything that was chosen, anywhere, when the call
   // was made. Reads of it are linearizable afterwards.
   Op<Position> read_barrier(const CallOptions& options = default_call);
+  // Writes everything that was chosen when the call was made to a file, for `LogHost::restore_log`.
+  // Yields the position that the backup reaches.
+  Op<Position> backup(std::string path, const CallOptions& options = default_call);
 
   Members members() const;
   // Changes the members with one entry, from any member, and yields the new members. Fails with
@@ -219,6 +237,9 @@ class Log {
                              const CallOptions& options = default_call);
   // Adds a learner or witness and yields the token to start it with.
   Op<JoinToken> add_member(AddMember newcomer, const CallOptions& options = default_call);
+  // Completes a move: waits until the learner `to` has caught up, makes it a voter, and removes
+  // `from`. It continues across changes of leader until its timeout, and can be repeated.
+  Op<Members> replace_member(NodeId from, NodeId to, const CallOptions& options = default_call);
   // Makes `to` the leader; it must be a voter that is up. Appends wait during the transfer.
   Op<Leadership> transfer_leadership(NodeId to, const CallOptions& options = default_call);
 
@@ -238,6 +259,23 @@ class Log {
   friend struct LogAccess;  // Internal.
   struct Impl;
   explicit Log(std::shared_ptr<Impl> impl);
+  std::shared_ptr<Impl> impl_;
+};
+
+class Log::Entries {
+ public:
+  Entries(Entries&&) noexcept = default;
+  Entries& operator=(Entries&&) noexcept = default;
+  ~Entries() = default;  // An open call fails with `closed`.
+
+  // Waits for the next entries, by default without a timeout. Only one call may be open. Fails with
+  // `truncated` if they are no longer kept, and with `unsupported` if the log has a state machine.
+  Op<std::vector<Entry>> next(const CallOptions& options = default_call);
+
+ private:
+  friend class Log;
+  struct Impl;
+  explicit Entries(std::shared_ptr<Impl> impl);
   std::shared_ptr<Impl> impl_;
 };
 

@@ -9,9 +9,11 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "cluster/log.hpp"
+#include "cluster/log_host.hpp"
 #include "cluster/metrics.hpp"
 #include "cluster/op.hpp"
 #include "cluster/result.hpp"
@@ -25,6 +27,7 @@ struct LogClientOptions {
   std::vector<Endpoint> members{};         // Some of the members; the client discovers the others.
   std::size_t queue_bytes_max = 64 << 20;  // Calls beyond this limit fail with `overloaded`.
   Duration request_timeout = std::chrono::seconds(10);
+  std::optional<LogId> log{};  // Names the log if the members are `LogHost`s.
 };
 
 class LogClient {
@@ -38,6 +41,9 @@ class LogClient {
   // Appends like `Log::append`. Fails with `Outcome::maybe` if the session was lost or the timeout
   // passed after the entry was sent.
   Op<Position> append(Bytes data, const CallOptions& options = default_call);
+
+  // Proposes like `Log::propose`, and also retries when the connected member is lost.
+  Op<Bytes> propose(Bytes command, const CallOptions& options = default_call);
 
   // Reads like `Log::read` from the connected member, at most 16 MiB at once. Other members may
   // have newer entries: call `catch_up` first if that matters.

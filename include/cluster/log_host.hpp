@@ -35,6 +35,8 @@ struct LogHostOptions {
 
   // Writes beyond this limit make all logs fail.
   std::size_t store_bytes_max = std::size_t{64} << 30;
+
+  bool balance_leaders = true;  // Spreads the leaders of the logs evenly over their hosts.
 };
 
 // Threads: every method may be called from any thread but the runtime's own.
@@ -55,6 +57,14 @@ class LogHost {
   // the host; if given, they must agree with it. Fails with `invalid_argument` for an id that is
   // already open, and with `unsupported` for `serve_clients`, because a client cannot name a log.
   Result<Log> open_log(LogId, LogOptions);
+
+  // Deletes this host's replica, which must be closed, and frees its space. The files of a
+  // `DurableState` are the caller's to delete.
+  Result<void> remove_log(LogId);
+  // Creates a log from a file of `Log::backup`, with this host as its only member.
+  Result<Log> restore_log(LogId, const std::string& path, LogOptions);
+  // Opens a log that has lost its quorum for good, with this host as its only member.
+  Result<Log> recover_log(LogId, LogOptions);
 
   // Lists the logs that the store knows, open or not.
   std::vector<LogId> logs() const;

@@ -4,7 +4,7 @@
 // position, and each member's directory is the authority on its identity. A member is a pair (id,
 // incarnation). The incarnation is drawn when a directory is created and recorded when it joins, so
 // a wiped disk, a copied disk or a disk of another cluster is not accepted as the member and never
-// votes. Ids are never reused: a replacement is a new member.
+// votes. A replacement is a new member. Only the logs of a `LogHost` reuse ids, those of the hosts.
 #pragma once
 
 #include <cstdint>
@@ -55,9 +55,10 @@ struct Members {
 
 // Possible changes. One entry carries a list of them and applies them together. To replace 2 by 4,
 // promote 4 and remove 2.
-struct AddMember {  // The new member gets the next unused id.
+struct AddMember {
   Endpoint endpoint{};
   MemberRole role = MemberRole::learner;  // A `witness` counts immediately; `voter` is refused.
+  NodeId host{};  // For a log of a `LogHost`: the new host's `self`. 0: the next unused id.
   friend bool operator==(const AddMember&, const AddMember&) = default;
 };
 struct SetMemberRole {  // A learner can become a voter only after it has caught up.

@@ -49,8 +49,9 @@ enum class Errc : std::uint16_t {
   disk_full = 23,        // Like `storage`: no space is left, or a limit is reached.
   read_only = 24,        // Like `storage`: the file system is read-only.
   conflict = 25,         // The object does not have the expected revision; read it again.
+  result_lost = 26,      // The proposal was applied, but its result is no longer kept.
 };
-inline constexpr Errc errc_last = Errc::conflict;
+inline constexpr Errc errc_last = Errc::result_lost;
 
 // True for errors that stop a replica until an operator has repaired its disk.
 constexpr bool is_of_disk(Errc code) {

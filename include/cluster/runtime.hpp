@@ -12,6 +12,7 @@
 // A runtime must outlive everything that is opened on it. A process may have several.
 #pragma once
 
+#include <cstddef>
 #include <memory>
 
 #include "cluster/logger.hpp"
@@ -38,6 +39,9 @@ struct RuntimeOptions {
   // destroyed, and must not wait for objects that are opened here. If empty, the runtime starts
   // threads when there is such work.
   std::shared_ptr<Executor> background_on{};
+  // Limits the threads that call `LogOptions::state`, and separately those for long work. They
+  // start on demand and end when idle; 0 counts as 1.
+  std::size_t workers_max = 16;
 };
 
 class Runtime {

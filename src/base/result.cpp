@@ -31,6 +31,7 @@ std::string_view to_string(Errc code) {
     case Errc::disk_full: return "disk full";
     case Errc::read_only: return "read-only file system";
     case Errc::conflict: return "conflict";
+    case Errc::result_lost: return "result lost";
     case Errc::cancelled: return "cancelled";
     case Errc::failed: return "failed";
   }

@@ -12,6 +12,7 @@
 #include "cluster/op.hpp"
 #include "cluster/result.hpp"
 #include "cluster/types.hpp"
+#include "runtime/work_queue.hpp"
 
 namespace cluster::replog {
 class Disks;
@@ -75,6 +76,10 @@ class RuntimeHost {
     post_background([&done] { done.set_value(); });
     done.get_future().wait();
   }
+
+  // Returns a queue that neither waits for nor delays other queues. By default, queues share
+  // `delivery` and `post_background` instead. Any thread may call.
+  virtual std::shared_ptr<runtime::WorkQueue> make_queue(runtime::WorkKind);
 
   // For a short write that ends in a sync. Runs on the disk thread or, if the host has measured the
   // disk as fast, on the node thread after the queued messages have been sent. Groups run in order

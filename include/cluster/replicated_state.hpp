@@ -1,0 +1,61 @@
+// The interfaces for an application's state that answers `Log::propose`, in memory or on disk.
+//
+// Threads: the methods are called one at a time, on a worker of the runtime or on
+// `LogOptions::apply_on`. `restore` and `checkpoint` always run on a background thread. So does the
+// job that `begin_snapshot` returns, in parallel with `apply`. The host must lock what its own
+// threads read.
+//
+// Errors: an exception counts as an error. A failed snapshot is discarded. Every other error stops
+// this replica: its barriers fail, `Log::health` says why, and another member takes the leadership.
+#pragma once
+
+#include "cluster/result.hpp"
+#include "cluster/state_machine.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster {
+
+// State in memory. Each start restores the newest snapshot and applies the entries after it.
+class ReplicatedState {
+ public:
+  virtual ~ReplicatedState() = default;
+
+  // Applies one command, and returns the result for its proposer. It must be deterministic. To
+  // reject a command, return a result that says so: an error means that this replica is broken.
+  virtual Result<Bytes> apply(const Entry&) = 0;
+
+  // Returns a job for the state after the last `apply`. It must not block for long: copy small
+  // data, share immutable data, or open a read transaction.
+  virtual Result<SnapshotJob> begin_snapshot() = 0;
+
+  // Replaces the state with the snapshot's. The replica is not ready meanwhile.
+  virtual Result<void> restore(SnapshotReader&) = 0;
+};
+
+// How far a `DurableState` has come. The host stores both fields with its data.
+struct StateCheckpoint {
+  Position applied_end{};  // All entries before this one are applied; 0: the state is new.
+  Bytes log_state{};       // Opaque: the log's identity, members and sessions at that position.
+
+  friend bool operator==(const StateCheckpoint&, const StateCheckpoint&) = default;
+};
+
+// State on disk. Each start resumes at its checkpoint, and the log is truncated behind it. A
+// snapshot is taken only for a member that needs one, or for a backup.
+//
+// The checkpoint is part of the state: a snapshot includes it, and `restore` replaces it together
+// with the data, atomically and durably.
+class DurableState : public ReplicatedState {
+ public:
+  // Returns the stored checkpoint. Called first of all, and after each `restore`.
+  virtual Result<StateCheckpoint> checkpoint() = 0;
+
+  // Ends a batch of `apply` calls, which may be empty: stores their changes and the checkpoint in
+  // one transaction. It need not sync, so a crash may lose the newest transactions, but only whole.
+  virtual Result<void> commit(const StateCheckpoint&) = 0;
+
+  // Makes all committed transactions durable. The log then drops the entries that they cover.
+  virtual Result<void> sync() = 0;
+};
+
+}  // namespace cluster

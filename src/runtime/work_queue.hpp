@@ -1,0 +1,28 @@
+// A sequence of callbacks that may block, such as the calls of one log's state.
+#pragma once
+
+#include <cstdint>
+
+#include "cluster/op.hpp"
+
+namespace cluster::runtime {
+
+enum class WorkKind : std::uint8_t {
+  apply,       // Callers wait for it.
+  background,  // Long work, as for `Host::post_background`.
+};
+
+// Different queues run in parallel, as far as the host has threads for them. Posted callbacks run
+// even if the queue is destroyed.
+class WorkQueue {
+ public:
+  virtual ~WorkQueue() = default;
+
+  // Runs the callbacks one after another in order. Any thread may call.
+  virtual void post(Callback) = 0;
+  // For background work: returns once all callbacks posted before have run. Must not be called from
+  // one of them.
+  virtual void finish() = 0;
+};
+
+}  // namespace cluster::runtime
