@@ -28,6 +28,7 @@ static void describe(Type& type, const Errc&) {
       "disk_full",
       "read_only",
       "conflict",
+      "result_lost",
   };
   set_enum(type, words, "Errc",
       "All error codes. The numbers are sent over the network and used by the C ABI: never "
@@ -48,7 +49,8 @@ static void describe(Type& type, const Errc&) {
       "resources. `failed`: The action was executed and ended in failure. `cancelled`: The "
       "caller cancelled it. `disk_full`: Like `storage`: no space is left, or a limit is "
       "reached. `read_only`: Like `storage`: the file system is read-only. `conflict`: The "
-      "object does not have the expected revision; read it again.");
+      "object does not have the expected revision; read it again. `result_lost`: The proposal"
+      " was applied, but its result is no longer kept.");
 }
 
 static void describe(Type& type, const Outcome&) {
