@@ -43,6 +43,23 @@ function(cluster_test name)
     TIMEOUT ${ARG_TIMEOUT} PROCESSORS 2 SKIP_RETURN_CODE 77 FAIL_REGULAR_EXPRESSION "No test cases matched")
 endfunction()
 
+# cluster_test_paths(TARGET "MACRO=PATH"...) defines macros for absolute paths. The paths are in a small source of their
+# own, so a clone in another directory finds the other sources in the compiler's cache.
+function(cluster_test_paths target)
+  set(source ${CMAKE_CURRENT_BINARY_DIR}/${target}_paths.c)
+  set(index 0)
+  set(paths "")
+  foreach(pair IN LISTS ARGN)
+    string(REGEX MATCH "^([^=]+)=(.*)$" pair "${pair}")
+    target_compile_definitions(${target} PRIVATE "${CMAKE_MATCH_1}=test_paths[${index}]")
+    string(APPEND paths "\"${CMAKE_MATCH_2}\", ")
+    math(EXPR index "${index} + 1")
+  endforeach()
+  file(GENERATE OUTPUT ${source} CONTENT "const char* const test_paths[] = {${paths}};\n")
+  add_library(${target}_paths OBJECT ${source})
+  target_link_libraries(${target} PRIVATE ${target}_paths)
+endfunction()
+
 # Stands in for a test that cannot be built or run on this machine, so that it counts as skipped.
 function(cluster_skipped_test name reason)
   add_test(NAME "${name}" COMMAND ${CMAKE_COMMAND} -E echo "skipped: ${reason}")

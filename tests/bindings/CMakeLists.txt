@@ -3,8 +3,8 @@ if(NOT CLUSTER_BINDINGS)
 endif()
 cluster_test(c_api SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cpp LINK cluster_c)
 if(TARGET cluster_supervisor)
-  target_compile_definitions(c_api PRIVATE
-    CLUSTER_TEST_SUPERVISOR="$<TARGET_FILE:cluster_supervisor>")
+  cluster_test_paths(c_api
+    "CLUSTER_TEST_SUPERVISOR=$<TARGET_FILE:cluster_supervisor>")
   add_dependencies(c_api cluster_supervisor)
   set(supervisor $<TARGET_FILE:cluster_supervisor>)
 endif()

@@ -83,8 +83,9 @@ std::string first_exit(const std::string& kind, int number) {
 class FirstDirectory {
  public:
   FirstDirectory() {
-    const auto checkpoint =
-        decompress(Bytes(contents_of(CLUSTER_TEST_DATA "/first_checkpoint.zst")).view(), 1 << 20);
+    const auto checkpoint = decompress(
+        Bytes(contents_of(std::string(CLUSTER_TEST_DATA) + "/first_checkpoint.zst")).view(),
+        1 << 20);
     REQUIRE(checkpoint);
     std::filesystem::create_directories(path() + "/checkpoint");
     std::ofstream(path() + "/checkpoint/data.mdb", std::ios::binary) << checkpoint->view();

@@ -3,8 +3,8 @@ if(TARGET cluster_supervisor)
   target_link_libraries(test_executor PRIVATE cluster_options cluster::executor)
   cluster_precompiled(test_executor cluster_precompiled_program)
   cluster_test(unit_executor SOURCES *.cpp LINK cluster::executor cluster::agentlib TIMEOUT 60)
-  target_compile_definitions(unit_executor PRIVATE
-    CLUSTER_TEST_SUPERVISOR="$<TARGET_FILE:cluster_supervisor>"
-    CLUSTER_TEST_EXECUTOR="$<TARGET_FILE:test_executor>")
+  cluster_test_paths(unit_executor
+    "CLUSTER_TEST_SUPERVISOR=$<TARGET_FILE:cluster_supervisor>"
+    "CLUSTER_TEST_EXECUTOR=$<TARGET_FILE:test_executor>")
   add_dependencies(unit_executor cluster_supervisor test_executor)
 endif()

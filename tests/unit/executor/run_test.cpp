@@ -132,7 +132,7 @@ TEST_CASE("an executor and its tasks outlive their agent, and the next one hears
 TEST_CASE("a program that no framework has launched is told so", "[executor]") {
   World world;
   world.launch([] {
-    TaskSpec task = shell_task("e", "env -u CLUSTER_TASK " CLUSTER_TEST_EXECUTOR);
+    TaskSpec task = shell_task("e", "env -u CLUSTER_TASK " + std::string(CLUSTER_TEST_EXECUTOR));
     task.settings.is_executor = true;
     return task;
   }());

@@ -53,7 +53,7 @@ std::string read_file(const std::string& path) {
   return text.str();
 }
 
-const std::string stored = CLUSTER_TEST_FOLDER "/stored/";
+const std::string stored = std::string(CLUSTER_TEST_FOLDER) + "/stored/";
 
 const BeginTerm next_term{.term = 65537, .leader = NodeId(1), .cluster = ClusterUid(0xc0ffee)};
 

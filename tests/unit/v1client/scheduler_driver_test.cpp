@@ -21,8 +21,10 @@ namespace {
 class TestMaster {
  public:
   explicit TestMaster(int port = 0)
-      : output_(::popen(("exec python3 '" CLUSTER_TEST_MASTER "' " + std::to_string(port)).c_str(),
-                        "r")) {
+      : output_(::popen(
+            ("exec python3 '" + std::string(CLUSTER_TEST_MASTER) + "' " + std::to_string(port))
+                .c_str(),
+            "r")) {
     REQUIRE(output_ != nullptr);
     REQUIRE(std::fscanf(output_, " port %d, process %d", &port_, &process_) == 2);
   }
