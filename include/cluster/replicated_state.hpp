@@ -1,7 +1,7 @@
 // The interfaces for an application's state that answers `Log::propose`, in memory or on disk.
 //
 // Threads: the methods are called one at a time, on a worker of the runtime or on
-// `LogOptions::apply_on`. `restore` and `checkpoint` always run on a background thread. So does the
+// `LogOptions::apply_on`. `restore` always runs on a background thread. So does the
 // job that `begin_snapshot` returns, in parallel with `apply`. The host must lock what its own
 // threads read.
 //
@@ -47,7 +47,8 @@ struct StateCheckpoint {
 // with the data, atomically and durably.
 class DurableState : public ReplicatedState {
  public:
-  // Returns the stored checkpoint. Called first of all, and after each `restore`.
+  // Returns the stored checkpoint. Called by the thread that opens the log, and after each
+  // `restore` on its thread.
   virtual Result<StateCheckpoint> checkpoint() = 0;
 
   // Ends a batch of `apply` calls, which may be empty: stores their changes and the checkpoint in

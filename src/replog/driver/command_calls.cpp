@@ -46,7 +46,7 @@ void CommandCalls::on_ended(CommandResponse&& response) {
 }
 
 void CommandCalls::truncate(Position to, Promise<Position> promise, const CallOptions& options) {
-  if (runner_.options().state_machine != nullptr) {
+  if (has_state(runner_.options())) {
     return promise.complete(Error{Errc::unsupported,
                                   "a log with a state machine shortens itself after each snapshot; "
                                   "call take_snapshot()"});

@@ -18,6 +18,10 @@
 
 namespace cluster::replog {
 
+inline bool has_state(const LogOptions& options) {
+  return options.state_machine != nullptr || options.state != nullptr;
+}
+
 // The state that other threads can read without asking the node thread.
 struct LogStatus {
   LogRange range{Position(1), Position(1)};
