@@ -12,6 +12,7 @@ Result<std::vector<Entry>> only_data(std::vector<LogEntry> entries) {
   for (LogEntry& entry : entries) {
     Value& value = entry.value;
     if (!is_data(value.kind) || value.is_payload_omitted) continue;
+    if (value.kind == Kind::proposal) continue;  // It may be a duplicate.
     if (value.kind == Kind::packed) {
       auto whole = decompress(value.data.view(), entry_size_limit);
       if (!whole) return std::move(whole).error();

@@ -52,11 +52,14 @@ enum class Kind : std::uint8_t {
   config = 3,    // Sets the members. The data is an encoded `Configuration`.
   truncate = 4,  // Allows everything before a position to be dropped. The data is that position.
   packed = 5,    // An application's data, compressed.
+  proposal = 6,  // An encoded `SessionEntry`. Only the session table reads it.
 };
-inline constexpr std::uint8_t kind_max = 5;
+inline constexpr std::uint8_t kind_max = 6;
 
-// Returns whether applications see entries of this kind.
-inline bool is_data(Kind kind) { return kind == Kind::data || kind == Kind::packed; }
+// Returns whether entries of this kind are for the application, not for the log itself.
+inline bool is_data(Kind kind) {
+  return kind == Kind::data || kind == Kind::packed || kind == Kind::proposal;
+}
 
 struct Value {
   Kind kind = Kind::data;

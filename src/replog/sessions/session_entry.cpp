@@ -1,0 +1,33 @@
+#include "replog/sessions/session_entry.hpp"
+
+namespace cluster::replog {
+
+void write_session_entry(const SessionEntry& entry, ByteWriter& out) {
+  out.byte(static_cast<std::uint8_t>(entry.verb));
+  out.fixed(entry.session);
+  out.number(entry.awaited);
+  out.number(entry.sequence - entry.awaited);
+  out.number(entry.round);
+  out.number(entry.age_ms);
+  out.text(entry.command);
+}
+
+Result<SessionEntry> decode_session_entry(ByteView data) {
+  constexpr std::uint64_t number_max = std::uint64_t{1} << 60;  // Sums cannot overflow.
+  ByteReader in(data);
+  SessionEntry entry;
+  entry.verb = static_cast<SessionVerb>(in.byte());
+  entry.session = in.fixed();
+  entry.awaited = in.number();
+  entry.sequence = entry.awaited + in.number();
+  entry.round = in.number();
+  entry.age_ms = in.number();
+  entry.command = in.text();
+  if (!in.is_sound() || !in.at_end() || entry.verb > SessionVerb::close ||
+      entry.sequence < entry.awaited || entry.sequence > number_max || entry.age_ms > number_max) {
+    return Error{Errc::corrupt, "a proposal is malformed, or was written by a newer version"};
+  }
+  return entry;
+}
+
+}  // namespace cluster::replog

@@ -1,0 +1,62 @@
+// The data of entries of `Kind::proposal`, and what applying one tells its proposer.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "base/bytes/byte_codec.hpp"
+#include "cluster/result.hpp"
+#include "cluster/types.hpp"
+
+namespace cluster::replog {
+
+// An entry is at most this much larger than its command.
+inline constexpr std::size_t session_header_max = 64;
+
+// These values are stored and sent: never renumber them.
+enum class SessionVerb : std::uint8_t {
+  open = 0,
+  command = 1,
+  packed_command = 2,  // The command is compressed.
+  skip = 3,            // Takes the sequence number of a command whose caller has given up.
+  acknowledge = 4,     // Only reports `awaited`.
+  close = 5,
+};
+
+struct SessionEntry {
+  SessionVerb verb = SessionVerb::open;
+  std::uint64_t session = 0;   // For `open`: a random number that identifies the request.
+  std::uint64_t awaited = 0;   // The proposer needs no result of a lower sequence number.
+  std::uint64_t sequence = 0;  // At least `awaited`; a session's first command has 0.
+  std::uint64_t round = 0;     // Grows whenever the proposer sends its open commands again.
+  std::uint64_t age_ms = 0;    // Age of the session on the proposer's monotonic clock.
+  ByteView command{};
+
+  friend bool operator==(const SessionEntry&, const SessionEntry&) = default;
+};
+
+void write_session_entry(const SessionEntry&, ByteWriter&);
+// The command refers to the end of `data`. Fails with `corrupt`.
+Result<SessionEntry> decode_session_entry(ByteView data);
+
+// These values are sent: never renumber them.
+enum class ProposalStatus : std::uint8_t {
+  none = 0,  // There is nothing to report.
+  opened = 1,
+  applied = 2,      // By this entry, or by an earlier copy.
+  result_lost = 3,  // An earlier copy was applied, and its result was evicted.
+  early = 4,        // Not applied, because a lower sequence number is missing.
+  expired = 5,      // The session is gone: neither this entry nor a later one is applied.
+};
+
+struct ProposalOutcome {
+  ProposalStatus status = ProposalStatus::none;
+  std::uint64_t session = 0;  // As in the entry.
+  // The sequence number; for `opened` the new session, and for `early` the entry's round.
+  std::uint64_t number = 0;
+  Bytes result{};
+
+  friend bool operator==(const ProposalOutcome&, const ProposalOutcome&) = default;
+};
+
+}  // namespace cluster::replog
