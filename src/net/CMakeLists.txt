@@ -1,5 +1,4 @@
 cluster_layer(net_web COLD LINK cluster_net NEEDS curl openssl SOURCES curl.cpp web_request.cpp)
-# Asio is used as it comes: its macros must mean the same here as in an embedder's own code.
 cluster_layer(net COLD LINK cluster_runtime cluster_wire_core NEEDS asio openssl)
 # Otherwise OpenSSL's macros put the path of a source into its object, and ccache misses it in another clone.
 target_compile_definitions(cluster_net PRIVATE OPENSSL_NO_FILENAMES)
