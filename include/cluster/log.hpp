@@ -201,6 +201,7 @@ class Log {
   // Calls `observer` with batches of entries from `from` on, in order, each entry exactly once. The
   // next batch is read after the observer has returned. Each call adds one observer; all end with
   // the log. An observer whose next entries are truncated ends with a warning in the runtime's log.
+  // Position 1 stands for the first entry that is kept when the call is made.
   void follow(Position from, std::function<void(const std::vector<Entry>&)> observer);
   // Returns a reader of the same batches, which reports errors and can be stopped.
   Entries entries(Position from);

@@ -9,7 +9,8 @@
 // a forked child closes its copies of sockets and locks, so that a restarted program finds its
 // ports and directories free.
 //
-// A runtime must outlive everything that is opened on it. A process may have several.
+// A runtime and the objects that are opened on it may be destroyed in any order: the threads end
+// with the last of them. A process may have several runtimes.
 #pragma once
 
 #include <cstddef>
@@ -24,20 +25,26 @@ namespace cluster {
 
 class RuntimeHost;  // Internal: the interface on which the library's parts are built.
 
+// An event loop that knows when it has stopped, so that a runtime can end without waiting for it.
+class StoppableExecutor : public Executor {
+ public:
+  virtual bool is_stopped() const = 0;  // May be called from any thread.
+};
+
 struct RuntimeOptions {
   Security security;            // For every connection: `Tls` or `Insecure`. There is no default.
   LogSink* log_sink = nullptr;  // Must outlive the runtime. Null: no log lines.
   LogLevel log_level = LogLevel::info;
   // Runs continuations; if empty, a thread of the runtime does. The runtime's destructor waits
-  // until the executor has run all callbacks that it was given (or runs them itself if the executor
-  // called the destructor), and then releases it.
+  // until the executor has run all callbacks that it was given, and then releases it. It runs them
+  // itself if the executor called the destructor, has stopped, or starts none for two seconds.
   std::shared_ptr<Executor> deliver_on{};
   // For continuations that never block: avoids a thread switch.
   bool deliver_on_node_thread = false;
   // Runs long work that nobody waits for: writing snapshots, preparing and checking files. The
-  // executor may run callbacks one after another or in parallel. It must work until the runtime is
-  // destroyed, and must not wait for objects that are opened here. If empty, the runtime starts
-  // threads when there is such work.
+  // executor may run callbacks one after another or in parallel. It must not wait for objects that
+  // are opened here; their destructors run the work that it has not started. If empty, the runtime
+  // starts threads when there is such work.
   std::shared_ptr<Executor> background_on{};
   // Limits the threads that call `LogOptions::state`, and separately those for long work. They
   // start on demand and end when idle; 0 counts as 1.
@@ -50,8 +57,9 @@ class Runtime {
 
   explicit Runtime(std::unique_ptr<RuntimeHost> host);
   Runtime(Runtime&&) noexcept;
-  // Joins the threads; must not run on one of them. In a forked child, this destructor and those of
-  // all objects opened here do nothing, and calls of such objects fail with `unsupported`.
+  // Joins the threads, unless objects are still open. On one of the threads it returns at once, and
+  // they end soon after. In a forked child, this destructor and those of all objects opened here do
+  // nothing, and calls of such objects fail with `unsupported`.
   ~Runtime();
 
   RuntimeHost& host() { return *host_; }

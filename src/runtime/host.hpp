@@ -32,6 +32,15 @@ class Alarm {
   virtual void set(Time) = 0;
 };
 
+// Lets an object outlive the `Runtime` on which it was opened. It must be declared before the
+// members that use the host.
+struct HostHold {
+  // Keeps the host's address valid. A host without threads drops the callbacks that it gets.
+  std::shared_ptr<void> memory;
+  // Keeps the threads running. The last release may join them, so it needs a caller without locks.
+  std::shared_ptr<void> threads;
+};
+
 }  // namespace cluster::runtime
 
 namespace cluster {
@@ -109,6 +118,11 @@ class RuntimeHost {
   // True if this process is a fork of the one that created the host, and so has none of its
   // threads.
   virtual bool is_forked() const { return false; }
+
+  // Any thread may call. The result is empty if the host's owner controls the order of destruction.
+  virtual runtime::HostHold hold() { return {}; }
+  // The destructor of `Runtime` passes the ownership of this host to it.
+  virtual void on_runtime_destroyed(std::unique_ptr<RuntimeHost>) {}
 };
 
 }  // namespace cluster
@@ -129,18 +143,18 @@ void leave_to_parent(std::shared_ptr<T> object) {
   static_cast<void>(new std::shared_ptr<T>(std::move(object)));
 }
 
-// Runs `f` on the node thread and waits for it; does nothing in a fork. Must not be called from the
-// node thread of a host that is shutting down.
+// Runs `f` on the node thread and waits for it; does nothing in a fork, or if the thread has ended.
 template <class F>
 void run_on_node(Host& host, F f) {
   if (host.on_node_thread()) return f();
   if (host.is_forked()) return;
   std::promise<void> done;
-  host.post([&] {
+  const auto ended = done.get_future();
+  host.post([&f, done = std::move(done)]() mutable {
     f();
     done.set_value();
   });
-  done.get_future().wait();
+  ended.wait();
 }
 
 // Disables callbacks once their owner is gone. Make it a member of the owner, and use it on one

@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 
 #include <chrono>
+#include <utility>
 
 #include "base/check.hpp"
 #include "base/random.hpp"
@@ -23,36 +24,84 @@ namespace {
 // How much the priority is lowered. Next to one thread of normal priority on the same processor, a
 // tenth of the processor remains; if nobody else has work, all of it.
 constexpr int steps_aside = 10;
+// A callback may pass an object between the node and delivery threads a few times.
+constexpr int flushes_max = 4;
 
 }  // namespace
 
 ThreadsHost::ThreadsHost(const RuntimeOptions& options, TcpOptions tcp)
-    : logger_(options.log_sink == nullptr
-                  ? Logger()
-                  : Logger(*options.log_sink, "runtime", options.log_level)),
+    : sink_(options.log_sink),
+      logger_(options.log_sink == nullptr ? Logger() : Logger(sink_, "runtime", options.log_level)),
       disk_("cluster-disk"),
+      queues_(options),
       transport_(std::make_unique<TcpTransport>(loop_.io(), logger_, options.security, tcp)) {
+  const auto owner = std::make_shared<Owner>();
+  // `running_` keeps the deleter, which therefore must let go of the owner.
+  own_hold_ = {owner, std::shared_ptr<void>(this, [held = owner](void*) mutable {
+                 on_last_release(std::exchange(held, nullptr));
+               })};
+  owner_ = owner;
+  running_ = own_hold_.threads;
   if (options.deliver_on_node_thread) {
     delivery_ = loop_.executor();
   } else if (options.deliver_on) {
-    lent_delivery_ = std::make_shared<LentDelivery>(options.deliver_on);
+    lent_delivery_ = std::make_shared<LentDelivery>(options.deliver_on, owner);
     delivery_ = lent_delivery_;
   } else {
     own_delivery_ = std::make_shared<Worker>("cluster-deliver");
     delivery_ = own_delivery_;
   }
   if (options.background_on) {
-    lent_background_ = std::make_shared<LentWorker>(options.background_on);
+    lent_background_ = queues_.make(runtime::WorkKind::background);
   }
   loop_.start();
 }
 
-ThreadsHost::~ThreadsHost() {
-  CLUSTER_CHECK(!loop_.is_current() && !disk_.is_current() &&
-                    (own_delivery_ == nullptr || !own_delivery_->is_current()),
-                "a runtime is not destroyed on one of its threads");
-  if (background_) background_->stop();
-  if (lent_background_) lent_background_->finish();
+ThreadsHost::~ThreadsHost() { stop(); }
+
+void ThreadsHost::on_runtime_destroyed(std::unique_ptr<runtime::Host> self) {
+  runtime::HostHold last = std::move(own_hold_);
+  owner_.lock()->reset(static_cast<ThreadsHost*>(self.release()));
+  // Objects that only queued callbacks keep open must not let the threads outlive this call.
+  for (int round = 0; round < flushes_max; ++round) {
+    if (last.threads.use_count() > 1 && !on_own_thread()) flush();
+  }
+  last.threads.reset();
+  sink_.detach();
+}
+
+void ThreadsHost::on_last_release(const std::shared_ptr<Owner>& owner) {
+  ThreadsHost* host = owner->get();
+  if (host == nullptr) return;
+  if (!host->is_forked()) {
+    if (!host->on_own_thread()) return host->stop();
+    if (start_detached_thread("cluster-stop", [owner] { (*owner)->stop(); })) return;
+  }
+  static_cast<void>(owner->release());  // Nobody can join the threads.
+}
+
+bool ThreadsHost::on_own_thread() {
+  const auto is_current = [](const Worker* worker) { return worker && worker->is_current(); };
+  return loop_.is_current() || disk_.is_current() || queues_.is_current() ||
+         is_current(background()) || is_current(own_delivery_.get());
+}
+
+Worker* ThreadsHost::background() {
+  const std::lock_guard lock(background_mutex_);
+  return background_.get();
+}
+
+void ThreadsHost::flush() {
+  runtime::run_on_node(*this, [] {});
+  if (own_delivery_) own_delivery_->flush();
+  if (lent_delivery_) lent_delivery_->flush();
+}
+
+void ThreadsHost::stop() {
+  if (std::exchange(is_stopped_, true)) return;
+  CLUSTER_CHECK(!on_own_thread(), "a runtime is not stopped on one of its threads");
+  queues_.stop();
+  if (Worker* worker = background()) worker->stop();
   disk_.stop();
   loop_.stop([this] { transport_.reset(); });
   if (own_delivery_) own_delivery_->stop();
@@ -106,7 +155,7 @@ std::unique_ptr<runtime::Alarm> ThreadsHost::make_alarm(std::function<void()> on
 }
 
 void ThreadsHost::post_background(Callback callback) {
-  if (lent_background_) return lent_background_->execute(std::move(callback));
+  if (lent_background_) return lent_background_->post(std::move(callback));
   std::lock_guard lock(background_mutex_);
   if (!background_) background_ = std::make_unique<Worker>("cluster-back");
   background_->execute(std::move(callback));
@@ -125,7 +174,7 @@ void ThreadsHost::do_aside(const std::function<void()>& part) {
 
 void ThreadsHost::finish_background() {
   if (lent_background_) return lent_background_->finish();
-  runtime::Host::finish_background();
+  if (Worker* worker = background()) worker->flush();
 }
 
 // Tokens are made of these numbers, so they come from the generator that makes keys.

@@ -1,5 +1,6 @@
 #include "net/threads/worker.hpp"
 
+#include <future>
 #include <utility>
 
 #include "base/check.hpp"
@@ -28,6 +29,14 @@ void Worker::execute(Callback callback) {
 }
 
 bool Worker::is_current() const { return id_.load() == std::this_thread::get_id(); }
+
+void Worker::flush() {
+  if (is_current()) return;
+  std::promise<void> done;
+  const auto ended = done.get_future();
+  execute([done = std::move(done)]() mutable { done.set_value(); });
+  ended.wait();
+}
 
 void Worker::stop() {
   if (!thread_.joinable()) return;

@@ -21,6 +21,8 @@ class Worker final : public Executor {
   void execute(Callback) override;
   bool is_current() const override;
 
+  // Returns once the callbacks given so far have run, or at once on the thread itself.
+  void flush();
   // Runs the queue, and what that adds to the queue, and joins the thread. Must not be called on
   // the thread itself.
   void stop();

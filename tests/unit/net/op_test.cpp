@@ -12,11 +12,13 @@
 #include <thread>
 #include <vector>
 
-#include "cluster/adapters/asio.hpp"
 #include "net/asio.hpp"
-#include "net/threads/lent_worker.hpp"
+#include "net/threads/serial_queue.hpp"
 #include "net/threads/worker.hpp"
 #include "tests/catch.hpp"
+
+// These come after net/asio.hpp, which renames Asio.
+#include "cluster/adapters/asio.hpp"
 
 #include <asio/bind_executor.hpp>
 #include <asio/co_spawn.hpp>
@@ -144,9 +146,9 @@ TEST_CASE("callbacks of any size run, move and end as they should", "[op]") {
 
 TEST_CASE("what is lent runs things in order and one at a time, however it runs", "[op]") {
   auto manual = std::make_shared<Manual>();
-  auto lent = std::make_shared<cluster::net::LentWorker>(manual);
+  auto lent = std::make_shared<cluster::net::SerialQueue>(manual);
   std::vector<int> ran;
-  for (int i = 0; i < 3; ++i) lent->execute([&ran, i] { ran.push_back(i); });
+  for (int i = 0; i < 3; ++i) lent->post([&ran, i] { ran.push_back(i); });
   CHECK(ran.empty());
   std::thread other([&] {
     while (manual->run_one()) {
@@ -158,7 +160,7 @@ TEST_CASE("what is lent runs things in order and one at a time, however it runs"
 
   // The waiting thread is the one that must run the function.
   manual->own();
-  lent->execute([&ran] { ran.push_back(3); });
+  lent->post([&ran] { ran.push_back(3); });
   lent->finish();
   CHECK(ran.size() == 4);
   while (manual->run_one()) {

@@ -1,0 +1,44 @@
+// Runs callbacks one after another, in order, on a pool or on an executor of the embedding program.
+// That executor may run many things at once, be busy, or have stopped.
+#pragma once
+
+#include <condition_variable>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <thread>
+
+#include "cluster/op.hpp"
+#include "runtime/work_queue.hpp"
+
+namespace cluster::net {
+
+class SerialQueue final : public runtime::WorkQueue,
+                          public std::enable_shared_from_this<SerialQueue> {
+ public:
+  explicit SerialQueue(std::shared_ptr<Executor> executor) : executor_(std::move(executor)) {}
+
+  void post(Callback) override;
+  // Runs the callbacks that the executor has not started. Does nothing inside one of them.
+  void finish() override;
+  // Finishes, releases the executor, and drops all later callbacks.
+  void close();
+  bool is_current() const;  // True inside a callback.
+
+ private:
+  void schedule(std::unique_lock<std::mutex>&);
+  void run_slice();
+  void run_next(std::unique_lock<std::mutex>&);
+  bool is_running() const { return runner_ != std::thread::id(); }
+
+  mutable std::mutex mutex_;            // Guards the rest.
+  std::shared_ptr<Executor> executor_;  // Null once closed.
+  std::condition_variable changed_;
+  std::deque<Callback> queue_;
+  std::uint64_t posted_ = 0;
+  std::uint64_t done_ = 0;
+  std::thread::id runner_;
+  bool is_scheduled_ = false;  // `run_slice` was given to the executor and has not started.
+};
+
+}  // namespace cluster::net
