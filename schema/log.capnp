@@ -76,6 +76,8 @@ struct LogEnvelope {
     resting @29 :Resting;
     hostBeat @30 :HostBeat;
     noSuchLog @31 :NoSuchLog;
+    # Has proposals among its items, which earlier versions must not take for plain data.
+    forwardProposals @32 :Forward;
   }
 
   # The log of a host with several logs; 0: the only log of its directory.
@@ -149,6 +151,7 @@ struct Forward {
     tag @0 :UInt64;
     data @1 :Data;
     packed @2 :Bool;
+    proposal @3 :Bool;
   }
 }
 struct ForwardResponse {

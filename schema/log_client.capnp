@@ -16,8 +16,11 @@ struct LogClientMessage {
     entries @7 :List(Entry);
     range @8 :Range;
     failed @9 :Failed;
+    propose @12 :List(Data);  # Session entries. The member answers with their outcomes.
+    outcomes @13 :List(Outcome);
   }
   timeoutMs @10 :UInt32;  # For a call: how long the caller still waits. 0: unknown.
+  log @11 :UInt64;  # For Hello and Welcome: the log of a host with several logs.
 
   struct Welcome {
     # Sent after Hello, and again whenever the leader changes. Without a host, no leader is known, or
@@ -25,6 +28,13 @@ struct LogClientMessage {
     leaderHost @0 :Text;
     leaderPort @1 :UInt16;
     leads @2 :Bool;
+    commandBytesMax @3 :UInt64;  # 0: the member takes no proposals.
+  }
+  struct Outcome {
+    status @0 :UInt8;
+    session @1 :UInt64;
+    number @2 :UInt64;
+    result @3 :Data;
   }
   struct Read {
     from @0 :UInt64;

@@ -93,24 +93,23 @@ struct Log::Impl : std::enable_shared_from_this<Log::Impl> {
                  "log of your own"};
   }
 
-  // Compresses `data` on the caller's thread to spare the node thread. Returns true if `data` is
-  // compressed now.
-  bool pack(Bytes& data) const {
+  // Compresses `data` on the caller's thread to spare the node thread. Returns its entry's kind.
+  replog::Kind pack(Bytes& data) const {
     std::size_t size = data.size();
-    if (options.compress_min == 0 || size < options.compress_min) return false;
-    if (size > options.entry_size_max) return false;
+    if (options.compress_min == 0 || size < options.compress_min) return replog::Kind::data;
+    if (size > options.entry_size_max) return replog::Kind::data;
     Bytes packed = compress(data.view());
-    if (packed.empty()) return false;
+    if (packed.empty()) return replog::Kind::data;
     data = std::move(packed);
-    return true;
+    return replog::Kind::packed;
   }
 
   Op<Position> append(Bytes data, std::uint64_t term, const CallOptions& with) {
     if (auto refused = refusal()) return Op<Position>::ready(*std::move(refused));
     Promise<Position> promise(host.delivery());
     Op<Position> op = promise.op();
-    bool is_compressed = pack(data);
-    push({std::move(data), term, std::move(promise), is_compressed, with, nullptr});
+    replog::Kind kind = pack(data);
+    push({std::move(data), term, std::move(promise), kind, with, nullptr});
     return op;
   }
 
@@ -124,10 +123,10 @@ struct Log::Impl : std::enable_shared_from_this<Log::Impl> {
         replog::AppendBatch{.entries = {}, .promise = std::move(promise)});
     batch->entries.reserve(entries.size());
     for (Bytes& data : entries) {
-      bool is_compressed = pack(data);
-      batch->entries.push_back({std::move(data), is_compressed});
+      replog::Kind kind = pack(data);
+      batch->entries.push_back({std::move(data), kind});
     }
-    push({Bytes{}, term, Promise<Position>::none(), false, with, std::move(batch)});
+    push({Bytes{}, term, Promise<Position>::none(), replog::Kind::data, with, std::move(batch)});
     return op;
   }
 

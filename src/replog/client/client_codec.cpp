@@ -9,12 +9,17 @@ namespace {
 using Wire = schema::LogClientMessage;
 using wire::Decoding;
 
-void put(Wire::Builder to, const ClientHello& body) { to.setHello(body.cluster.value()); }
+void put(Wire::Builder to, const ClientHello& body) {
+  to.setHello(body.cluster.value());
+  to.setLog(body.log.value());
+}
 void put(Wire::Builder to, const ClientWelcome& body) {
   auto welcome = to.initWelcome();
   welcome.setLeaderHost(wire::to_text(body.leader.host));
   welcome.setLeaderPort(body.leader.port);
   welcome.setLeads(body.leads);
+  welcome.setCommandBytesMax(body.command_bytes_max);
+  to.setLog(body.log.value());
 }
 void put(Wire::Builder to, const ClientAppend& body) {
   to.setAppend(wire::to_data(body.data.view()));
@@ -44,6 +49,36 @@ void put(Wire::Builder to, const Error& error) {
   failed.setMaybe(error.outcome == Outcome::maybe);
   failed.setContext(wire::to_text(error.context));
 }
+void put(Wire::Builder to, const ClientPropose& body) {
+  auto list = to.initPropose(wire::list_size(body.entries));
+  for (unsigned i = 0; i < list.size(); ++i) list.set(i, wire::to_data(body.entries[i].view()));
+}
+void put(Wire::Builder to, const std::vector<ProposalOutcome>& outcomes) {
+  auto list = to.initOutcomes(wire::list_size(outcomes));
+  for (unsigned i = 0; i < list.size(); ++i) {
+    list[i].setStatus(static_cast<std::uint8_t>(outcomes[i].status));
+    list[i].setSession(outcomes[i].session);
+    list[i].setNumber(outcomes[i].number);
+    list[i].setResult(wire::to_data(outcomes[i].result.view()));
+  }
+}
+
+ClientPropose read_proposals(capnp::List<capnp::Data>::Reader list) {
+  ClientPropose body;
+  for (auto entry : list) body.entries.push_back(wire::from_data(entry));
+  return body;
+}
+
+std::vector<ProposalOutcome> read_outcomes(Decoding& decoding,
+                                           capnp::List<Wire::Outcome>::Reader list) {
+  std::vector<ProposalOutcome> outcomes;
+  for (auto from : list) {
+    outcomes.push_back(
+        {wire::read_enum(decoding, from.getStatus(), ProposalStatus::expired, "status"),
+         from.getSession(), from.getNumber(), wire::from_data(from.getResult())});
+  }
+  return outcomes;
+}
 
 std::vector<Entry> read_entries(Decoding& decoding, capnp::List<Wire::Entry>::Reader list) {
   std::vector<Entry> entries;
@@ -59,11 +94,13 @@ std::vector<Entry> read_entries(Decoding& decoding, capnp::List<Wire::Entry>::Re
 
 ClientBody read_body(Decoding& decoding, Wire::Reader from) {
   switch (from.which()) {
-    case Wire::HELLO: return ClientHello{ClusterUid(from.getHello())};
+    case Wire::HELLO: return ClientHello{ClusterUid(from.getHello()), LogId(from.getLog())};
     case Wire::WELCOME: {
       auto welcome = from.getWelcome();
       return ClientWelcome{{wire::from_text(welcome.getLeaderHost()), welcome.getLeaderPort()},
-                           welcome.getLeads()};
+                           welcome.getLeads(),
+                           LogId(from.getLog()),
+                           welcome.getCommandBytesMax()};
     }
     case Wire::APPEND: return ClientAppend{wire::from_data(from.getAppend())};
     case Wire::READ: {
@@ -80,6 +117,8 @@ ClientBody read_body(Decoding& decoding, Wire::Reader from) {
       if (!range.first || range.end < range.first) decoding.fail("its range is reversed");
       return range;
     }
+    case Wire::PROPOSE: return read_proposals(from.getPropose());
+    case Wire::OUTCOMES: return read_outcomes(decoding, from.getOutcomes());
     case Wire::FAILED: {
       auto failed = from.getFailed();
       Errc code = wire::read_enum(decoding, failed.getErrc(), errc_last, "error");

@@ -8,17 +8,22 @@
 #include <vector>
 
 #include "cluster/log.hpp"
+#include "cluster/log_host.hpp"
 #include "cluster/result.hpp"
+#include "replog/sessions/session_entry.hpp"
 
 namespace cluster::replog {
 
 struct ClientHello {
   ClusterUid cluster;
+  LogId log{};  // None for a log that has its own listener.
   friend bool operator==(const ClientHello&, const ClientHello&) = default;
 };
 struct ClientWelcome {
   Endpoint leader;     // Empty if the leader is unknown or is this member.
   bool leads = false;  // This member is the leader.
+  LogId log{};
+  std::uint64_t command_bytes_max = 0;  // 0: this member takes no proposals.
   friend bool operator==(const ClientWelcome&, const ClientWelcome&) = default;
 };
 struct ClientAppend {  // The response is a Position.
@@ -34,10 +39,17 @@ struct ClientRead {  // The response is a vector of entries.
 struct ClientCatchUp {  // The response is a LogRange.
   friend bool operator==(const ClientCatchUp&, const ClientCatchUp&) = default;
 };
+// Entries of one session. The member then reports every outcome of that session in log order, or
+// ends the connection. The tag is the proposer's round; it is only answered with an error.
+struct ClientPropose {
+  std::vector<Bytes> entries;
+  friend bool operator==(const ClientPropose&, const ClientPropose&) = default;
+};
 
 // An `Error` answers any call; with tag 0 it refuses the client.
-using ClientBody = std::variant<ClientHello, ClientWelcome, ClientAppend, ClientRead, ClientCatchUp,
-                                Position, std::vector<Entry>, LogRange, Error>;
+using ClientBody =
+    std::variant<ClientHello, ClientWelcome, ClientAppend, ClientRead, ClientCatchUp, Position,
+                 std::vector<Entry>, LogRange, Error, ClientPropose, std::vector<ProposalOutcome>>;
 
 struct ClientMessage {
   std::uint64_t tag = 0;

@@ -21,17 +21,18 @@ std::optional<Error> OpenAppends::refusal(const AppendCall& call) const {
   const LogOptions& options = runner_.options();
   std::size_t bytes = 0;
   std::optional<Error> too_large;
-  auto add = [&](const Bytes& data) {
+  auto add = [&](const Bytes& data, Kind kind) {
     bytes += data.size() + append_overhead;
+    if (kind == Kind::proposal) return;  // Its command was checked without the header.
     if (data.size() <= options.entry_size_max || too_large) return;
     too_large = Error{Errc::too_large, "an entry of " + std::to_string(data.size()) +
                                            " bytes is over the limit of " +
                                            std::to_string(options.entry_size_max)};
   };
   if (call.batch) {
-    for (const AppendBatch::Entry& entry : call.batch->entries) add(entry.data);
+    for (const AppendBatch::Entry& entry : call.batch->entries) add(entry.data, entry.kind);
   } else {
-    add(call.data);
+    add(call.data, call.kind);
   }
   if (too_large) return too_large;
   if (bytes_ + bytes <= options.queue_bytes_max || bytes_ == 0) return std::nullopt;
@@ -61,12 +62,12 @@ void OpenAppends::append(std::vector<AppendCall> calls) {
 void OpenAppends::admit(AppendCall&& call, std::vector<Proposal>& proposals) {
   std::uint64_t first = first_tag_ + appends_.size();
   bool has_terms = call.options.timeout > Duration::zero() || call.options.cancel.stop_possible();
-  auto add = [&](Bytes&& data, bool is_compressed, Promise<Position>&& promise) {
+  auto add = [&](Bytes&& data, Kind kind, Promise<Position>&& promise) {
     std::uint64_t tag = first_tag_ + appends_.size();
     std::size_t bytes = data.size() + append_overhead;
     bytes_ += bytes;
     appends_.push_back(Append{std::move(promise), bytes, has_terms});
-    proposals.push_back(Proposal{tag, std::move(data), call.term, is_compressed});
+    proposals.push_back(Proposal{tag, std::move(data), call.term, kind});
   };
   std::size_t count = 1;
   if (call.batch) {
@@ -74,10 +75,10 @@ void OpenAppends::admit(AppendCall&& call, std::vector<Proposal>& proposals) {
     batches_.emplace(first, Batch{std::vector<Position>(count), count, std::nullopt, false,
                                   std::move(call.batch->promise)});
     for (AppendBatch::Entry& entry : call.batch->entries) {
-      add(std::move(entry.data), entry.is_compressed, Promise<Position>::none());
+      add(std::move(entry.data), entry.kind, Promise<Position>::none());
     }
   } else {
-    add(std::move(call.data), call.is_compressed, std::move(call.promise));
+    add(std::move(call.data), call.kind, std::move(call.promise));
   }
   if (!has_terms) return;
   auto give_up = [this, first, count](std::uint64_t, Errc why) {

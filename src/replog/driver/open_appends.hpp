@@ -20,7 +20,7 @@ namespace cluster::replog {
 struct AppendBatch {
   struct Entry {
     Bytes data;
-    bool is_compressed = false;
+    Kind kind = Kind::data;
   };
   std::vector<Entry> entries;
   Promise<std::vector<Position>> promise;
@@ -30,7 +30,7 @@ struct AppendCall {
   Bytes data;
   std::uint64_t term = 0;  // 0: append under any leader.
   Promise<Position> promise;
-  bool is_compressed = false;  // `data` is compressed.
+  Kind kind = Kind::data;
   CallOptions options;
   std::unique_ptr<AppendBatch> batch;  // If set, it replaces `data` and `promise`.
 };

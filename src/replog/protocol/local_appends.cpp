@@ -18,7 +18,7 @@ void LocalAppends::send(NodeId leader, Ballot ballot, Time heard_at, Effects& ef
     while (!waiting_.empty() && bytes < forward_bytes_max) {
       Proposal& proposal = waiting_.front();
       bytes += proposal.data.size();
-      forward.items.push_back({proposal.tag, proposal.data, proposal.is_compressed});
+      forward.items.push_back({proposal.tag, proposal.data, proposal.kind});
       sent_total_ += 1;
       if (sent_.empty()) send_again_at_ = heard_at + retry_after_;
       // A member only follows a leader that it heard from recently, so `heard_at` is close to now.
@@ -42,7 +42,7 @@ void LocalAppends::send_again(Time now, NodeId leader, Ballot ballot, Effects& e
     if (sent.sent_at + retry_after_ > now || sent.ballot != ballot) continue;
     sent.sent_at = now;
     bytes += sent.proposal.data.size();
-    forward.items.push_back({tag, sent.proposal.data, sent.proposal.is_compressed});
+    forward.items.push_back({tag, sent.proposal.data, sent.proposal.kind});
   }
   next_tag_ = at == sent_.end() ? 0 : at->first;
   if (!forward.items.empty()) effects.now.push_back(Send{leader, std::move(forward)});

@@ -16,8 +16,8 @@ namespace cluster::replog {
 struct Proposal {
   std::uint64_t tag = 0;  // Grows with each append; identifies it in Appended and AppendFailed.
   Bytes data;
-  std::uint64_t term = 0;      // Append only under this term; 0: under any leader.
-  bool is_compressed = false;  // `data` is compressed.
+  std::uint64_t term = 0;  // Append only under this term; 0: under any leader.
+  Kind kind = Kind::data;
 };
 
 class LocalAppends {

@@ -149,10 +149,14 @@ class EnvelopeReader {
         auto m = from.getLearned();
         return LearnResponse{entries(m.getEntries()), position(m.getChosenEnd())};
       }
-      case EnvelopeWire::FORWARD: {
-        Forward forward{.ballot = ballot(from.getForward().getBallot()), .items = {}};
-        for (auto item : from.getForward().getItems()) {
-          forward.items.push_back({item.getTag(), bytes(item.getData()), item.getPacked()});
+      case EnvelopeWire::FORWARD:
+      case EnvelopeWire::FORWARD_PROPOSALS: {
+        auto m = from.isForward() ? from.getForward() : from.getForwardProposals();
+        Forward forward{.ballot = ballot(m.getBallot()), .items = {}};
+        for (auto item : m.getItems()) {
+          const Kind plain = item.getPacked() ? Kind::packed : Kind::data;
+          forward.items.push_back(
+              {item.getTag(), bytes(item.getData()), item.getProposal() ? Kind::proposal : plain});
         }
         return forward;
       }

@@ -100,13 +100,16 @@ void put(EnvelopeWire::Builder to, const LearnResponse& m) {
   put_entries(b.initEntries(wire::list_size(m.entries)), m.entries);
 }
 void put(EnvelopeWire::Builder to, const Forward& m) {
-  auto b = to.initForward();
+  bool has_proposal = false;
+  for (const Forward::Item& item : m.items) has_proposal |= item.kind == Kind::proposal;
+  auto b = has_proposal ? to.initForwardProposals() : to.initForward();
   put(b.initBallot(), m.ballot);
   auto items = b.initItems(wire::list_size(m.items));
   for (unsigned i = 0; i < m.items.size(); ++i) {
     items[i].setTag(m.items[i].tag);
     items[i].setData(wire::to_data(m.items[i].data.view()));
-    items[i].setPacked(m.items[i].is_compressed);
+    items[i].setPacked(m.items[i].kind == Kind::packed);
+    items[i].setProposal(m.items[i].kind == Kind::proposal);
   }
 }
 void put(EnvelopeWire::Builder to, const ForwardResponse& m) {

@@ -145,7 +145,7 @@ struct Forward {
   struct Item {
     std::uint64_t tag = 0;
     Bytes data;
-    bool is_compressed = false;  // `data` is compressed.
+    Kind kind = Kind::data;
     friend bool operator==(const Item&, const Item&) = default;
   };
   std::vector<Item> items;

@@ -330,8 +330,7 @@ void Core::stop_leading(Time now, std::string_view why, Effects& effects) {
   };
   for (auto& [value, origin] : left.unsent) {
     if (origin.member == options_.self && !origin.is_writers && !origin.is_command) {
-      local_appends_.add(
-          Proposal{origin.tag, std::move(value.data), 0, value.kind == Kind::packed});
+      local_appends_.add(Proposal{origin.tag, std::move(value.data), 0, value.kind});
       continue;
     }
     give_back(origin);

@@ -23,9 +23,7 @@ void tell_appended(std::uint64_t tag, Position at, Effects& effects) {
 
 void Core::enqueue(Proposal proposal, Effects& effects) {
   Origin origin{.member = options_.self, .tag = proposal.tag, .is_writers = proposal.term != 0};
-  if (pipeline_->enqueue(Value{proposal.is_compressed ? Kind::packed : Kind::data,
-                               std::move(proposal.data), term_of(ballot_)},
-                         origin))
+  if (pipeline_->enqueue(Value{proposal.kind, std::move(proposal.data), term_of(ballot_)}, origin))
     return;
   effects.now.push_back(
       AppendFailed{origin.tag, Error{Errc::overloaded, "the leader's queue is full"}});
@@ -89,6 +87,7 @@ void Core::settle(Time now, Effects& effects) {
   std::vector<Origin> origins = pipeline_->settle(end);
   advance(now, end, effects);
   std::map<NodeId, ForwardResponse> responses;
+  Duration tell_delay = options_.tell_delay;
   for (const Origin& origin : origins) {
     if (origin.is_command && at == configuration_.since()) {
       chosen_change_ = ChosenChange{origin, at};
@@ -98,6 +97,9 @@ void Core::settle(Time now, Effects& effects) {
       tell_appended(origin.tag, at, effects);
     } else if (origin.member) {
       taken_[origin.member].settle(origin.tag, at);
+      // A proposer waits until its own member has applied the entry.
+      const auto entry = acceptor_.window().find(at);
+      if (entry && entry->value.kind == Kind::proposal) tell_delay = Duration::zero();
       ForwardResponse& response = responses[origin.member];
       response.ballot = ballot_;
       response.items.push_back({origin.tag, at, Errc::ok, Outcome::not_applied});
@@ -116,7 +118,7 @@ void Core::settle(Time now, Effects& effects) {
   }
   propose(effects);
   // Followers are told with the next Accept, or after a short delay.
-  if (told_end_ < chosen_end_) tell_at_ = std::min(tell_at_, now + options_.tell_delay);
+  if (told_end_ < chosen_end_) tell_at_ = std::min(tell_at_, now + tell_delay);
   serve_reads(now, effects);
 }
 
@@ -224,8 +226,7 @@ void Core::on(Time, NodeId from, const Forward& request, Effects& effects) {
       case RequestTable::RequestState::unseen:
         if (!is_ours) {
           say(item.tag, Errc::no_leader, Outcome::not_applied);
-        } else if (pipeline_->enqueue(Value{item.is_compressed ? Kind::packed : Kind::data,
-                                            item.data, term_of(ballot_)},
+        } else if (pipeline_->enqueue(Value{item.kind, item.data, term_of(ballot_)},
                                       Origin{from, item.tag})) {
           taken.add(item.tag);
         } else {
