@@ -53,16 +53,15 @@ class FileStore final : public NullStore {
 
   Result<void> commit(const std::vector<Change>& changes) override {
     buffer_.clear();
-    for (const Change& change : changes) {
-      Header header{};
-      cluster::ByteView data;
-      if (const auto* put = std::get_if<PutEntry>(&change)) {
-        header = {.position = put->entry.position.value(), .size = put->entry.value.data.size()};
-        data = put->entry.value.data.view();
-      }
+    auto add = [&](const LogEntry& entry) {
+      const cluster::ByteView data = entry.value.data.view();
+      Header header{.position = entry.position.value(), .size = data.size()};
       cluster::ByteView bytes(reinterpret_cast<const char*>(&header), sizeof(header));
       header.checksum = cluster::crc32c(data, cluster::crc32c(bytes));
       buffer_.append(bytes).append(data);
+    };
+    for (const Change& change : changes) {
+      if (!for_each_entry(change, add)) add({});
     }
     buffer_.resize((buffer_.size() + block - 1) / block * block);
     if (at_ + buffer_.size() > size_) at_ = 0;

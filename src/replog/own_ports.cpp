@@ -48,7 +48,7 @@ OwnPorts::OwnPorts(runtime::Host& host, std::shared_ptr<Store> store, OwnPortsOp
           host, [store](const std::vector<Change>& changes) { return store->commit(changes); },
           [this](Action action) { user_.perform(std::move(action)); },
           [this](const Error& why) { user_.on_disk_failed(why); },
-          {bytes_of, options.group_bytes_max}),
+          {bytes_of, options.group_bytes_max, count_of}),
       links_(host, options.listener, runtime::Lane::log,
              links_of(store->identity(), std::move(options.members), user),
              [this](runtime::SessionId session, const runtime::PeerIdentity& sender, Bytes bytes) {

@@ -51,8 +51,14 @@ class Ports {
 };
 
 inline std::size_t bytes_of(const Change& change) {
+  if (const auto* many = std::get_if<PutGroup>(&change)) return many->group.values.cost();
   const auto* put = std::get_if<PutEntry>(&change);
   return put != nullptr ? put->entry.value.cost() : 64;
+}
+
+inline std::size_t count_of(const Change& change) {
+  const auto* many = std::get_if<PutGroup>(&change);
+  return many != nullptr ? many->group.values.size() : 1;
 }
 
 // Adds a committer's metrics.

@@ -23,6 +23,8 @@ template <class Change>
 struct CommitterSizes {
   std::size_t (*bytes_of)(const Change&) = [](const Change&) { return std::size_t{0}; };
   std::size_t group_bytes_max = ~std::size_t{0};
+  // For the metrics: the number of changes that this one combines.
+  std::size_t (*count_of)(const Change&) = [](const Change&) { return std::size_t{1}; };
 };
 
 template <class Change, class Action>
@@ -128,8 +130,10 @@ class Committer {
     is_writing_ = true;
     std::vector<Change> group = take_group();
     groups_ += 1;
-    changes_ += group.size();
-    group_sizes_.add(group.size());
+    std::size_t count = 0;
+    for (const Change& change : group) count += sizes_.count_of(change);
+    changes_ += count;
+    group_sizes_.add(count);
     started_at_ = host_.now();
     auto finish = lifeline_.guard([this](Result<void> result) { end(std::move(result)); });
     host_.post_group([&host = host_, write = write_, group = std::move(group),

@@ -13,14 +13,16 @@ Result<void> SimStore::commit(const std::vector<replog::Change>& changes) {
     disk_.fails = false;
     return Error{Errc::storage, "the simulated disk failed"};
   }
+  auto put = [&](const replog::LogEntry& entry) {
+    CLUSTER_CHECK(entry.position >= disk_.kept_from, "what was forgotten stays so", entry.position,
+                  disk_.kept_from);
+    disk_.entries.insert_or_assign(entry.position, entry);
+    disk_.damaged.erase(entry.position);
+  };
   for (const replog::Change& change : changes) {
+    if (replog::for_each_entry(change, put)) continue;
     if (auto* promise = std::get_if<replog::SetPromise>(&change)) {
       disk_.promised = promise->ballot;
-    } else if (auto* put = std::get_if<replog::PutEntry>(&change)) {
-      CLUSTER_CHECK(put->entry.position >= disk_.kept_from, "what was forgotten stays so",
-                    put->entry.position, disk_.kept_from);
-      disk_.entries.insert_or_assign(put->entry.position, put->entry);
-      disk_.damaged.erase(put->entry.position);
     } else if (auto* hint = std::get_if<replog::SetChosenEnd>(&change)) {
       disk_.chosen_end = hint->end;
       disk_.chosen_term = hint->term;

@@ -119,7 +119,8 @@ void LogChecker::on_accept(NodeId from, const replog::Accept& proposal, const Di
   if (is_open) proposals_.push_back({from, proposal.ballot, proposal.chosen_end});
   auto reported = reported_.find(proposal.ballot);
   Position at = proposal.first;
-  for (const replog::Value& value : proposal.values) {
+  for (std::size_t i = 0; i < proposal.values.size(); ++i) {
+    const replog::Value value = proposal.values[i];
     if (proposed_.size() <= at.value()) proposed_.resize(at.value() + 1);
     auto& sums = proposed_[at.value()];
     Proposed proposed{proposal.ballot, value.term, value.is_payload_omitted, sum_of(value)};
@@ -248,7 +249,8 @@ void LogChecker::on_core(NodeId member, const replog::Core& core, const Disk& di
   for (; seen < core.chosen_end(); seen = seen.next()) {
     // A forgotten entry was chosen: other members saw it, or it was chosen in this very step.
     if (seen < core.kept_from() && chosen(seen) != nullptr) continue;
-    const replog::LogEntry* entry = window.find(seen);
+    const auto cached = window.find(seen);
+    const replog::LogEntry* entry = cached ? &*cached : nullptr;
     if (auto kept = disk.entries.find(seen); seen < window.first() && kept != disk.entries.end()) {
       entry = &kept->second;
     }

@@ -49,12 +49,12 @@ class LogCluster::Store final : public replog::Store {
   void remember(const std::vector<replog::Change>& changes) {
     before_last_ = BeforeLast{.chosen_end = disk_.chosen_end, .entries = {}};
     for (const replog::Change& change : changes) {
-      auto* put = std::get_if<replog::PutEntry>(&change);
-      if (put == nullptr) continue;
-      auto held = disk_.entries.find(put->entry.position);
-      before_last_.entries.try_emplace(put->entry.position, held == disk_.entries.end()
-                                                                ? std::nullopt
-                                                                : std::optional(held->second));
+      replog::for_each_entry(change, [&](const replog::LogEntry& entry) {
+        auto held = disk_.entries.find(entry.position);
+        before_last_.entries.try_emplace(entry.position, held == disk_.entries.end()
+                                                             ? std::nullopt
+                                                             : std::optional(held->second));
+      });
     }
   }
 

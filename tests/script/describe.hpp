@@ -75,7 +75,7 @@ struct MessageText {
     field("ballot", m.ballot);
     out << ' ' << range_text(m.first, m.first.plus(m.values.size()));
     field("chosen_end", m.chosen_end);
-    list(m.values);
+    for (std::size_t i = 0; i < m.values.size(); ++i) out << ' ' << text(m.values[i]);
   }
   void say(const Accepted& m) {
     field("ballot", m.ballot);
@@ -248,6 +248,11 @@ inline std::string text(const Change& change) {
   struct Say {
     std::string operator()(const SetPromise& c) { return "promise=" + to_field(c.ballot); }
     std::string operator()(const PutEntry& c) { return text(c.entry); }
+    std::string operator()(const PutGroup& c) {
+      std::string all;
+      for_each_entry(c, [&](const LogEntry& one) { all += ' ' + text(one); });
+      return all.substr(1);
+    }
     std::string operator()(const SetChosenEnd& c) { return "chosen_end=" + to_field(c.end); }
     std::string operator()(const SetConfiguration& c) {
       return "members " + to_field(c.configuration);

@@ -83,12 +83,12 @@ struct Dialogue::Words {
       return Forward{ballot(), {{number("tag"), Bytes(at("data"))}}};
     }
     if (name == "Accept") {
-      Accept accept{ballot(), position("first"), {}, position("chosen_end")};
+      std::vector<Value> values;
       for (std::size_t i = 3; i < plain.size(); ++i) {
         Ballot origin = has("term_of") ? ballot("term_of") : ballot();
-        accept.values.push_back(Value{Kind::data, Bytes(plain[i]), term_of(origin)});
+        values.push_back(Value{Kind::data, Bytes(plain[i]), term_of(origin)});
       }
-      return accept;
+      return Accept{ballot(), position("first"), ValueGroup(values), position("chosen_end")};
     }
     throw std::runtime_error("cannot inject a " + name);
   }
@@ -401,8 +401,8 @@ void Dialogue::show() {
     line += " log:";
     const EntryCache& window = core.acceptor().window();
     for (Position at = window.first(); at < window.end(); at = at.next()) {
-      const LogEntry* entry = window.find(at);
-      line += entry == nullptr ? " -" : ' ' + text(*entry);
+      const auto entry = window.find(at);
+      line += entry ? ' ' + text(*entry) : " -";
     }
     say(id, line);
   }

@@ -67,7 +67,7 @@ Bytes CoreRunner::encoded(Message&& message) {
                        .first = accept->first,
                        .count = accept->values.size(),
                        .chosen_end = accept->chosen_end};
-  for (const Value& value : accept->values) {
+  for (const ValueView& value : accept->values.views()) {
     wanted.bytes += value.data.size();
     wanted.withheld += value.is_payload_omitted ? 1 : 0;
   }

@@ -79,16 +79,28 @@ void GroupWriter::begin() {
 }
 
 void GroupWriter::add(const LogEntry& entry) {
+  add_entry(entry.position, entry.ballot, ValueView(entry.value));
+}
+
+void GroupWriter::add(const EntryGroup& group) {
+  Position at = group.first;
+  for (const ValueView& value : group.values.views()) {
+    add_entry(at, group.ballot, value);
+    at = at.next();
+  }
+}
+
+inline void GroupWriter::add_entry(Position at, const Ballot& ballot, const ValueView& value) {
   // Both are built in place, because copying fields that were just stored stalls the processor.
   Row& row = rows_.emplace_back();
-  row.position = entry.position.value();
-  row.round = entry.ballot.round;
-  row.term = entry.value.term;
-  row.member = static_cast<std::uint16_t>(entry.ballot.member.value());
+  row.position = at.value();
+  row.round = ballot.round;
+  row.term = value.term;
+  row.member = static_cast<std::uint16_t>(ballot.member.value());
   row.record = static_cast<std::uint8_t>(RecordKind::entry);
-  row.kind = static_cast<std::uint8_t>(static_cast<std::uint8_t>(entry.value.kind) |
-                                       (entry.value.is_payload_omitted ? bare_bit : 0));
-  payloads_.emplace_back(entry.value.data.data(), entry.value.data.size());
+  row.kind = static_cast<std::uint8_t>(static_cast<std::uint8_t>(value.kind) |
+                                       (value.is_payload_omitted ? bare_bit : 0));
+  payloads_.emplace_back(value.data.data(), value.data.size());
 }
 
 void GroupWriter::add(RecordKind kind, std::uint64_t number, ByteView payload) {

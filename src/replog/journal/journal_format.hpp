@@ -136,7 +136,9 @@ class BlockBuffer {
 class GroupWriter {
  public:
   void begin();
+  // The data must live until `lay_out`.
   void add(const LogEntry&);
+  void add(const EntryGroup&);
   void add(RecordKind, std::uint64_t number, ByteView payload);
   // Call this after the last record. Returns the number of blocks that the group takes.
   std::uint32_t lay_out();
@@ -147,6 +149,7 @@ class GroupWriter {
   const BlockBuffer& buffer() const { return buffer_; }
 
  private:
+  void add_entry(Position, const Ballot&, const ValueView&);
   void fill(std::size_t blocks);
   void list_zero_sectors();
 

@@ -256,6 +256,10 @@ void JournalStore::gather(const std::vector<Change>& changes) {
       store.next_.entries_end =
           std::max(store.next_.entries_end, change.entry.position.value() + 1);
     }
+    void operator()(const PutGroup& change) {
+      store.group_.add(change.group);
+      store.next_.entries_end = std::max(store.next_.entries_end, change.group.end().value());
+    }
     void operator()(const SetChosenEnd& change) {
       store.next_.chosen_end = change.end.value();
       store.next_.chosen_term = change.term;

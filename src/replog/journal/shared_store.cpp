@@ -113,9 +113,8 @@ void SharedStore::make_draft(const std::vector<LogChanges>& all, Draft& draft) {
   for (const LogChanges& one : all) {
     Draft::One& drafted = draft.at(one.log);
     for (const Change& change : *one.changes) {
-      if (const auto* put = std::get_if<PutEntry>(&change)) {
-        Draft::add(drafted, put->entry.position, put->entry);
-      } else {
+      auto add = [&](const LogEntry& entry) { Draft::add(drafted, entry.position, entry); };
+      if (!for_each_entry(change, add)) {
         take(drafted.record.state, drafted.record.configuration, change);
       }
     }

@@ -4,12 +4,12 @@
 
 namespace cluster::replog {
 
-Acceptor::Acceptor(NodeId self, Recovered recovered, std::size_t answer_bytes_max)
+Acceptor::Acceptor(NodeId self, const Recovered& recovered, std::size_t answer_bytes_max)
     : self_(self),
       promised_(recovered.promised),
       window_(recovered.first),
       answer_bytes_max_(answer_bytes_max) {
-  for (LogEntry& entry : recovered.entries) window_.put(std::move(entry));
+  for (const LogEntry& entry : recovered.entries) window_.put(entry);
 }
 
 void Acceptor::on(NodeId from, const Prepare& prepare, Position chosen_end, Effects& effects) {
@@ -50,18 +50,16 @@ void Acceptor::on(NodeId from, const Accept& accept, Position chosen_end, Effect
     promised_ = accept.ballot;
     effects.changes.push_back(SetPromise{promised_});
   }
-  Position at = accept.first;
-  effects.changes.reserve(effects.changes.size() + accept.values.size() + 2);
-  for (const Value& value : accept.values) {
-    const LogEntry* held = window_.find(at);
-    bool is_new = at >= chosen_end && (held == nullptr || held->ballot < accept.ballot);
-    if (is_new) {
-      LogEntry entry{.position = at, .ballot = accept.ballot, .value = kept(value)};
-      effects.changes.emplace_back(std::in_place_type<PutEntry>, PutEntry{entry});
-      window_.put(std::move(entry));
-    }
-    at = at.next();
+  const EntryGroup offered{accept.first, accept.ballot,
+                           is_witness_ ? accept.values.bare() : accept.values};
+  Position new_from = std::max(accept.first, chosen_end);
+  for (Position at = new_from; at < std::min(end, window_.end()); at = at.next()) {
+    const EntryGroup* held = window_.group_at(at);
+    if (held == nullptr || held->ballot < accept.ballot) continue;
+    if (new_from < at) keep(offered.slice(new_from, at), effects);
+    new_from = at.next();
   }
+  if (new_from < end) keep(offered.slice(new_from, end), effects);
   effects.then.push_back(Send{from, Accepted{.ballot = accept.ballot,
                                              .granted = true,
                                              .promised = promised_,
@@ -69,16 +67,21 @@ void Acceptor::on(NodeId from, const Accept& accept, Position chosen_end, Effect
                                              .end = end}});
 }
 
+void Acceptor::keep(EntryGroup group, Effects& effects) {
+  effects.changes.emplace_back(std::in_place_type<PutGroup>, PutGroup{group});
+  window_.put_group(std::move(group));
+}
+
 void Acceptor::restore(const LogEntry& entry, Effects& effects) {
   LogEntry restored{.position = entry.position, .ballot = entry.ballot, .value = kept(entry.value)};
   effects.changes.push_back(PutEntry{restored});
-  if (restored.position >= window_.first()) window_.put(std::move(restored));
+  if (restored.position >= window_.first()) window_.put(restored);
 }
 
 bool Acceptor::keep_chosen(const LogEntry& entry, Effects& effects) {
-  const LogEntry* held = window_.find(entry.position);
+  const auto held = window_.find(entry.position);
   // An entry accepted at the ballot of the choice or a later one has the chosen value: P2c.
-  bool is_held = held != nullptr && held->ballot >= entry.ballot;
+  bool is_held = held && held->ballot >= entry.ballot;
   if (is_held && !held->value.is_same_as(entry.value)) return false;
   bool is_whole =
       is_held && (!held->value.is_payload_omitted || is_witness_ || entry.value.is_payload_omitted);
@@ -87,7 +90,7 @@ bool Acceptor::keep_chosen(const LogEntry& entry, Effects& effects) {
                   .ballot = is_held ? held->ballot : entry.ballot,
                   .value = kept(entry.value)};
   effects.changes.push_back(PutEntry{chosen});
-  window_.put(std::move(chosen));
+  window_.put(chosen);
   return true;
 }
 

@@ -5,6 +5,7 @@
 // once.
 #pragma once
 
+#include "base/check.hpp"
 #include "replog/protocol/core/effects.hpp"
 #include "replog/protocol/entry_cache.hpp"
 
@@ -28,7 +29,7 @@ struct Recovered {
 
 class Acceptor {
  public:
-  Acceptor(NodeId self, Recovered recovered, std::size_t answer_bytes_max);
+  Acceptor(NodeId self, const Recovered& recovered, std::size_t answer_bytes_max);
 
   Ballot promised() const { return promised_; }
   Position end() const { return window_.end(); }
@@ -55,6 +56,7 @@ class Acceptor {
   void begin_at(Position first) { window_.begin_at(first); }
 
  private:
+  void keep(EntryGroup, Effects&);
   Value kept(const Value& value) const { return is_witness_ ? value.bare() : value; }
 
   NodeId self_;

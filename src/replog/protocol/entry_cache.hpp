@@ -1,85 +1,65 @@
 // The accepted entries in memory: all that are not chosen or not durable yet, and as many chosen
-// ones before them as fit. Older ones are only in the store.
+// ones before them as fit. Older ones are only in the store. They stay in the groups that they
+// arrived in.
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <vector>
 
-#include "base/check.hpp"
-#include "base/ring.hpp"
-#include "replog/protocol/types.hpp"
+#include "replog/protocol/value_group.hpp"
 
 namespace cluster::replog {
 
 class EntryCache {
  public:
-  explicit EntryCache(Position first) : first_(first) {}
+  explicit EntryCache(Position first) : first_(first), end_(first) {}
 
-  Position first() const { return first_; }                    // Earlier entries are not in memory.
-  Position end() const { return first_.plus(slots_.size()); }  // No entry exists from here on.
+  Position first() const { return first_; }  // Earlier entries are not in memory.
+  Position end() const { return end_; }      // No entry exists from here on.
   std::size_t bytes() const { return bytes_; }
 
-  const LogEntry* find(Position at) const {
-    if (at < first_ || at >= end()) return nullptr;
-    const auto& slot = slots_[distance(first_, at)];
-    return slot ? &*slot : nullptr;
-  }
-
-  void put(LogEntry entry) {
-    CLUSTER_CHECK(entry.position >= first_, "released positions are settled", entry.position,
-                  first_);
-    while (end() <= entry.position) slots_.push_back(std::nullopt);
-    auto& slot = slots_[distance(first_, entry.position)];
-    if (slot) bytes_ -= slot->value.cost();
-    bytes_ += entry.value.cost();
-    slot = std::move(entry);
-  }
-
+  std::optional<LogEntry> find(Position) const;
+  // Returns the group with this position, or null. It is valid until the next change.
+  const EntryGroup* group_at(Position) const;
   // Returns the entries in [from, to) in order, until `bytes_max` is exceeded. Sets `next` to the
   // first position that was not examined.
   std::vector<LogEntry> range(Position from, Position to, std::size_t bytes_max,
-                              Position& next) const {
-    CLUSTER_CHECK(from >= first_, "a range in memory starts in memory", from, first_);
-    std::vector<LogEntry> entries;
-    std::size_t bytes = 0;
-    for (next = from; next < to && bytes < bytes_max; next = next.next()) {
-      const LogEntry* entry = find(next);
-      if (entry == nullptr) continue;
-      bytes += entry->value.cost();
-      entries.push_back(*entry);
+                              Position& next) const;
+  // Calls `f(const EntryGroup&, Position, const ValueView&)` for the entries in [from, to) in
+  // order, while it returns true. Returns the first position that was not examined.
+  template <class F>
+  Position scan(Position from, Position to, F f) const {
+    for (auto it = groups_.upper_bound(from); it != groups_.end() && it->second.first < to; ++it) {
+      const EntryGroup& group = it->second;
+      const auto views = group.values.views();
+      const Position last = std::min(to, it->first);
+      for (Position at = std::max(from, group.first); at < last; at = at.next()) {
+        if (!f(group, at, views[distance(group.first, at)])) return at.next();
+      }
     }
-    return entries;
+    return std::max(from, to);
   }
 
-  void release_before(Position to) {
-    while (first_ < to && !slots_.empty()) {
-      if (slots_.front()) bytes_ -= slots_.front()->value.cost();
-      slots_.pop_front();
-      first_ = first_.next();
-    }
-  }
+  // These replace the entries at the same positions.
+  void put(const LogEntry&);
+  void put_group(EntryGroup);
 
+  void release_before(Position to);
   // Removes everything before `first`, and continues there even if the cache ended earlier.
-  void begin_at(Position first) {
-    release_before(first);
-    first_ = std::max(first_, first);
-  }
-
-  // Returns the term of the last entry in [from, to) that has one, or 0 if there is none.
-  friend std::uint64_t last_term(const EntryCache& window, Position from, Position to) {
-    for (Position at = to; at > from;) {
-      at = Position(at.value() - 1);
-      const LogEntry* entry = window.find(at);
-      if (entry != nullptr && entry->value.term != 0) return entry->value.term;
-    }
-    return 0;
-  }
+  void begin_at(Position first);
 
  private:
+  void erase(Position from, Position to);
+
   Position first_;
-  Ring<std::optional<LogEntry>> slots_;
+  Position end_;
+  std::map<Position, EntryGroup> groups_;  // By their ends. None is empty, and none overlap.
   std::size_t bytes_ = 0;
 };
+
+// Returns the term of the last entry in [from, to) that has one, or 0 if there is none.
+std::uint64_t last_term(const EntryCache&, Position from, Position to);
 
 }  // namespace cluster::replog

@@ -41,9 +41,8 @@ class EnvelopeReader {
     // A message that is not aligned in memory was copied, and the copy does not last.
     const bool is_in_source = std::less_equal<>()(source_.data(), at) &&
                               std::less<>()(at, source_.data() + source_.size());
-    // A small value is copied, so that it does not keep the whole message in memory. Values that
-    // make up most of the message share it, because they live equally long.
-    const bool is_worth_it = is_mostly_values_ || data.size() * 2 >= source_.size();
+    // A small value is copied, so that it does not keep the whole message in memory.
+    const bool is_worth_it = data.size() * 2 >= source_.size();
     if (!is_in_source || !is_worth_it) return wire::from_data(data);
     return source_.slice(static_cast<std::size_t>(at - source_.data()), data.size());
   }
@@ -62,16 +61,24 @@ class EnvelopeReader {
   }
 
   template <class From>
-  Value value(const From& from) {
+  void read_value(const From& from, ValueView& to) {
+    const auto data = from.getData().asChars();
+    to.kind = static_cast<Kind>(from.getKind());
+    to.is_payload_omitted = from.getBare();
+    to.term = from.getTerm();
+    to.data = ByteView(data.begin(), data.size());
     if (from.getKind() > kind_max) fail("an entry's kind is unknown");
-    if (from.getBare() && !is_data(static_cast<Kind>(from.getKind())))
-      fail("only an application's data is withheld");
-    if (from.getKind() == static_cast<std::uint8_t>(Kind::config)) {
-      auto decoded = decode_configuration(wire::from_data(from.getData()).view(), Position{});
+    if (to.is_payload_omitted && !is_data(to.kind)) fail("only an application's data is withheld");
+    if (to.kind == Kind::config) {
+      auto decoded = decode_configuration(to.data, Position{});
       if (!decoded) decoding_.fail(std::move(decoded).error().context);
     }
-    return Value{static_cast<Kind>(from.getKind()), bytes(from.getData()), from.getTerm(),
-                 from.getBare()};
+  }
+
+  Value value(schema::LogEntry::Reader from) {
+    ValueView view;
+    read_value(from, view);
+    return Value{view.kind, bytes(from.getData()), view.term, view.is_payload_omitted};
   }
 
   NodeId member(std::uint64_t value) {
@@ -293,18 +300,15 @@ class EnvelopeReader {
                   .first = position(m.getFirst()),
                   .values = {},
                   .chosen_end = position(m.getChosenEnd())};
-    auto values = m.getValues();
-    accept.values.reserve(values.size());
-    std::size_t bytes_of_values = 0;
-    for (auto from : values) bytes_of_values += from.getData().size();
-    is_mostly_values_ = bytes_of_values * 2 >= source_.size();
-    for (auto from : values) accept.values.push_back(value(from));
+    std::vector<ValueView> views;
+    views.reserve(m.getValues().size());
+    for (auto from : m.getValues()) read_value(from, views.emplace_back());
+    accept.values = ValueGroup(std::move(views), source_);
     return accept;
   }
 
   const Bytes& source_;
   wire::Decoding& decoding_;
-  bool is_mostly_values_ = false;
 };
 
 }  // namespace

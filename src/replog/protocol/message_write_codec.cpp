@@ -18,11 +18,11 @@ void put(schema::Ballot::Builder to, const Ballot& ballot) {
 }
 
 template <class Builder>
-void put_value(Builder to, const Value& value) {
+void put_value(Builder to, const ValueView& value) {
   to.setKind(static_cast<std::uint8_t>(value.kind));
   to.setTerm(value.term);
   to.setBare(value.is_payload_omitted);
-  to.setData(wire::to_data(value.data.view()));
+  to.setData(wire::to_data(value.data));
 }
 
 template <class List>
@@ -30,7 +30,7 @@ void put_entries(List list, const std::vector<LogEntry>& entries) {
   for (unsigned i = 0; i < entries.size(); ++i) {
     list[i].setPosition(entries[i].position.value());
     put(list[i].initBallot(), entries[i].ballot);
-    put_value(list[i], entries[i].value);
+    put_value(list[i], ValueView(entries[i].value));
   }
 }
 
@@ -66,7 +66,7 @@ void put(EnvelopeWire::Builder to, const Accept& m) {
   b.setFirst(m.first.value());
   b.setChosenEnd(m.chosen_end.value());
   auto values = b.initValues(wire::list_size(m.values));
-  for (unsigned i = 0; i < m.values.size(); ++i) put_value(values[i], m.values[i]);
+  for (unsigned i = 0; i < m.values.size(); ++i) put_value(values[i], m.values.views()[i]);
 }
 void put(EnvelopeWire::Builder to, const Accepted& m) {
   auto b = put_response(to.initAccepted(), m);
@@ -281,13 +281,13 @@ class FlatBuilder final : public capnp::MessageBuilder {
 
 // Returns an upper estimate of a message's size in words.
 std::size_t words_of(const Message& message) {
-  auto of_data = [](const Bytes& data) { return data.size() / sizeof(capnp::word) + 1; };
+  auto of_data = [](const auto& data) { return data.size() / sizeof(capnp::word) + 1; };
   std::size_t words = 64;
   auto add_entries = [&](const std::vector<LogEntry>& entries) {
     for (const LogEntry& entry : entries) words += 9 + of_data(entry.value.data);
   };
   if (const auto* accept = std::get_if<Accept>(&message)) {
-    for (const Value& value : accept->values) words += 4 + of_data(value.data);
+    for (const ValueView& value : accept->values.views()) words += 4 + of_data(value.data);
   } else if (const auto* forward = std::get_if<Forward>(&message)) {
     for (const Forward::Item& item : forward->items) words += 4 + of_data(item.data);
   } else if (const auto* learned = std::get_if<LearnResponse>(&message)) {

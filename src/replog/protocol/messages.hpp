@@ -28,6 +28,7 @@
 #include "cluster/result.hpp"
 #include "replog/protocol/configuration.hpp"
 #include "replog/protocol/types.hpp"
+#include "replog/protocol/value_group.hpp"
 
 namespace cluster::replog {
 
@@ -67,7 +68,7 @@ struct Promised {
 struct Accept {
   Ballot ballot;
   Position first;
-  std::vector<Value> values;
+  ValueGroup values;
   Position chosen_end;
   friend bool operator==(const Accept&, const Accept&) = default;
 };

@@ -41,63 +41,76 @@ bool Pipeline::enqueue(Value value, Origin origin) {
   std::size_t cost = value.cost();
   if (queue_bytes_ + cost > limits_.queue_bytes_max && !queue_.empty()) return false;
   queue_bytes_ += cost;
-  queue_.emplace_back(std::move(value), origin);
+  queue_.push_back({std::move(value), origin});
   return true;
 }
 
 std::vector<std::uint64_t> Pipeline::withdraw(NodeId member,
                                               const std::vector<std::uint64_t>& tags) {
   std::vector<std::uint64_t> withdrawn;
-  std::erase_if(queue_, [&](const auto& queued) {
-    const auto& [value, origin] = queued;
-    if (origin.member != member || origin.is_command) return false;
-    if (!std::binary_search(tags.begin(), tags.end(), origin.tag)) return false;
-    queue_bytes_ -= value.cost();
-    withdrawn.push_back(origin.tag);
-    return true;
-  });
+  for (std::size_t left = queue_.size(); left > 0; --left) {
+    auto [value, origin] = std::move(queue_.front());
+    queue_.pop_front();
+    if (origin.member == member && !origin.is_command &&
+        std::binary_search(tags.begin(), tags.end(), origin.tag)) {
+      queue_bytes_ -= value.cost();
+      withdrawn.push_back(origin.tag);
+    } else {
+      queue_.push_back({std::move(value), origin});
+    }
+  }
   std::sort(withdrawn.begin(), withdrawn.end());
   return withdrawn;
 }
 
 std::vector<Accept> Pipeline::take(Position chosen_end) {
-  std::vector<Accept> accepts;
-  std::size_t bytes = 0;
-  while (!queue_.empty() && !is_held_) {
-    std::size_t cost = queue_.front().first.cost();
-    bool has_room = flights_.empty() || (flight_bytes_ + cost <= limits_.flight_bytes_max &&
+  std::size_t count = 0;
+  for (; count < queue_.size() && !is_held_; ++count) {
+    const auto& [value, origin] = queue_[count];
+    bool has_room = flights_.empty() || (flight_bytes_ + value.cost() <= limits_.flight_bytes_max &&
                                          flights_.size() < limits_.flight_entries_max);
     if (!has_room) break;
-    queue_bytes_ -= cost;
-    auto& [value, origin] = queue_.front();
-    put_into(accepts, bytes, std::move(value), origin, chosen_end);
-    queue_.pop_front();
+    queue_bytes_ -= value.cost();
+    add_flight(value, origin);
   }
-  return accepts;
+  return make_accepts(queue_, count, chosen_end);
 }
 
 std::vector<Accept> Pipeline::propose(std::vector<Value> values, Position chosen_end) {
-  std::vector<Accept> accepts;
-  std::size_t bytes = 0;
-  for (Value& value : values) put_into(accepts, bytes, std::move(value), Origin{}, chosen_end);
-  return accepts;
+  Queue own;
+  for (Value& value : values) {
+    add_flight(value, Origin{});
+    own.push_back({std::move(value), Origin{}});
+  }
+  return make_accepts(own, own.size(), chosen_end);
 }
 
-void Pipeline::put_into(std::vector<Accept>& accepts, std::size_t& bytes, Value value,
-                        Origin origin, Position chosen_end) {
-  std::size_t cost = value.cost();
-  if (accepts.empty() || bytes + cost > limits_.accept_bytes_max) {
-    accepts.push_back(
-        Accept{.ballot = ballot_, .first = next_, .values = {}, .chosen_end = chosen_end});
-    accepts.back().values.reserve(std::min(queue_.size(), limits_.accept_bytes_max / cost));
-    bytes = 0;
-  }
+void Pipeline::add_flight(const Value& value, const Origin& origin) {
   if (value.kind == Kind::config) hold();
-  bytes += cost;
-  flight_bytes_ += cost;
-  flights_.push_back(Flight{origin, cost});
-  accepts.back().values.push_back(std::move(value));
-  next_ = next_.next();
+  flight_bytes_ += value.cost();
+  flights_.push_back(Flight{origin, value.cost()});
+}
+
+std::vector<Accept> Pipeline::make_accepts(Queue& queue, std::size_t count, Position chosen_end) {
+  std::vector<Accept> accepts;
+  while (count > 0) {
+    const Value& first = queue.front().first;
+    std::size_t size = 1;
+    for (std::size_t bytes = first.cost(); size < count; ++size) {
+      bytes += queue[size].first.cost();
+      if (bytes > limits_.accept_bytes_max) break;
+    }
+    std::vector<ValueView> views;
+    views.reserve(size);
+    for (std::size_t i = 0; i < size; ++i) views.emplace_back(queue[i].first);
+    // A value that is alone may be large, and is not copied.
+    ValueGroup values(std::move(views), size == 1 ? first.data : Bytes());
+    accepts.push_back(Accept{ballot_, next_, std::move(values), chosen_end});
+    for (std::size_t i = 0; i < size; ++i) queue.pop_front();
+    next_ = next_.plus(size);
+    count -= size;
+  }
+  return accepts;
 }
 
 void Pipeline::accepted(NodeId member, Position first, Position end, Time now) {

@@ -5,7 +5,6 @@
 // holds everything up to it, so the chosen positions are always a prefix.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -140,8 +139,11 @@ class Pipeline {
     std::size_t cost = 0;
   };
 
-  void put_into(std::vector<Accept>& accepts, std::size_t& bytes, Value, Origin,
-                Position chosen_end);
+  using Queue = Ring<std::pair<Value, Origin>>;
+
+  void add_flight(const Value&, const Origin&);
+  // Gives positions to the first `count` values of the queue, and removes them.
+  std::vector<Accept> make_accepts(Queue&, std::size_t count, Position chosen_end);
 
   void note_progress(Progress&, Position before, Time now) const;
 
@@ -153,7 +155,7 @@ class Pipeline {
   Position next_;
   Ring<Flight> flights_;  // The positions [settled_, next_).
   std::size_t flight_bytes_ = 0;
-  std::deque<std::pair<Value, Origin>> queue_;
+  Queue queue_;
   std::size_t queue_bytes_ = 0;
   bool is_held_ = true;  // Held until the values that earlier leaders left are proposed again.
   std::map<NodeId, Progress> progress_;

@@ -27,7 +27,7 @@ void Repair::on_replaced(const EntryCache& window, Position first, Position end,
                          Position chosen_end) {
   if (damage_.empty()) return;
   for (Position at = std::max(first, chosen_end); at < end; at = at.next()) {
-    if (window.find(at) != nullptr) damage_.remove({at, at.next()});
+    if (window.group_at(at) != nullptr) damage_.remove({at, at.next()});
   }
   if (damage_.empty()) log_.info("damage repaired", "last", first);
 }

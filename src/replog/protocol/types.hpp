@@ -61,6 +61,9 @@ inline bool is_data(Kind kind) {
   return kind == Kind::data || kind == Kind::packed || kind == Kind::proposal;
 }
 
+// Approximate memory use of a value besides its data.
+inline constexpr std::size_t value_overhead = 64;
+
 struct Value {
   Kind kind = Kind::data;
   Bytes data;
@@ -83,7 +86,7 @@ struct Value {
            (is_payload_omitted || other.is_payload_omitted || data == other.data);
   }
 
-  std::size_t cost() const { return data.size() + 64; }  // Approximate memory use.
+  std::size_t cost() const { return data.size() + value_overhead; }  // Approximate memory use.
   friend bool operator==(const Value&, const Value&) = default;
 };
 

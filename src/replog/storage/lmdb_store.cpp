@@ -356,6 +356,13 @@ class LmdbStore final : public Store {
     return rc == MDB_NOTFOUND ? 0 : rc;
   }
 
+  int put(MDB_txn* txn, const PutGroup& change) {
+    for (Position at = change.group.first; at < change.group.end(); at = at.next()) {
+      if (int rc = put(txn, PutEntry{change.group.entry(at)}); rc != 0) return rc;
+    }
+    return 0;
+  }
+
   int put(MDB_txn* txn, const PutEntry& change) {
     const LogEntry& entry = change.entry;
     ByteView data = entry.value.data.view();

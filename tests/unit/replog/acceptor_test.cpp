@@ -69,9 +69,9 @@ TEST_CASE("an acceptor accepts at its promise and above, and then promises as mu
               from_start, effects);
 
   CHECK(effects.now.empty());
-  CHECK(effects.changes == std::vector<Change>{SetPromise{ballot(9)},
-                                               PutEntry{entry(1, ballot(9), "x")},
-                                               PutEntry{entry(2, ballot(9), "y")}});
+  CHECK(effects.changes ==
+        std::vector<Change>{SetPromise{ballot(9)},
+                            PutGroup{{from_start, ballot(9), {value_of("x"), value_of("y")}}}});
   CHECK(effects.then == sends(one, Accepted{.ballot = ballot(9),
                                             .granted = true,
                                             .promised = ballot(9),
@@ -109,7 +109,8 @@ TEST_CASE("settled positions are not written again", "[replog][acceptor]") {
               Position(2), effects);
 
   CHECK(effects.changes ==
-        std::vector<Change>{SetPromise{ballot(3)}, PutEntry{entry(2, ballot(3), "y")}});
+        std::vector<Change>{SetPromise{ballot(3)},
+                            PutGroup{{Position(2), ballot(3), {value_of("y")}}}});
 }
 
 TEST_CASE("a promise tells everything accepted from the position asked for", "[replog][acceptor]") {

@@ -72,8 +72,8 @@ TEST_CASE("what a member accepted beyond an offered base it keeps", "[replog][co
   core.on(start, sender(two), offered, effects);
 
   CHECK(core.chosen_end() == Position(5));
-  CHECK(core.acceptor().window().find(Position(1)) == nullptr);
-  REQUIRE(core.acceptor().window().find(Position(9)) != nullptr);
+  CHECK_FALSE(core.acceptor().window().find(Position(1)));
+  REQUIRE(core.acceptor().window().find(Position(9)));
   CHECK(effects.changes ==
         std::vector<Change>{TruncatePrefix{Position(5), 65537}, SetChosenEnd{Position(5), 65537}});
 }

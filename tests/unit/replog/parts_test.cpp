@@ -35,10 +35,10 @@ TEST_CASE("a window holds entries with gaps, and finds what is there", "[replog]
 
   CHECK(window.first() == Position(5));
   CHECK(window.end() == Position(9));
-  CHECK(window.find(Position(4)) == nullptr);
-  CHECK(window.find(Position(5)) == nullptr);
+  CHECK_FALSE(window.find(Position(4)));
+  CHECK_FALSE(window.find(Position(5)));
   CHECK(*window.find(Position(6)) == entry(6, ballot(1), "f"));
-  CHECK(window.find(Position(9)) == nullptr);
+  CHECK_FALSE(window.find(Position(9)));
   CHECK(window.bytes() == 2 * value_of("f").cost());
 }
 

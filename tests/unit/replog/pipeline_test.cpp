@@ -96,7 +96,7 @@ TEST_CASE("no more entries are in flight than allowed, and settling makes room",
   CHECK(pipeline.take(Position(1)).at(0).values.size() == 2);
   CHECK(pipeline.take(Position(1)).empty());
   pipeline.settle(Position(2));
-  CHECK(pipeline.take(Position(2)).at(0).values == std::vector<Value>{value_of("v3")});
+  CHECK(pipeline.take(Position(2)).at(0).values == ValueGroup{value_of("v3")});
 }
 
 TEST_CASE("no more bytes are in flight than allowed, but always one value", "[replog][pipeline]") {
@@ -175,7 +175,7 @@ TEST_CASE("nothing follows an entry that sets the members before it is said to g
   pipeline.settle(Position(3));
   CHECK(pipeline.take(Position(3)).empty());
   pipeline.go_on();
-  CHECK(pipeline.take(Position(3)).at(0).values == std::vector<Value>{value_of("after")});
+  CHECK(pipeline.take(Position(3)).at(0).values == ValueGroup{value_of("after")});
 }
 
 TEST_CASE("positions are chosen although each has another quorum", "[replog][pipeline]") {

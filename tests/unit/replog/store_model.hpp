@@ -18,9 +18,8 @@ struct Model {
   void apply(const std::vector<Change>& changes) {
     for (const Change& change : changes) {
       if (auto* c = std::get_if<SetPromise>(&change)) promised = c->ballot;
-      if (auto* c = std::get_if<PutEntry>(&change)) {
-        entries.insert_or_assign(c->entry.position, c->entry);
-      }
+      for_each_entry(change,
+                     [&](const LogEntry& put) { entries.insert_or_assign(put.position, put); });
       if (auto* c = std::get_if<SetChosenEnd>(&change)) chosen_end = c->end;
       if (auto* c = std::get_if<SetConfiguration>(&change)) configuration = c->configuration;
       if (auto* c = std::get_if<TruncatePrefix>(&change)) base = c->first;

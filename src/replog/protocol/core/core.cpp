@@ -36,10 +36,11 @@ Core::Core(CoreOptions options, Recovered recovered, std::uint64_t seed, Logger 
   CLUSTER_CHECK(kept_from_ <= recovered.first, "what is in memory is kept", kept_from_,
                 recovered.first);
   for (Position at = recovered.first; at < chosen_end_; at = at.next()) {
-    const LogEntry* entry = acceptor_.window().find(at);
-    settled_bytes_ += settled_cost(at);
+    const auto entry = acceptor_.window().find(at);
+    if (!entry) continue;
+    settled_bytes_ += entry->value.cost();
     // The process may have crashed after the truncation was chosen and before it was done.
-    if (entry != nullptr && entry->value.kind == Kind::truncate) note_truncate(*entry);
+    if (entry->value.kind == Kind::truncate) note_truncate(*entry);
   }
   if (configuration_.is_empty()) {
     formation_.emplace(self(), options_.founding, options_.heartbeat_interval * 2, log_, now);
@@ -206,26 +207,18 @@ void Core::finish(Effects& effects) {
     effects.then.push_back(ForgetBefore{std::exchange(forget_before_, Position{})});
   }
   // Release entries a few at a time, because releasing thousands at once would cause a delay.
-  Position before = released_;
-  while (settled_bytes_ > options_.window_bytes && released_ < chosen_end_) let_go_of_one();
-  if (before < released_) effects.then.push_back(Release{released_});
+  if (settled_bytes_ > options_.window_bytes) let_go(chosen_end_, effects, options_.window_bytes);
 }
 
-void Core::let_go(Position end, Effects& effects) {
+void Core::let_go(Position end, Effects& effects, std::optional<std::size_t> bytes_kept) {
   if (end <= released_) return;
-  while (released_ < end) let_go_of_one();
-  effects.then.push_back(Release{end});
-}
-
-void Core::let_go_of_one() {
-  // Entries that were repaired after they were settled were not counted.
-  settled_bytes_ -= std::min(settled_bytes_, settled_cost(released_));
-  released_ = released_.next();
-}
-
-std::size_t Core::settled_cost(Position at) const {
-  const LogEntry* entry = acceptor_.window().find(at);
-  return entry == nullptr ? 0 : entry->value.cost();
+  auto subtract = [&](const EntryGroup&, Position, const ValueView& value) {
+    // Entries that were repaired after they were settled were not counted.
+    settled_bytes_ -= std::min(settled_bytes_, value.cost());
+    return !bytes_kept || settled_bytes_ > *bytes_kept;
+  };
+  released_ = acceptor_.window().scan(released_, end, subtract);
+  effects.then.push_back(Release{released_});
 }
 
 Leadership Core::leadership() const {

@@ -278,11 +278,12 @@ class Core {
   void finish(Effects&);  // Called after each input.
   // The leader if it is another member; none if this member leads.
   NodeId other_leader() const { return leader_ == options_.self ? NodeId{} : leader_; }
-  std::size_t settled_cost(Position at) const;
-  void let_go(Position end, Effects&);  // Allows memory to drop the entries before `end`.
+  // Stops early once the chosen entries in memory take at most `bytes_kept`.
+  void let_go(Position end, Effects&,
+              std::optional<std::size_t> bytes_kept =
+                  std::nullopt);  // Allows memory to drop the entries before `end`.
   // A witness has no data, so it can neither make nor use snapshots.
   bool uses_snapshots() const { return options_.has_state_machine && !acceptor_.is_witness(); }
-  void let_go_of_one();
   bool is_peer(NodeId node) const { return node != options_.self && configuration_.has(node); }
   template <class F>
   void for_each_peer(F f) const {

@@ -43,16 +43,11 @@ void Core::on_disk_behind(bool is_behind, Effects& effects) {
 }
 
 void Core::send_accepts(std::vector<Accept> accepts, Effects& effects) {
-  std::vector<NodeId> peers;
-  for_each_peer([&](NodeId peer) {
-    if (!configuration_.is_witness(peer)) peers.push_back(peer);
-  });
-  for (Accept& accept : accepts) {
+  for (const Accept& accept : accepts) {
     acceptor_.on(options_.self, accept, chosen_end_, effects);
-    for (NodeId peer : peers) {
-      bool is_last = peer == peers.back();
-      effects.now.push_back(Send{peer, is_last ? std::move(accept) : accept});
-    }
+    for_each_peer([&](NodeId peer) {
+      if (!configuration_.is_witness(peer)) effects.now.push_back(Send{peer, accept});
+    });
     told_end_ = chosen_end_;
     tell_at_ = time_never;
   }
@@ -187,8 +182,10 @@ void Core::send_again(NodeId peer, Position from, Position end, Effects& effects
   if (configuration_.is_witness(peer)) {
     for (LogEntry& entry : entries) entry.value = entry.value.bare();
   }
-  Accept accept{.ballot = ballot_, .first = from, .chosen_end = chosen_end_};
-  for (LogEntry& entry : entries) accept.values.push_back(std::move(entry.value));
+  std::vector<Value> values;
+  for (LogEntry& entry : entries) values.push_back(std::move(entry.value));
+  Accept accept{
+      .ballot = ballot_, .first = from, .values = ValueGroup(values), .chosen_end = chosen_end_};
   counters_.resent += 1;
   pipeline_->sent_again(peer, next);
   effects.now.push_back(Send{peer, std::move(accept)});

@@ -70,9 +70,9 @@ void Core::learn_by_ballot(Time now, NodeId teller, Ballot ballot, Position chos
                            Effects& effects) {
   Position end = chosen_end_;
   while (end < chosen_end) {
-    const LogEntry* held = acceptor_.window().find(end);
+    const EntryGroup* held = acceptor_.window().group_at(end);
     if (held == nullptr || held->ballot != ballot) break;
-    end = end.next();
+    end = std::min(held->end(), chosen_end);
   }
   advance(now, end, effects);
   if (chosen_end > known_chosen_end_) known_chosen_end_ = chosen_end;
@@ -152,16 +152,16 @@ void Core::advance(Time now, Position end, Effects& effects) {
   counters_.chosen += distance(chosen_end_, end);
   const EntryCache& window = acceptor_.window();
   settled_term_ = std::max(settled_term_, last_term(window, chosen_end_, end));
-  const LogEntry* members = nullptr;
-  for (Position at = chosen_end_; at < end; at = at.next()) {
-    const LogEntry* entry = window.find(at);
-    if (entry == nullptr) continue;
-    settled_bytes_ += entry->value.cost();
-    if (entry->value.kind == Kind::truncate) note_truncate(*entry);
-    if (entry->value.kind == Kind::config && at > configuration_.since()) members = entry;
-  }
+  Position members_at;
+  window.scan(chosen_end_, end, [&](const EntryGroup& group, Position at, const ValueView& value) {
+    settled_bytes_ += value.cost();
+    if (value.kind == Kind::truncate) note_truncate(group.entry(at));
+    if (value.kind == Kind::config && at > configuration_.since()) members_at = at;
+    return true;
+  });
   chosen_end_ = end;
-  if (members != nullptr) {
+  if (members_at) {
+    const auto members = window.find(members_at);
     auto next = decode_configuration(members->value.data.view(), members->position);
     CLUSTER_CHECK(next, "the codec lets no unreadable configuration pass", members->position);
     adopt(now, *std::move(next), effects);

@@ -202,8 +202,8 @@ bool Core::is_alone() const {
   if (!is_only_voter() || damage().has_from(chosen_end_)) return false;
   const EntryCache& window = acceptor_.window();
   for (Position at = chosen_end_; at < window.end(); at = at.next()) {
-    const LogEntry* entry = window.find(at);
-    if (entry != nullptr && entry->value.kind == Kind::config) return false;
+    const auto entry = window.find(at);
+    if (entry && entry->value.kind == Kind::config) return false;
   }
   return true;
 }

@@ -23,7 +23,7 @@ void Core::on_damage(Time now, Position at, Effects& effects) {
   wake(now);
   repair_.on_found();
   // An entry in memory is sound, and is the one that this member accepted.
-  if (const LogEntry* held = acceptor_.window().find(at)) {
+  if (const auto held = acceptor_.window().find(at)) {
     log_.error("entry damaged", "position", at, "remedy", "written again from memory");
     repair_.on_written_from_memory();
     effects.changes.push_back(PutEntry{*held});

@@ -47,8 +47,8 @@ void Core::on_odd_copy(Time now, Position at, std::uint32_t checksum, Effects& e
   if (at < kept_from_ || at >= chosen_end_ || damage().contains(at)) return;
   wake(now);
   repair_.on_found();
-  const LogEntry* held = acceptor_.window().find(at);
-  if (held != nullptr && checksum_value(0, *held) == checksum) {
+  const auto held = acceptor_.window().find(at);
+  if (held && checksum_value(0, *held) == checksum) {
     log_.error("entry differs from the other members'", "position", at, "remedy",
                "written again from memory");
     repair_.on_written_from_memory();

@@ -155,6 +155,10 @@ struct PutEntry {
   LogEntry entry;
   friend bool operator==(const PutEntry&, const PutEntry&) = default;
 };
+struct PutGroup {
+  EntryGroup group;
+  friend bool operator==(const PutGroup&, const PutGroup&) = default;
+};
 // A hint that saves work after a restart. Correctness does not depend on it.
 struct SetChosenEnd {
   Position end;
@@ -176,7 +180,24 @@ struct TruncatePrefix {
   friend bool operator==(const TruncatePrefix&, const TruncatePrefix&) = default;
 };
 
-using Change = std::variant<SetPromise, PutEntry, SetChosenEnd, SetConfiguration, TruncatePrefix>;
+using Change =
+    std::variant<SetPromise, PutEntry, PutGroup, SetChosenEnd, SetConfiguration, TruncatePrefix>;
+
+// Calls `f(const LogEntry&)` for each entry that the change stores. Returns false if it is another
+// kind of change.
+template <class F>
+bool for_each_entry(const Change& change, F f) {
+  if (const auto* one = std::get_if<PutEntry>(&change)) {
+    f(one->entry);
+    return true;
+  }
+  const auto* put = std::get_if<PutGroup>(&change);
+  if (put == nullptr) return false;
+  for (Position at = put->group.first; at < put->group.end(); at = at.next()) {
+    f(put->group.entry(at));
+  }
+  return true;
+}
 
 struct Effects {
   std::vector<Action> now;
