@@ -14,8 +14,8 @@ constexpr Duration answer_max = std::chrono::seconds(60);
 }  // namespace
 
 struct EventStream::Impl : std::enable_shared_from_this<Impl> {
-  Impl(runtime::Host& host, EventStreamOptions options)
-      : delivery(host.delivery()),
+  Impl(runtime::Host& its_host, EventStreamOptions options)
+      : host(its_host),
         cursor(std::move(options.cursor)),
         client(host, std::move(options.masters), std::nullopt, std::move(options.token)) {}
 
@@ -36,12 +36,14 @@ struct EventStream::Impl : std::enable_shared_from_this<Impl> {
     });
   }
 
-  const std::shared_ptr<Executor> delivery;
+  runtime::Host& host;
+  runtime::HostHold hold = host.hold();
   admin::EventCursor cursor;
   admin::Client client;
 };
 
 Result<EventStream> EventStream::open(Runtime& runtime, EventStreamOptions options) {
+  if (runtime.host().is_forked()) return runtime::forked_error();
   if (options.masters.empty()) {
     return Error{Errc::invalid_argument, "EventStreamOptions::masters is empty; name a master"};
   }
@@ -51,10 +53,13 @@ Result<EventStream> EventStream::open(Runtime& runtime, EventStreamOptions optio
 EventStream::EventStream(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 EventStream::EventStream(EventStream&&) noexcept = default;
 EventStream& EventStream::operator=(EventStream&&) noexcept = default;
-EventStream::~EventStream() = default;
+EventStream::~EventStream() {
+  if (impl_ && impl_->host.is_forked()) runtime::leave_to_parent(std::move(impl_));
+}
 
 Op<EventBatch> EventStream::next() {
-  Promise<EventBatch> promise(impl_->delivery);
+  if (impl_->host.is_forked()) return Op<EventBatch>::ready(runtime::forked_error());
+  Promise<EventBatch> promise(impl_->host.delivery());
   auto op = promise.op();
   impl_->ask(std::move(promise));
   return op;

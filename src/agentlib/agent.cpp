@@ -109,6 +109,7 @@ struct Agent::Impl {
   Metrics metrics() const;  // Node thread only.
 
   runtime::Host& host;
+  runtime::HostHold hold = host.hold();
   AgentId id;
   std::string directory;
   AddressOptions address;
@@ -556,6 +557,7 @@ void Agent::Impl::show(const TaskObserver& observer, const TaskStatus& status) {
 }
 
 Result<Agent> Agent::start(Runtime& runtime, AgentOptions options) {
+  if (runtime.host().is_forked()) return runtime::forked_error();
   if (auto checked = check_options(options); !checked) return std::move(checked).error();
   auto supervisor =
       options.launcher ? Result<std::string>("") : find_supervisor(options.supervisor);
@@ -614,6 +616,7 @@ void Agent::on_failed(std::function<void(const Error&)> observer) {
 }
 
 Op<void> Agent::stop(bool kill_tasks) {
+  if (impl_->host.is_forked()) return Op<void>::ready(runtime::forked_error());
   Promise<void> promise(impl_->host.delivery());
   Op<void> op = promise.op();
   impl_->host.post(impl_->lifeline->guard(
@@ -625,6 +628,7 @@ Op<void> Agent::stop(bool kill_tasks) {
 }
 
 Op<void> Agent::launch(TaskSpec task, LaunchOptions options) {
+  if (impl_->host.is_forked()) return Op<void>::ready(runtime::forked_error());
   Promise<void> promise(impl_->host.delivery());
   Op<void> op = promise.op();
   impl_->host.post(impl_->lifeline->guard([impl = impl_.get(), task = std::move(task),
@@ -668,6 +672,7 @@ Metrics Agent::Impl::metrics() const {
 }
 
 Op<std::vector<TaskUsage>> Agent::usage() const {
+  if (impl_->host.is_forked()) return Op<std::vector<TaskUsage>>::ready(runtime::forked_error());
   Promise<std::vector<TaskUsage>> promise(impl_->host.delivery());
   auto op = promise.op();
   impl_->host.post(

@@ -14,6 +14,7 @@ void Connection::close() {
   const auto self = shared_from_this();
   if (outer_.is_forked()) return runtime::leave_to_parent(self);
   if (!closing_.request_stop()) return;
+  const auto threads = std::move(hold_.threads);
   runtime::run_on_node(outer_, [&] {
     backend_.reset();
     outer_.post([self] {});  // Callbacks that are queued still use `inner_`.

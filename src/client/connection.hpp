@@ -33,7 +33,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // `outer` is the host of the user's runtime.
   Connection(runtime::Host& outer, ClientOptions, const MakeBackend&);
 
-  // Ends all calls with `closed`. Must be called before the runtime ends; any thread may.
+  // Ends all calls with `closed`. The runtime's threads run until then. Any thread may call.
   void close();
   std::stop_token closing() const { return closing_.get_token(); }
 
@@ -52,6 +52,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
  private:
   runtime::Host& outer_;
+  runtime::HostHold hold_ = outer_.hold();
   runtime::InnerHost inner_;
   const ClientOptions options_;
   std::unique_ptr<Backend> backend_;

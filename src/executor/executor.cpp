@@ -137,6 +137,7 @@ struct TaskExecutor::Impl : std::enable_shared_from_this<Impl>, runtime::Session
   }
 
   runtime::Host& host;
+  runtime::HostHold hold = host.hold();
   const TaskExecutorHandlers handlers;
   TaskExecutor* face = nullptr;
 
@@ -157,6 +158,7 @@ struct TaskExecutor::Impl : std::enable_shared_from_this<Impl>, runtime::Session
 Result<std::unique_ptr<TaskExecutor>> TaskExecutor::start(Runtime& runtime,
                                                           TaskExecutorHandlers handlers,
                                                           TaskExecutorOptions options) {
+  if (runtime.host().is_forked()) return runtime::forked_error();
   if (options.sandbox.empty()) options.sandbox = variable("CLUSTER_SANDBOX");
   if (!options.framework) options.framework = FrameworkId(variable("CLUSTER_FRAMEWORK"));
   if (!options.executor) options.executor = TaskId(variable("CLUSTER_TASK"));
@@ -178,6 +180,11 @@ Result<std::unique_ptr<TaskExecutor>> TaskExecutor::start(Runtime& runtime,
 TaskExecutor::TaskExecutor(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 TaskExecutor::~TaskExecutor() {
+  if (impl_->host.is_forked()) {
+    runtime::leave_to_parent(std::move(impl_));
+    return;
+  }
+  const auto threads = std::move(impl_->hold.threads);
   impl_->is_closed = true;
   runtime::run_on_node(impl_->host, [this] { impl_->end(); });
   // Waits for a running handler, unless this call comes from that handler.
@@ -185,6 +192,7 @@ TaskExecutor::~TaskExecutor() {
 }
 
 Result<void> TaskExecutor::update(TaskStatus status) {
+  if (impl_->host.is_forked()) return runtime::forked_error();
   std::string problem = rules::problem_of_scoped_id("the task's id", status.task.value());
   if (status.state == TaskState::staging) problem = "a task of an executor is never staging";
   if (status.data.size() > data_max) {
@@ -205,6 +213,7 @@ void TaskExecutor::send(Bytes message) {
 }
 
 Op<void> TaskExecutor::flush() {
+  if (impl_->host.is_forked()) return Op<void>::ready(runtime::forked_error());
   Promise<void> promise(impl_->host.delivery());
   Op<void> op = promise.op();
   impl_->call([promise = std::move(promise)](Impl& self) mutable {
@@ -216,6 +225,7 @@ Op<void> TaskExecutor::flush() {
 }
 
 Op<void> TaskExecutor::ended() {
+  if (impl_->host.is_forked()) return Op<void>::ready(runtime::forked_error());
   Promise<void> promise(impl_->host.delivery());
   Op<void> op = promise.op();
   impl_->call([promise = std::move(promise)](Impl& self) mutable {

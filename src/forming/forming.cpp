@@ -32,6 +32,7 @@ struct Forming::Impl : std::enable_shared_from_this<Forming::Impl> {
       : host(h), options(std::move(o)), lock(std::move(l)) {}
 
   runtime::Host& host;
+  runtime::HostHold hold = host.hold();
   LogOptions options;
   std::optional<replog::DirectoryLock> lock;
   runtime::ListenerId listener;

@@ -19,6 +19,7 @@ struct MemberKeeper::Impl : std::enable_shared_from_this<MemberKeeper::Impl> {
   explicit Impl(runtime::Host& h) : host(h) {}
 
   runtime::Host& host;
+  runtime::HostHold hold = host.hold();
   std::unique_ptr<forming::Keeper> keeper;  // Node thread only.
 };
 
@@ -51,13 +52,18 @@ Result<MemberKeeper> MemberKeeper::start(Runtime& runtime, Log& log, MemberKeepe
   auto impl = std::make_shared<Impl>(host);
   runtime::run_on_node(host, [&] {
     impl->keeper = std::make_unique<forming::Keeper>(host, listener, log, std::move(options));
+    replog::before_close(log, [weak = std::weak_ptr(impl)] {
+      if (const auto alive = weak.lock()) alive->keeper.reset();
+    });
   });
   return MemberKeeper(std::move(impl));
 }
 
 MembershipStatus MemberKeeper::status() const {
   MembershipStatus status;
-  runtime::run_on_node(impl_->host, [&] { status = impl_->keeper->status(); });
+  runtime::run_on_node(impl_->host, [&] {
+    if (impl_->keeper) status = impl_->keeper->status();
+  });
   return status;
 }
 

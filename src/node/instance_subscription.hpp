@@ -25,6 +25,7 @@ class InstanceSubscription {
   const Client client_;  // Keeps the connections open.
   std::stop_source stop_;
   const calls::Call call_;
+  runtime::HostHold hold_;
   std::optional<proxy::InstanceWorker> worker_;
 };
 

@@ -88,6 +88,7 @@ WorkHandlers Node::run_as_tasks(std::function<TaskSpec(const Piece&)> task) {
 }
 
 Op<void> Node::launch(TaskSpec task, LaunchOptions options) {
+  if (impl_->outer.is_forked()) return Op<void>::ready(runtime::forked_error());
   if (auto agent = impl_->agent_now()) return agent->launch(std::move(task), std::move(options));
   return Op<void>::ready(
       Error{Errc::unsupported, "this node runs no tasks: see `NodeOptions::agent`"});
@@ -98,7 +99,7 @@ void Node::kill(const TaskId& task, std::optional<Duration> grace) {
 }
 
 NodeStatus Node::status() const {
-  NodeStatus status;
+  NodeStatus status{.state = NodeState::closed, .reason = "it does not run in this process"};
   runtime::run_on_node(impl_->outer, [&] { status = impl_->look(); });
   return status;
 }
@@ -153,6 +154,7 @@ void Node::on_failed(std::function<void(const Error&)> observer) {
 }
 
 Op<void> Node::stop_agent(bool kill_tasks) {
+  if (impl_->outer.is_forked()) return Op<void>::ready(runtime::forked_error());
   auto agent = impl_->agent_now();
   if (!agent) return Op<void>::ready({});
   if (kill_tasks) runtime::run_on_node(impl_->outer, [this] { impl_->has_ended_tasks = true; });

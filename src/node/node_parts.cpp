@@ -317,7 +317,9 @@ void Node::Impl::close_services() {
 }
 
 void Node::Impl::close() {
+  std::shared_ptr<void> threads;
   std::lock_guard one_at_a_time(closing);
+  threads.swap(hold.threads);
   if (!inner) return;
   if (outer.is_forked()) {
     // The parent continues to use these.

@@ -64,6 +64,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   void look_after_waits();
 
   runtime::Host& outer;
+  runtime::HostHold hold = outer.hold();
   NodeOptions options;
   std::optional<Runtime> inner;  // The runtime of the node's own parts; none once it is closed.
   std::unique_ptr<registry::RegistryDriver> state;  // Must outlive the log.

@@ -46,6 +46,11 @@ std::optional<Error> problem_of_ttl(Duration ttl) {
                "a lease of " + given + ": from 100 ms to 365 days are allowed"};
 }
 
+// In a fork, a lock that one of the parent's threads held is never released.
+bool in_fork(const std::shared_ptr<Backend>& backend) {
+  return backend && backend->runtime_host().is_forked();
+}
+
 Result<Revision> revision_of(KeyAnswer answer) { return answer.revision; }
 
 Result<DeleteResult> deletion_of(KeyAnswer answer) {
@@ -100,6 +105,7 @@ Result<Registry> Registry::open(Runtime& runtime, RegistryOptions options) {
   auto log = Log::open(runtime, std::move(options.log));
   if (!log) return std::move(log).error();
   core->start(*std::move(log));
+  core->hold() = runtime.host().hold();
   return Registry(std::move(core));
 }
 
@@ -110,6 +116,7 @@ Result<Registry> Registry::connect(Runtime& runtime, RegistryClientOptions optio
   }
   auto client = std::make_shared<registry::RemoteRegistry>(runtime.host(), std::move(options));
   client->start();
+  client->hold() = runtime.host().hold();
   return Registry(std::move(client));
 }
 
@@ -125,6 +132,7 @@ Registry::~Registry() {
     runtime::leave_to_parent(std::move(backend_));
     return;
   }
+  const auto threads = std::move(backend_->hold().threads);
   backend_->stop();
 }
 
@@ -136,8 +144,14 @@ Log& Registry::log() {
   return *log;
 }
 
-Revision Registry::revision() const { return backend_->revision(); }
-Revision Registry::compacted() const { return backend_->compacted(); }
+Revision Registry::revision() const {
+  if (in_fork(backend_)) return {};
+  return backend_->revision();
+}
+Revision Registry::compacted() const {
+  if (in_fork(backend_)) return {};
+  return backend_->compacted();
+}
 
 Op<std::optional<KeyValue>> Registry::get(std::string key, const KeyCallOptions& options) {
   return backend_->get(std::move(key), options);
@@ -171,6 +185,7 @@ Op<TransactionResult> Registry::transact(Transaction transaction, const KeyCallO
 // Leases.
 
 Op<LeaseInfo> Registry::grant_lease(Duration ttl, bool is_kept, const CallOptions& options) {
+  if (in_fork(backend_)) return Op<LeaseInfo>::ready(runtime::forked_error());
   if (auto problem = problem_of_ttl(ttl)) return Op<LeaseInfo>::ready(*std::move(problem));
   const LeaseId lease = backend_->draw_lease();
   auto granted = [weak = std::weak_ptr(backend_), lease, ttl, is_kept,
@@ -190,11 +205,15 @@ Op<std::vector<LeaseId>> Registry::keep_alive(std::vector<LeaseId> leases,
 }
 
 Op<Revision> Registry::revoke_lease(LeaseId lease, const CallOptions& options) {
+  if (in_fork(backend_)) return Op<Revision>::ready(runtime::forked_error());
   backend_->keep_no_longer(lease);
   return ask<Revision>(*backend_, {.body = registry::RevokeLease{lease}}, options, revision_of);
 }
 
-std::optional<LeaseInfo> Registry::lease(LeaseId lease) const { return backend_->lease(lease); }
+std::optional<LeaseInfo> Registry::lease(LeaseId lease) const {
+  if (in_fork(backend_)) return {};
+  return backend_->lease(lease);
+}
 
 Op<LeaseLoss> Registry::lease_loss(LeaseId lease) { return backend_->lease_loss(lease); }
 
@@ -219,13 +238,18 @@ Op<Revision> Registry::remove_namespace(std::string name, const CallOptions& opt
                        revision_of);
 }
 
-std::vector<NamespaceInfo> Registry::namespaces() const { return backend_->namespaces(); }
+std::vector<NamespaceInfo> Registry::namespaces() const {
+  if (in_fork(backend_)) return {};
+  return backend_->namespaces();
+}
 
 Op<std::vector<NamespaceInfo>> Registry::list_namespaces(const CallOptions& options) {
+  if (in_fork(backend_)) return Op<std::vector<NamespaceInfo>>::ready(runtime::forked_error());
   return backend_->list_namespaces(options);
 }
 
 Op<std::vector<LeaseInfo>> Registry::list_leases(const CallOptions& options) {
+  if (in_fork(backend_)) return Op<std::vector<LeaseInfo>>::ready(runtime::forked_error());
   return backend_->list_leases(options);
 }
 
@@ -233,7 +257,7 @@ Op<std::vector<LeaseInfo>> Registry::list_leases(const CallOptions& options) {
 
 struct Registry::Session::Impl {
   ~Impl() {
-    if (auto held = backend.lock()) held->keep_no_longer(book->lease);
+    if (auto held = backend.lock(); held && !in_fork(held)) held->keep_no_longer(book->lease);
   }
 
   // Returns `f(Backend&)`, or fails with `closed` if the registry was destroyed.
@@ -241,6 +265,7 @@ struct Registry::Session::Impl {
   Op<T> with_backend(F f) {
     auto held = backend.lock();
     if (!held) return Op<T>::ready(Error{Errc::closed, "the registry was closed"});
+    if (in_fork(held)) return Op<T>::ready(runtime::forked_error());
     return f(*held);
   }
 
@@ -249,6 +274,7 @@ struct Registry::Session::Impl {
 };
 
 Op<Registry::Session> Registry::open_session(Duration ttl, const CallOptions& options) {
+  if (in_fork(backend_)) return Op<Session>::ready(runtime::forked_error());
   Promise<Session> promise(backend_->runtime_host().delivery());
   auto op = promise.op();
   grant_lease(ttl, true, options)
@@ -299,6 +325,11 @@ Op<Revision> Registry::Session::close(const CallOptions& options) {
 // Watches.
 
 struct Registry::Watch::Impl {
+  ~Impl() {
+    if (in_fork(backend.lock())) static_cast<void>(watch.release());
+  }
+
+  std::weak_ptr<Backend> backend;
   std::mutex mutex;
   std::unique_ptr<registry::OpenWatch> watch;  // Guarded by `mutex`; null once it was closed.
   std::optional<WatchEnd> end;  // Guarded by `mutex`; how the watch had ended when it was closed.
@@ -306,9 +337,11 @@ struct Registry::Watch::Impl {
 
 Result<Registry::Watch> Registry::watch(KeyRange range, WatchOptions what,
                                         const KeyCallOptions& options) {
+  if (in_fork(backend_)) return runtime::forked_error();
   auto watch = backend_->open_watch(range, what, options);
   if (!watch) return std::move(watch).error();
   auto impl = std::make_unique<Watch::Impl>();
+  impl->backend = backend_;
   impl->watch = *std::move(watch);
   return Watch(std::move(impl));
 }
@@ -319,16 +352,19 @@ Registry::Watch& Registry::Watch::operator=(Watch&&) noexcept = default;
 Registry::Watch::~Watch() = default;
 
 Op<WatchBatch> Registry::Watch::next() {
+  if (in_fork(impl_->backend.lock())) return Op<WatchBatch>::ready(runtime::forked_error());
   std::lock_guard lock(impl_->mutex);
   return impl_->watch ? impl_->watch->next() : Op<WatchBatch>::ready(impl_->end->error);
 }
 
 std::optional<WatchEnd> Registry::Watch::ended() const {
+  if (in_fork(impl_->backend.lock())) return WatchEnd{.error = runtime::forked_error()};
   std::lock_guard lock(impl_->mutex);
   return impl_->watch ? impl_->watch->ended() : impl_->end;
 }
 
 void Registry::Watch::close() {
+  if (in_fork(impl_->backend.lock())) return;
   std::unique_lock lock(impl_->mutex);
   if (!impl_->watch) return;
   impl_->end = impl_->watch->ended();

@@ -121,6 +121,7 @@ struct Registry::Core final : StateMachine, registry::Backend, std::enable_share
   Op<RangeResult> range(KeyRange, RangeOptions, const KeyCallOptions&) override;
   Op<TransactionResult> read(Transaction, const KeyCallOptions&) override;
 
+  runtime::HostHold& hold() override { return host_hold; }
   runtime::Host& runtime_host() const override { return host; }
   Log* member_log() override { return own_log ? &*own_log : nullptr; }
   Revision revision() const override;
@@ -160,6 +161,7 @@ struct Registry::Core final : StateMachine, registry::Backend, std::enable_share
   WatchBatch finish(registry::WatchId);
 
   runtime::Host& host;
+  runtime::HostHold host_hold{.memory = host.hold().memory};
   const std::shared_ptr<Executor> log_delivery;
   const std::shared_ptr<registry::LongReads> long_reads;
   Logger logger;

@@ -35,8 +35,10 @@ Log::~Log() {
     runtime::leave_to_parent(std::move(impl_));
     return;
   }
+  const auto threads = std::move(impl_->hold.threads);
   bool uses_background = false;
   runtime::run_on_node(impl_->host, [&uses_background, impl = impl_.get()] {
+    for (Callback& dependent : impl->on_close) dependent();
     impl->service.reset();
     uses_background = impl->driver && impl->driver->uses_background();
     impl->driver.reset();
@@ -276,6 +278,10 @@ std::optional<SnapshotOffered> newest_snapshot(const Log& log) {
 void read_snapshot(Log& log, std::uint64_t id, std::uint64_t offset, std::size_t bytes_max,
                    std::function<void(Result<Bytes>)> done) {
   LogAccess::impl(log).driver->read_snapshot(id, offset, bytes_max, std::move(done));
+}
+
+void before_close(Log& log, Callback callback) {
+  LogAccess::impl(log).on_close.push_back(std::move(callback));
 }
 
 void stop_for_good(Log& log, const Error& why) { LogAccess::impl(log).driver->stop(why); }

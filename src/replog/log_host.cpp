@@ -111,6 +111,7 @@ struct LogHost::Impl {
   }
 
   runtime::Host& host;
+  runtime::HostHold hold = host.hold();
   LogHostOptions options;
   std::shared_ptr<replog::SharedStore> store;
   runtime::ListenerId listener;

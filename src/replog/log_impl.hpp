@@ -18,9 +18,10 @@ namespace cluster {
 // destroyed on the node thread.
 struct Log::Impl : std::enable_shared_from_this<Log::Impl> {
   Impl(runtime::Host& h, LogOptions o) : host(h), options(std::move(o)) {}
-  explicit Impl(runtime::Host& users) : host(users), is_view(true) {}
+  explicit Impl(runtime::Host& users) : host(users), is_view(true) { hold.threads.reset(); }
 
   runtime::Host& host;
+  runtime::HostHold hold = host.hold();
   LogOptions options;
   const bool is_view = false;  // This object shows another log.
   runtime::ListenerId own_listener;
@@ -28,6 +29,8 @@ struct Log::Impl : std::enable_shared_from_this<Log::Impl> {
   std::shared_ptr<void> keeps;
   std::unique_ptr<replog::Driver> driver;          // Node thread.
   std::unique_ptr<replog::ClientService> service;  // Node thread; null if clients are not served.
+
+  std::vector<Callback> on_close;  // Node thread. They run before the driver ends.
 
   mutable std::mutex mutex;
   std::shared_ptr<Impl> viewed;  // Guarded. For a view: its log, or null before `show`.
@@ -38,11 +41,13 @@ struct Log::Impl : std::enable_shared_from_this<Log::Impl> {
   std::size_t drained_last = 0;  // Node thread.
 
   std::shared_ptr<Impl> seen() const {
+    if (host.is_forked()) return nullptr;  // The mutex may be locked for ever.
     std::lock_guard lock(mutex);
     return viewed;
   }
 
   replog::LogStatus read_status() const {
+    if (host.is_forked()) return {};
     if (auto home = seen()) return home->read_status();
     std::lock_guard lock(mutex);
     return status;

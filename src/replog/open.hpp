@@ -45,6 +45,9 @@ std::optional<SnapshotOffered> newest_snapshot(const Log&);
 void read_snapshot(Log&, std::uint64_t id, std::uint64_t offset, std::size_t bytes_max,
                    std::function<void(Result<Bytes>)> done);
 
+// Runs the callback when the log is about to close. Node thread.
+void before_close(Log&, Callback);
+
 // Stops this replica for good, as if its disk had failed. Node thread.
 void stop_for_good(Log&, const Error& why);
 

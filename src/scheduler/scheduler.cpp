@@ -110,6 +110,7 @@ struct Scheduler::Impl : std::enable_shared_from_this<Impl> {
   }
 
   Op<void> leave(scheduler::ClientCall how, Result<void> when_ended) {
+    if (host.is_forked()) return Op<void>::ready(runtime::forked_error());
     Promise<void> promise(host.delivery());
     Op<void> op = promise.op();
     host.post([self = shared_from_this(), how = std::move(how), when_ended = std::move(when_ended),
@@ -122,6 +123,7 @@ struct Scheduler::Impl : std::enable_shared_from_this<Impl> {
   }
 
   runtime::Host& host;
+  runtime::HostHold hold = host.hold();
   const SchedulerHandlers handlers;
   const bool acknowledges;
   Scheduler* face = nullptr;
@@ -140,6 +142,7 @@ struct Scheduler::Impl : std::enable_shared_from_this<Impl> {
 
 Result<std::unique_ptr<Scheduler>> Scheduler::start(Runtime& runtime, SchedulerOptions options,
                                                     SchedulerHandlers handlers) {
+  if (runtime.host().is_forked()) return runtime::forked_error();
   if (std::string problem = problem_of_scheduler(options); !problem.empty()) {
     return Error{Errc::invalid_argument, std::move(problem)};
   }
@@ -159,6 +162,11 @@ Result<std::unique_ptr<Scheduler>> Scheduler::start(Runtime& runtime, SchedulerO
 Scheduler::Scheduler(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Scheduler::~Scheduler() {
+  if (impl_->host.is_forked()) {
+    runtime::leave_to_parent(std::move(impl_));
+    return;
+  }
+  const auto threads = std::move(impl_->hold.threads);
   impl_->is_closed = true;
   runtime::run_on_node(impl_->host, [impl = impl_.get()] {
     impl->driver.reset();
@@ -196,6 +204,7 @@ void Scheduler::send(TaskId executor, Bytes message) {
 }
 
 Op<std::string> Scheduler::explain() {
+  if (impl_->host.is_forked()) return Op<std::string>::ready(runtime::forked_error());
   Promise<std::string> promise(impl_->host.delivery());
   Op<std::string> op = promise.op();
   impl_->host.post([self = impl_, promise = std::move(promise)]() mutable {

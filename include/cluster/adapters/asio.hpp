@@ -12,12 +12,16 @@
 #include <asio/associated_executor.hpp>
 #include <asio/async_result.hpp>
 #include <asio/executor_work_guard.hpp>
+#include <asio/io_context.hpp>
 #include <asio/post.hpp>
+#include <memory>
+#include <mutex>
 #include <type_traits>
 #include <utility>
 
 #include "cluster/op.hpp"
 #include "cluster/result.hpp"
+#include "cluster/runtime.hpp"
 
 namespace cluster {
 
@@ -34,6 +38,53 @@ auto async_wait(Op<T> op, Token&& token) {
     });
   };
   return asio::async_initiate<Token, void(Result<T>)>(std::move(start), token, std::move(op));
+}
+
+namespace cluster_detail {
+
+// A template, so that each version of Asio in a program gets its own symbols.
+template <class Context>
+class AsioExecutor final : public StoppableExecutor {
+ public:
+  // Tells the executor when its context is destroyed.
+  struct Service final : Context::service {
+    explicit Service(Context& io)
+        : Context::service(io), executor(std::make_shared<AsioExecutor>(io)) {}
+    void shutdown() override {
+      const std::lock_guard lock(executor->mutex_);
+      executor->io_ = nullptr;
+    }
+
+    inline static typename Context::id id;
+    const std::shared_ptr<AsioExecutor> executor;
+  };
+
+  explicit AsioExecutor(Context& io) : io_(&io) {}
+
+  void execute(Callback callback) override {
+    const std::lock_guard lock(mutex_);
+    if (io_ != nullptr) asio::post(*io_, [run = std::move(callback)]() mutable { run(); });
+  }
+  bool is_current() const override {
+    const std::lock_guard lock(mutex_);
+    return io_ != nullptr && io_->get_executor().running_in_this_thread();
+  }
+  bool is_stopped() const override {
+    const std::lock_guard lock(mutex_);
+    return io_ == nullptr || io_->stopped();
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  Context* io_;
+};
+
+}  // namespace cluster_detail
+
+// Returns an executor for `deliver_on`, `background_on` or `apply_on`. The context may stop or be
+// destroyed before the runtime. For `deliver_on`, only one thread may run it.
+inline std::shared_ptr<Executor> asio_executor(asio::io_context& io) {
+  return asio::use_service<cluster_detail::AsioExecutor<asio::io_context>::Service>(io).executor;
 }
 
 }  // namespace cluster

@@ -86,6 +86,7 @@ class RegistryBackend {
   virtual ~RegistryBackend() = default;
 
   virtual runtime::Host& runtime_host() const = 0;
+  virtual runtime::HostHold& hold() = 0;
   // Ends open calls with `closed`. Nothing but the destructor may be called afterwards.
   virtual void stop() = 0;
   virtual Log* member_log() = 0;  // Null for a client.

@@ -25,6 +25,7 @@ class RemoteRegistry final : public Backend, public std::enable_shared_from_this
   RemoteRegistry(runtime::Host&, RegistryClientOptions);
   void start();  // Must be called before the first call.
 
+  runtime::HostHold& hold() override { return host_hold_; }
   runtime::Host& runtime_host() const override { return host_; }
   // Closes the client's own session. Waits up to a second for that and for leases that are being
   // revoked, unless it is called on a delivering thread.
@@ -87,6 +88,7 @@ class RemoteRegistry final : public Backend, public std::enable_shared_from_this
   void arm();
 
   runtime::Host& host_;
+  runtime::HostHold host_hold_{.memory = host_.hold().memory};
   const RegistryClientOptions options_;
   const Logger logger_;
 

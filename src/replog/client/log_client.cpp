@@ -289,6 +289,7 @@ struct LogClient::Impl : std::enable_shared_from_this<LogClient::Impl> {
   explicit Impl(runtime::Host& h) : host(h) {}
 
   runtime::Host& host;
+  runtime::HostHold hold = host.hold();
   std::unique_ptr<Connection> connection;  // Node thread.
   std::mutex mutex;
   std::vector<ClientCall> inbox;  // Guarded. Collects calls until the node thread takes them.
