@@ -134,11 +134,18 @@ void Driver::read_barrier(Promise<Position> promise, const CallOptions& options)
   start_catch_up(std::move(reached), terms);
 }
 
-void Driver::follow(Position from, std::function<void(const std::vector<Entry>&)> observer) {
+void Driver::follow(Position from, std::function<void(const std::vector<Entry>&)> observer,
+                    OnTruncation on_truncation) {
   if (options_.state_machine != nullptr) {
     return runner_.log().error("a log with a state machine is followed by it alone");
   }
-  entry_observers_.add(from, std::move(observer));
+  entry_observers_.add(from, std::move(observer), on_truncation);
+}
+
+void Driver::next_entries(const EntryCursor& cursor, Promise<std::vector<Entry>> promise,
+                          const CallOptions& options) {
+  entry_observers_.next(cursor, std::move(promise), options);
+  on_step_end();
 }
 
 void Driver::watch_leadership(std::function<void(const Leadership&)> observer) {
@@ -336,6 +343,7 @@ void Driver::on(MembersChanged&& changed) {
     return std::optional<Result<LogRange>>(removal);
   });
   writers_.fail(removal);
+  entry_observers_.fail(removal);
 }
 
 void Driver::on(WriteSnapshot&& piece) { snapshots_.write(std::move(piece)); }
@@ -368,6 +376,7 @@ void Driver::fail(const Error& why) {
   commands_.fail(failure);
   reader_.fail(failure);
   writers_.fail(failure);
+  entry_observers_.fail(failure);
   snapshots_.fail(failure);
   scrubber_->stop();
   leadership_observers_.on_change(status().leadership);

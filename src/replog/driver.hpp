@@ -66,7 +66,10 @@ class Driver final : private PortUser, private ActionHandler {
                          Promise<std::vector<Entry>>, const CallOptions& = {});
   void catch_up(Promise<LogRange>, const CallOptions& = {});
   void read_barrier(Promise<Position>, const CallOptions& = {});
-  void follow(Position from, std::function<void(const std::vector<Entry>&)> observer);
+  void follow(Position from, std::function<void(const std::vector<Entry>&)> observer,
+              OnTruncation = OnTruncation::end);
+  void next_entries(const EntryCursor&, Promise<std::vector<Entry>>, const CallOptions&);
+  void close_entries(const EntryCursor& cursor) { entry_observers_.close(cursor); }
   void watch_leadership(std::function<void(const Leadership&)> observer);
   void watch_health(std::function<void(const Health&)> observer);
   void take_snapshot(Promise<Position>, const CallOptions& = {});

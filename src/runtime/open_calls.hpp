@@ -106,6 +106,10 @@ class CallList {
   CallList& operator=(const CallList&) = delete;
 
   bool empty() const { return list_.empty(); }
+  bool contains(const What& what) const {
+    return std::any_of(list_.begin(), list_.end(),
+                       [&](const One& one) { return one.what == what; });
+  }
 
   void add(What what, Promise<T> promise, const CallTerms& terms) {
     auto give_up = [this](std::uint64_t id, Errc why) {

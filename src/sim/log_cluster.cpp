@@ -230,10 +230,11 @@ void LogCluster::start(LogMember& member) {
   if (options_.has_hosts) start_second(member, identity);
   if (options_.tenant) options_.tenant->started(member);
   if (options_.has_state_machine) return;
-  member.driver->follow(Position(1), [this, &member](const std::vector<Entry>& batch) {
+  const auto check = [this, &member](const std::vector<Entry>& batch) {
     Position kept_from = member.driver->core().kept_from();
     for (const Entry& entry : batch) checker_.on_applied(member.peer.id, entry, kept_from);
-  });
+  };
+  member.driver->follow(Position(1), check, replog::OnTruncation::skip);
 }
 
 void LogCluster::make_host(LogMember& member, runtime::ListenerId listener,

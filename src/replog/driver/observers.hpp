@@ -67,25 +67,40 @@ class ValueObservers {
   runtime::Lifeline lifeline_;
 };
 
-// Observers of the log's entries. Each gets every entry once, in order.
+// The position of a reader's next entry. It also identifies the reader.
+using EntryCursor = std::shared_ptr<Position>;
+
+// What an observer does when its next entries are truncated.
+enum class OnTruncation : std::uint8_t { end, skip };
+
+// Observers and readers of the log's entries. Each gets every entry once, in order.
 class EntryObservers {
  public:
-  EntryObservers(CoreRunner& runner, LogReader& reader) : runner_(runner), reader_(reader) {}
+  EntryObservers(CoreRunner&, LogReader&);
 
-  void add(Position from, std::function<void(const std::vector<Entry>&)>);
+  void add(Position from, std::function<void(const std::vector<Entry>&)>, OnTruncation);
+  // The calls of `Log::Entries`.
+  void next(const EntryCursor&, Promise<std::vector<Entry>>, const CallOptions&);
+  void close(const EntryCursor&);
   // Must be called when more entries can be read.
   void advance();
+  void fail(const Error& why) { waiting_.fail(why); }
 
  private:
   struct One : Observer<std::vector<Entry>> {
     Position next;
+    OnTruncation on_truncation;
+    bool has_ended = false;
   };
 
   void feed(const std::shared_ptr<One>&);
+  // Reads a batch and advances `next`. Empty if the reader must wait.
+  std::optional<Result<std::vector<Entry>>> read(Position& next);
 
   CoreRunner& runner_;
   LogReader& reader_;
   std::vector<std::shared_ptr<One>> all_;
+  runtime::CallList<std::vector<Entry>, EntryCursor> waiting_;
   runtime::Lifeline lifeline_;
 };
 
