@@ -11,6 +11,7 @@
 
 #include "base/check.hpp"
 #include "replog/journal/journal_format.hpp"
+#include "replog/journal/open_files.hpp"
 #include "replog/storage/disk_error.hpp"
 
 namespace cluster::replog::journal {
@@ -170,7 +171,7 @@ class DiskFolder final : public Folder {
 }  // namespace
 
 std::unique_ptr<Folder> open_folder(const std::string& directory, Access access) {
-  return std::make_unique<DiskFolder>(directory, access);
+  return bound_open_files(std::make_unique<DiskFolder>(directory, access));
 }
 
 }  // namespace cluster::replog::journal
