@@ -14,3 +14,10 @@ set_source_files_properties(${parser} PROPERTIES COMPILE_OPTIONS -w SKIP_PRECOMP
 target_sources(cluster_http PRIVATE ${parser})
 target_include_directories(cluster_http SYSTEM PRIVATE ${CLUSTER_LLHTTP_INCLUDE})
 target_compile_definitions(cluster_http PRIVATE LLHTTP_STRICT_MODE=1)
+# Its functions are renamed, so that a program can link another llhttp.
+foreach(source IN LISTS parser)
+  file(READ ${source} text)
+  string(REGEX MATCHALL "llhttp_[a-z0-9_]+\\(" functions "${text}")
+  list(TRANSFORM functions REPLACE "(.+)\\(" "\\1=cluster_\\1")
+  target_compile_definitions(cluster_http PRIVATE ${functions})
+endforeach()
