@@ -61,7 +61,10 @@ NodeId Log::self() const {
 LogRange Log::range() const { return impl_->read_status().range; }
 Leadership Log::leadership() const { return impl_->read_status().leadership; }
 
-Health Log::health() const { return *impl_->read_status().health; }
+Health Log::health() const {
+  if (impl_->host.is_forked()) return {.is_live = false, .reason = runtime::forked_error().context};
+  return *impl_->read_status().health;
+}
 
 Op<Position> Log::append(Bytes data, const CallOptions& options) {
   return impl_->append(std::move(data), 0, options);

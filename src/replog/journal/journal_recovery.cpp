@@ -120,6 +120,8 @@ class JournalReader {
     bytes_.clear(size / block_bytes);
     auto got = opened.file->read_disk(0, bytes_.data(), bytes_.bytes());
     if (got && *got == bytes_.bytes()) return {};
+    // A file that cannot be reopened is not damaged.
+    if (auto file = folder_.open(segment_name(header.sequence)); !file) return file.error();
     // Read block by block, so that only the unreadable ones count as damaged.
     for (std::size_t at = 0; at < bytes_.bytes(); at += block_bytes) {
       got = opened.file->read_disk(at, bytes_.data() + at, block_bytes);
