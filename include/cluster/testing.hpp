@@ -35,6 +35,7 @@
 
 #include "cluster/history.hpp"
 #include "cluster/log.hpp"
+#include "cluster/log_host.hpp"
 #include "cluster/logger.hpp"
 #include "cluster/op.hpp"
 #include "cluster/resources.hpp"
@@ -111,6 +112,9 @@ class Node {
   Runtime& runtime();
   // Options of a log that all founders share under this name. The seed makes snapshots frequent.
   LogOptions log_options(const std::string& name = "log");
+  // Options of this node's `LogHost`, and of a log on it that all founders share.
+  LogHostOptions host_options(const std::string& name = "log");
+  LogOptions hosted_log_options(const std::string& name = "log");
   Endpoint endpoint(const std::string& name = "log") const;
 
   Time now() const;  // The node's own clock.
@@ -122,6 +126,10 @@ class Node {
   // be written identically. `machine` and the returned object must outlive the log; both end with
   // the program.
   StateMachine& checked(StateMachine& machine, const std::string& name = "log");
+  // Also compares the results of `apply`. Each log needs its own name.
+  ReplicatedState& checked(ReplicatedState& state, const std::string& name = "log");
+  // Its snapshots include checkpoints, which differ between nodes. Use it without this wrapper.
+  void checked(DurableState&, const std::string& name = "log") = delete;
 
   void note(const std::string& line);  // Adds a line to the trace.
   void exit();                         // Ends the program like a crash.

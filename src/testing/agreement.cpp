@@ -43,6 +43,13 @@ void Agreement::on_applied(std::size_t node, Position last, const Entry& entry) 
         ", and " + machine_name(known.node) + " after " + to_field(known.last));
 }
 
+void Agreement::on_result(std::size_t node, Position position, const Bytes& result) {
+  const auto& [first, known] = results_.try_emplace(position, node, result).first->second;
+  if (known == result) return;
+  fail_("at position " + to_field(position) + " `apply` returned " + shown(result) + " on " +
+        machine_name(node) + ", and " + shown(known) + " on " + machine_name(first));
+}
+
 void Agreement::on_state(std::size_t node, Position after, std::uint64_t digest, bool is_restored) {
   auto [at, is_new] = states_.try_emplace(after, State{digest, node, is_restored});
   if (is_new || at->second.digest == digest) return;
@@ -64,14 +71,25 @@ void CheckedMachine::apply(const std::vector<Entry>& entries) {
   look(false);
 }
 
-void CheckedMachine::look(bool is_restored) {
+Result<Bytes> CheckedState::apply(const Entry& entry) {
+  agreement_.on_applied(node_, std::exchange(last_, entry.position), entry);
+  auto result = machine_.apply(entry);
+  if (!result) return result;
+  agreement_.on_result(node_, entry.position, *result);
+  look(false);
+  return result;
+}
+
+template <class Interface>
+void Checked<Interface>::look(bool is_restored) {
   auto job = machine_.begin_snapshot();
   DigestWriter digest;
   if (!job || !(*job)(digest)) return;
   agreement_.on_state(node_, last_, digest.digest(), is_restored);
 }
 
-Result<SnapshotJob> CheckedMachine::begin_snapshot() {
+template <class Interface>
+Result<SnapshotJob> Checked<Interface>::begin_snapshot() {
   auto job = machine_.begin_snapshot();
   if (!job) return std::move(job).error();
   return SnapshotJob([last = last_.value(), job = *std::move(job)](SnapshotWriter& to) {
@@ -82,7 +100,8 @@ Result<SnapshotJob> CheckedMachine::begin_snapshot() {
   });
 }
 
-Result<void> CheckedMachine::restore(SnapshotReader& from) {
+template <class Interface>
+Result<void> Checked<Interface>::restore(SnapshotReader& from) {
   std::uint64_t last = 0;
   std::string head;
   while (head.size() < sizeof last) {
@@ -97,5 +116,8 @@ Result<void> CheckedMachine::restore(SnapshotReader& from) {
   look(true);
   return {};
 }
+
+template class Checked<StateMachine>;
+template class Checked<ReplicatedState>;
 
 }  // namespace cluster::testing

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "cluster/log.hpp"
 #include "cluster/state_machine.hpp"
@@ -18,6 +19,7 @@ class Agreement {
 
   // `last` is the last position that the node had applied before; none at the beginning.
   void on_applied(std::size_t node, Position last, const Entry& entry);
+  void on_result(std::size_t node, Position, const Bytes& result);
   void on_state(std::size_t node, Position after, std::uint64_t digest, bool is_restored);
 
  private:
@@ -35,26 +37,39 @@ class Agreement {
   std::function<void(const std::string& what)> fail_;
   std::map<Position, Applied> applied_;
   std::map<Position, State> states_;
+  std::map<Position, std::pair<std::size_t, Bytes>> results_;  // With the first node.
 };
 
 // Wraps a user's state machine and reports to `Agreement`. Its snapshots begin with the last
 // position that they include.
-class CheckedMachine final : public StateMachine {
+template <class Interface>
+class Checked : public Interface {
  public:
-  CheckedMachine(std::size_t node, StateMachine& machine, Agreement& agreement)
+  Checked(std::size_t node, Interface& machine, Agreement& agreement)
       : node_(node), machine_(machine), agreement_(agreement) {}
 
-  void apply(const std::vector<Entry>&) override;
   Result<SnapshotJob> begin_snapshot() override;
   Result<void> restore(SnapshotReader&) override;
 
- private:
+ protected:
   void look(bool is_restored);
 
   std::size_t node_;
-  StateMachine& machine_;
+  Interface& machine_;
   Agreement& agreement_;
   Position last_;
+};
+
+class CheckedMachine final : public Checked<StateMachine> {
+ public:
+  using Checked::Checked;
+  void apply(const std::vector<Entry>&) override;
+};
+
+class CheckedState final : public Checked<ReplicatedState> {
+ public:
+  using Checked::Checked;
+  Result<Bytes> apply(const Entry&) override;
 };
 
 }  // namespace cluster::testing

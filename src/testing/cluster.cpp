@@ -204,6 +204,18 @@ LogOptions Node::log_options(const std::string& name) {
   return options;
 }
 
+LogHostOptions Node::host_options(const std::string& name) {
+  const LogOptions log = log_options(name);
+  return {.directory = log.directory, .cluster = log.cluster, .self = id(), .listen = log.listen};
+}
+
+LogOptions Node::hosted_log_options(const std::string& name) {
+  LogOptions options = log_options(name);
+  options.directory.clear();
+  options.listen = {};
+  return options;
+}
+
 void Node::after(Duration wait, std::function<void()> f) {
   Machine& machine = cluster_->impl_->machines[index_];
   if (!machine.is_up) return;
@@ -216,8 +228,16 @@ void Node::after(Duration wait, std::function<void()> f) {
 StateMachine& Node::checked(StateMachine& machine, const std::string& name) {
   Machine& self = cluster_->impl_->machines[index_];
   Agreement& agreement = cluster_->impl_->agreement(name);
-  self.checked.push_back(std::make_unique<CheckedMachine>(index_, machine, agreement));
-  return *self.checked.back();
+  const auto wrapper = std::make_shared<CheckedMachine>(index_, machine, agreement);
+  self.checked.push_back(wrapper);
+  return *wrapper;
+}
+
+ReplicatedState& Node::checked(ReplicatedState& state, const std::string& name) {
+  const auto wrapper =
+      std::make_shared<CheckedState>(index_, state, cluster_->impl_->agreement(name));
+  cluster_->impl_->machines[index_].checked.push_back(wrapper);
+  return *wrapper;
 }
 
 void Node::note(const std::string& line) { cluster_->impl_->trace.add(name_of(index_), line); }

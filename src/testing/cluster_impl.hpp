@@ -38,7 +38,7 @@ struct Machine {
   // The current process, or the last one.
   sim::Process* process = nullptr;
   Runtime* runtime = nullptr;
-  std::vector<std::unique_ptr<CheckedMachine>> checked;
+  std::vector<std::shared_ptr<void>> checked;
   bool is_up = false;
   std::uint64_t incarnation = 0;
 };
@@ -73,7 +73,7 @@ struct Cluster::Impl {
   std::vector<Running> running;
   // Nodes that died during an event, kept until it ends because it may be their own.
   std::vector<Running> dying;
-  std::vector<std::unique_ptr<CheckedMachine>> dying_checked;
+  std::vector<std::shared_ptr<void>> dying_checked;
   std::optional<std::string> failure;
   bool is_stepping = false;
   FaultPlan faults;
