@@ -2,6 +2,7 @@
 import json
 import textwrap
 
+import http_methods
 from api_model import Api, Method, Type
 from output_text import WIDTH, file_text, listed
 
@@ -49,6 +50,13 @@ def entry(method: Method) -> list[str]:
     return ["", *lines, "  };"]
 
 
+def http_entry(method: Method) -> str:
+    fields = {"name": method.name, "refusal": http_methods.refusal(method),
+              "local_options": " ".join(one.name for one in method.optional() if one.name in http_methods.LOCAL_OPTIONS),
+              "job_argument": next((one.name for one in method.required if one.type.name == "JobSpec"), "")}
+    return "{" + ", ".join(f".{name} = {json.dumps(text)}" for name, text in fields.items() if text) + "},"
+
+
 def files(api: Api) -> dict[str, str]:
     parts = {subject: [line for one in types for line in description(one)]
              for subject, types in api.types_by_subject().items()}
@@ -65,4 +73,5 @@ def files(api: Api) -> dict[str, str]:
         *(f"template const Shape& public_shape<{one.cpp}>();"
           for types in api.types_by_subject().values() for one in types if one.kind == "record"),
         "", "}  // namespace cluster::cluster_detail"]
+    parts["http_methods"] = [http_entry(method) for method in api.methods]  # The gateway includes this one.
     return {f"src/{FOLDER}/{name}.inc": file_text("//", ["", *lines]) for name, lines in parts.items()}

@@ -8,6 +8,7 @@
 
 #include "cluster/gateway.hpp"
 #include "gateway/authentication.hpp"
+#include "gateway/web/calls/by_name.hpp"
 #include "gateway/web/lists/instances.hpp"
 #include "gateway/web/lists/lists.hpp"
 #include "gateway/web/lists/objects.hpp"
@@ -41,6 +42,17 @@ bool checks_own_permission(WebHandler handler) {
                            WebHandler::changes, WebHandler::events, WebHandler::output,
                            WebHandler::usage,   WebHandler::files,  WebHandler::download};
   return std::ranges::find(all, handler) != all.end();
+}
+
+bool creates_access(std::string_view method) {
+  return method == "grant" || method == "set_grant" || method == "create_token" ||
+         method == "create_login_link";
+}
+
+// Until then, nobody has a name here, so the first grant could lock everybody out.
+Error no_permissions_yet() {
+  return {Errc::unsupported,
+          "this cluster has no permissions yet: begin with `cluster rights grant NAME admin`"};
 }
 
 double processor_milliseconds() {
@@ -99,6 +111,12 @@ void WebApi::handle(HttpRequest request, std::shared_ptr<HttpReply> reply) {
     return call.refuse(Errc::invalid_argument,
                        "requests that change something need the header X-Cluster-Request: 1");
   }
+  if (route.handler != WebHandler::by_name) return serve(route, call);
+  const auto named = route_of_named_method(route, call);
+  named ? serve(*named, call) : call.refuse(named.error());
+}
+
+void WebApi::serve(const WebRoute& route, const WebCall& call) {
   if (route.needs_leader && !parts_.master.is_leading()) return redirect(call);
   if (const auto admitted = admit(route, call); !admitted) return call.refuse(admitted.error());
   dispatch(route, call);
@@ -160,6 +178,11 @@ void WebApi::dispatch(const WebRoute& route, const WebCall& call) {
     case WebHandler::download: return files_.respond_download(call);
     case WebHandler::forward: return ask(call, {.request = route.query(call)});
     case WebHandler::openapi: return call.respond(openapi_document());
+    case WebHandler::by_name:
+      if (creates_access(route.id) &&
+          !registry::AccessControl(parts_.registry.state()).is_enforced())
+        return call.refuse(no_permissions_yet());
+      [[fallthrough]];
     case WebHandler::method:
     case WebHandler::coroutine:
     case WebHandler::backup: return calls_.start(route, call);
@@ -307,12 +330,7 @@ void WebApi::perform(const WebCall& call, Result<WebChange> change) {
   const registry::AccessControl access(parts_.registry.state());
   if (!change) return call.refuse(change.error());
   const bool is_about_access = call.path[0] == "grants" || call.path[0] == "tokens";
-  // Before that, nobody has a name here, so the first grant could lock everybody out.
-  if (is_about_access && !access.is_enforced()) {
-    return call.refuse(Errc::unsupported,
-                       "this cluster has no permissions yet: begin with `cluster rights grant NAME "
-                       "admin`");
-  }
+  if (is_about_access && !access.is_enforced()) return call.refuse(no_permissions_yet());
   ask(call, *std::move(change));
 }
 

@@ -43,6 +43,7 @@ class WebApi {
 
  private:
   void redirect(const WebCall&) const;
+  void serve(const WebRoute&, const WebCall&);
   void dispatch(const WebRoute&, const WebCall&);
   void change(const WebRoute&, const WebCall&);
   void perform(const WebCall&, Result<WebChange>);

@@ -62,12 +62,7 @@ Result<wire::DeployRequest> job_file_in(const WebCall& call, const ReadJobFile& 
   if (call.request.body.size() > job_file_size_max) {
     return Error{Errc::too_large, "a job file has at most 4 MiB"};
   }
-  constexpr std::string_view prefix = "param.";
-  std::map<std::string, std::string> parameters;
-  for (const auto& [name, value] : call.request.parameters) {
-    if (name.starts_with(prefix)) parameters.emplace(name.substr(prefix.size()), value);
-  }
-  auto file = read_job(call.request.body, parameters);
+  auto file = read_job(call.request.body, job_parameters_of(call));
   if (!file) return file;
   file->job.service_settings = std::move(file->settings);
   file->job.schedule = std::move(file->schedule);
@@ -90,6 +85,15 @@ Result<wire::DeployRequest> parse_posted_job(std::string_view text,
   return wire::DeployRequest{.job = std::move(file->job),
                              .settings = std::move(file->service),
                              .schedule = std::move(file->schedule)};
+}
+
+std::map<std::string, std::string> job_parameters_of(const WebCall& call) {
+  constexpr std::string_view prefix = "param.";
+  std::map<std::string, std::string> parameters;
+  for (const auto& [name, value] : call.request.parameters) {
+    if (name.starts_with(prefix)) parameters.emplace(name.substr(prefix.size()), value);
+  }
+  return parameters;
 }
 
 Result<void> expect_no_fields(const WebCall& call) {

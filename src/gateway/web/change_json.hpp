@@ -20,6 +20,9 @@ namespace cluster::gateway {
 using ReadJobFile = std::function<Result<wire::DeployRequest>(
     std::string_view text, const std::map<std::string, std::string>& parameters)>;
 
+// Returns the values of the query's `param.NAME` by name.
+std::map<std::string, std::string> job_parameters_of(const WebCall&);
+
 // The default `ReadJobFile`. It reads no local file, so uploads need their digests.
 Result<wire::DeployRequest> parse_posted_job(std::string_view text,
                                              const std::map<std::string, std::string>& parameters);

@@ -48,6 +48,7 @@ enum class WebHandler : std::uint8_t {
   openapi,
   // `ClientCalls` serves these.
   method,     // The method of `Client` that has the route's id.
+  by_name,    // The method that the path names (calls/by_name.hpp).
   coroutine,  // `WebRoute::serve`.
   backup,
 };

@@ -26,8 +26,7 @@ std::vector<ApiParameter> members_of_record(const ApiParameter& record) {
 Result<fields::Json> fields_in_body(const WebCall& call, const std::vector<RouteInput>& inputs) {
   const std::string& body = call.request.body;
   if (call.is_get() || body.empty()) return fields::Json::object();
-  if (body.size() > arguments_size_max)
-    return Error{Errc::too_large, "the body of this request has at most 4 MiB"};
+  if (auto fits = check_size_of_arguments(call); !fits) return std::move(fits).error();
   auto given = fields::parse_object(body, "the request's fields");
   if (!given) return given;
   for (const auto& field : given->items()) {
@@ -78,6 +77,12 @@ std::vector<RouteInput> inputs_of(const WebRoute& route) {
     }
   }
   return inputs;
+}
+
+Result<void> check_size_of_arguments(const WebCall& call) {
+  if (call.request.body.size() > arguments_size_max)
+    return Error{Errc::too_large, "the body of this request has at most 4 MiB"};
+  return {};
 }
 
 Result<std::string> arguments_of(const WebRoute& route, const WebCall& call) {

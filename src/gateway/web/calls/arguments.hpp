@@ -22,6 +22,8 @@ struct RouteInput : ApiParameter {
 const ApiMethod* method_of(const WebRoute&);  // Null unless its handler is `method`.
 std::vector<RouteInput> inputs_of(const WebRoute&);
 
+Result<void> check_size_of_arguments(const WebCall&);
+
 // Returns the arguments as JSON. `find_route` must have chosen the route for this call.
 Result<std::string> arguments_of(const WebRoute&, const WebCall&);
 

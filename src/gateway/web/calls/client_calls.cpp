@@ -4,6 +4,7 @@
 #include "client/start.hpp"
 #include "cluster/text.hpp"
 #include "gateway/web/calls/arguments.hpp"
+#include "gateway/web/calls/by_name.hpp"
 #include "gateway/web/calls/caller_backend.hpp"
 #include "gateway/web/calls/transfers.hpp"
 #include "runtime/inner_host.hpp"
@@ -26,6 +27,7 @@ struct ClientCalls::Exchange {
   Client client;
   std::optional<Stream<std::string>> values{};
   std::shared_ptr<HttpStream> out{};
+  const char* empty_result = "{}";
 };
 
 ClientCalls::ClientCalls(const MasterParts& parts, bool is_secure)
@@ -82,16 +84,19 @@ ClientCalls::Exchange& ClientCalls::open(ExchangeId id, const WebCall& call) {
 }
 
 Result<void> ClientCalls::call_method(ExchangeId id, const WebRoute& route, const WebCall& call) {
-  const auto arguments = arguments_of(route, call);
+  const bool is_by_name = route.handler == WebHandler::by_name;
+  const auto arguments =
+      is_by_name ? arguments_of_named_method(route, call) : arguments_of(route, call);
   if (!arguments) return arguments.error();
-  const bool is_stream = method_of(route)->is_stream;
-  CallOptions options{.timeout = is_stream ? Duration() : default_call_timeout};
+  const bool is_stream = api_description().find(route.id)->is_stream;
+  CallOptions options{.timeout = is_stream || is_by_name ? Duration() : default_call_timeout};
   if (call.request.parameters.contains("timeout")) {
     const auto timeout = parse_duration(call.parameter("timeout"));
     if (!timeout) return Error{Errc::invalid_argument, "timeout: " + timeout.error().context};
     options.timeout = *timeout;
   }
   Exchange& exchange = *open_.at(id);
+  if (is_by_name) exchange.empty_result = "null";
   const Client client = exchange.client.with(options);
   if (!is_stream) {
     call_json(client, route.id, *arguments).then(finisher(id));
@@ -144,7 +149,8 @@ void ClientCalls::finish(ExchangeId id, Result<std::string> json) {
     if (!json) exchange.out->write(json_refusal(json.error(), exchange.caller).body + "\n");
     exchange.out->close();
   } else if (exchange.reply && json) {
-    exchange.reply->respond(json_response(*json == "null" ? "{}" : *std::move(json)));
+    exchange.reply->respond(
+        json_response(*json == "null" ? exchange.empty_result : *std::move(json)));
   } else if (exchange.reply) {
     exchange.reply->respond(json_refusal(json.error(), exchange.caller));
   }

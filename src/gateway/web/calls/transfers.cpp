@@ -6,6 +6,7 @@
 #include "base/bytes/sha256.hpp"
 #include "base/task/spec_rules.hpp"
 #include "client/masters/master_backup.hpp"
+#include "gateway/web/calls/arguments.hpp"
 #include "gateway/web/change_json.hpp"
 #include "http/parameters.hpp"
 #include "transfers/file_upload.hpp"
@@ -46,6 +47,23 @@ class BackupResponse final : public SnapshotWriter {
 };
 
 }  // namespace
+
+Op<std::string> parse_job_spec(calls::Call call, WebCall web) {
+  std::string json;
+  auto parsing = call.blocking([&]() -> Result<void> {
+    if (auto fits = check_size_of_arguments(web); !fits) return fits;
+    const auto spec = JobSpec::parse(
+        web.request.body, {.parameters = job_parameters_of(web),
+                           .file_name = web.parameter("file_name"),
+                           .any_service_name = http::flag_of(web.request, "any_service_name")});
+    if (!spec) return spec.error();
+    json = record_to_json(*spec);
+    return {};
+  });
+  const auto parsed = co_await parsing;
+  if (!parsed) co_return parsed.error();
+  co_return json;
+}
 
 Op<std::string> store_upload(calls::Call call, WebCall web) {
   wire::PutUploadChunk request{.role = web.parameter("role"), .job = web.parameter("job")};

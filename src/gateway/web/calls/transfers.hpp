@@ -1,4 +1,4 @@
-// Routes whose bodies are files: uploads for jobs, and backups of the masters. Neither uses the
+// Routes whose bodies are files: job files, uploads, and backups of the masters. None uses the
 // master's disk.
 #pragma once
 
@@ -7,6 +7,9 @@
 #include "gateway/web/call.hpp"
 
 namespace cluster::gateway {
+
+// Parses the body as a job file, and yields its `JobSpec` as JSON.
+Op<std::string> parse_job_spec(calls::Call, WebCall);
 
 // Stores the body as an upload with one file (model/uploads.hpp), and yields its digest as JSON.
 Op<std::string> store_upload(calls::Call, WebCall);

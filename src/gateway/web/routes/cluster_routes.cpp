@@ -1,5 +1,6 @@
-// The routes of the masters, the key-value store and monitoring.
+// The routes of the masters, the key-value store, monitoring and client libraries.
 #include "gateway/web/calls/keys.hpp"
+#include "gateway/web/calls/transfers.hpp"
 #include "gateway/web/routes/route_table.hpp"
 
 namespace cluster::gateway {
@@ -154,12 +155,35 @@ void add_monitoring_routes(RouteTable& table) {
       .returns("object");
 }
 
+void add_library_routes(RouteTable& table) {
+  table.subject("Client libraries");
+  table.post("calls/{method}", "call_method", "Call a method of `Client`")
+      .note(
+          "The body has the arguments by name, also `idempotency_key` and `expected_revision`. The "
+          "caller needs the permissions of that method. A stream sends one value per line.")
+      .by(WebHandler::by_name)
+      .takes(project_parameter)
+      .takes({"timeout", "string", "Cancels the call after this time, such as 30s."})
+      .body("object")
+      .returns("object|[object]|[string]|string|null");
+  table.post("job-specs", "parse_job", "Convert a job file to a `JobSpec`")
+      .note("It changes nothing. `calls/deploy` and `calls/submit` take the result as `spec`.")
+      .needs(Right::run)
+      .by(parse_job_spec)
+      .takes(job_file_parameter)
+      .takes({"file_name", "string", "Errors and warnings begin with it."})
+      .takes({"any_service_name", "boolean", "Accepts names that only `submit` takes."})
+      .body("binary")
+      .returns("object");
+}
+
 }  // namespace
 
 void add_cluster_routes(RouteTable& table) {
   add_master_routes(table);
   add_key_routes(table);
   add_monitoring_routes(table);
+  add_library_routes(table);
 }
 
 }  // namespace cluster::gateway

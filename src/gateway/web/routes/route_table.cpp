@@ -47,7 +47,7 @@ RouteTable& RouteTable::changes(decltype(WebRoute::read_file) read) {
   return set(&WebRoute::read_file, read)
       .body("JobFile")
       .takes(project_parameter)
-      .takes({"param.", "string", "`param.NAME=VALUE` sets a parameter of the job file."});
+      .takes(job_file_parameter);
 }
 RouteTable& RouteTable::calls(Text options) {
   return by(WebHandler::method)

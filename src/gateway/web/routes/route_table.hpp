@@ -17,6 +17,8 @@ inline constexpr RouteParameter dry_run_parameter{
     "check", "boolean", "A dry run: validates the request, and changes nothing."};
 inline constexpr RouteParameter project_parameter{
     "project", "string", "Lists have only this project, and plain names and job files mean it."};
+inline constexpr RouteParameter job_file_parameter{
+    "param.", "string", "`param.NAME=VALUE` sets a parameter of the job file."};
 inline constexpr RouteGuards only_key{.key = true};
 inline constexpr RouteGuards key_and_revision{.key = true, .revision = true};
 

@@ -1,0 +1,57 @@
+"""Says which methods of `Client` the route calls/METHOD offers, and when a client may repeat them.
+
+The leader runs these methods itself, so none of them may use a file or an address that the caller names. A method that
+is in no list is not offered.
+"""
+from api_model import Method
+
+READS = """
+    projects project resolve_name export_project migrations jobs find_jobs job job_spec wait_job watch_job results
+    schedules schedule plan plan_drain why wait_deployment watch_deployment services service service_spec diff_versions
+    instances watch_instances routes scaling demand tasks task processes file_changes wait_task usage usage_history logs
+    search_logs files read_file volumes wait_move watch_volume_move volume_backups agents agent drain_status
+    wait_until_drained frameworks wait_for_framework_tasks roles role reservations pools pool wait_for_pool secrets
+    secret jobs_using_secret grants tokens who_am_i check_permission host_privileges audit join_tokens identities
+    authority wait_until_rotated status masters members backup_schedule wait_backup apis metrics events event_history
+    watch_event_history diagnose""".split()
+CHANGES = """
+    create_project create_team change_project remove_project submit release_image change_job_network stop_job retry_job
+    set_schedule pause_schedule resume_schedule run_schedule remove_schedule deploy scale rollback restart promote
+    pause_deployment resume_deployment cancel_deployment remove_service kill_task signal_task pause_task resume_task
+    exec remove_volume assign_volume share_volume use_volume grow_volume move_volume cancel_volume_move snapshot_volumes
+    copy_volume forget_volume_backup drain_agent deactivate_agent activate_agent label_agent schedule_maintenance
+    cancel_maintenance remove_agent stop_agent reserve_resources unreserve_resources remove_framework set_weight
+    set_quota remove_quota remove_role reserve_agents remove_reservation set_pool pause_pool resume_pool remove_pool
+    remove_pool_machine drain_agents activate_agents set_secret remove_secret reseal_secrets grant set_grant revoke
+    create_token remove_token create_login_link enforce_host_privileges create_join_token remove_join_token
+    revoke_identity configure_authority rotate_authority import_authority add_member change_members transfer_leadership
+    set_backup_schedule remove_backup_schedule enable_api disable_api""".split()
+NOT_OFFERED = {name: reason for reason, names in {
+    "it uses files of the caller's machine": """
+        deploy_application build_image store_image download_outputs copy_to_task copy_from_task back_up_masters
+        back_up_volumes restore_volumes back_up_volumes_with_progress restore_volumes_with_progress""",
+    "it needs a lasting connection to an agent": """
+        start_exec attach start_archive exec_output write_exec close_exec_input signal_exec resize_exec close_exec""",
+    "it needs the credentials of two clusters": "migrate abort_migration",
+    "it needs the socket of a node": "node_status",
+}.items() for name in names.split()}
+# Options with these names must be empty, because they would name files of the master.
+LOCAL_OPTIONS = ("directory", "directories", "packages", "path", "file", "place", "source", "destination")
+# These streams yield states, so they can begin again at another master.
+RESTARTED = ("watch_job", "watch_deployment", "watch_instances", "watch_volume_move")
+# These continue there: the argument is set to the field of the last value.
+RESUMED = {"events": ("cursor", "cursor"), "watch_event_history": ("after", "position")}
+
+
+def refusal(method: Method) -> str:
+    """Returns why the method is not offered, or an empty text."""
+    return "" if method.name in READS + CHANGES else NOT_OFFERED.get(method.name, "the masters do not offer it")
+
+
+def kind(method: Method) -> str:
+    """Returns "watch" for a stream that survives a failover, "read", "keyed" for a change with a key, or "once"."""
+    if method.name in RESTARTED or method.name in RESUMED:
+        return "watch"
+    if method.name in READS or method.name == "exec_output":
+        return "read"
+    return "keyed" if any(option.name == "idempotency_key" for option in method.optional()) else "once"
