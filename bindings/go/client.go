@@ -1,35 +1,9 @@
 package cluster
 
-// #include "shim.h"
-//
-// static inline told shim_client_connect(cluster_runtime* runtime, cluster_client_options options,
-//                                        cluster_client** out) {
-//   return tell(cluster_client_connect(runtime, &options, out));
-// }
-// static inline told shim_client_call(cluster_client* client, const char* method, const char* given,
-//                                     cluster_method_options options, uint64_t tag) {
-//   return tell(cluster_client_call(client, method, given, &options, tag));
-// }
-import "C"
-
-import (
-	"context"
-	"strings"
-	"time"
-	"unsafe"
-)
-
-// ClientOptions say which cluster a Client manages.
-type ClientOptions struct {
-	Masters []string // One is enough. Empty: those that the runtime's Credentials know.
-	// Replaces Masters: the directory of a node on this machine that runs as the same user.
-	Socket  string
-	Token   string        // An access token. Empty: the runtime's certificate names the caller.
-	Timeout time.Duration // How long each request waits for a leader. 0: 15 seconds.
-}
+import "context"
 
 // Client manages a cluster: it deploys services, runs jobs, reads their logs, and does whatever else
-// the command line does.
+// the command line does. It comes from ConnectHTTP, Runtime.Connect or Node.Client.
 //
 //	deployment, err := client.Scale(ctx, "web", 5, cluster.ChangeOptions{IdempotencyKey: "sale"})
 //	...
@@ -42,76 +16,55 @@ type ClientOptions struct {
 // field is a pointer, so that zero can be said too: StageSpec{Instances: cluster.Ptr(0)}. Later
 // versions add fields and values of enums, so name the fields in literals.
 type Client struct {
-	connection *connection
+	connection transport
 	token      *string
 	project    string
+	hasProject bool // WithProject has replaced the default project.
 	isOwner    bool
 }
 
-// connection owns the handle that a client and its copies share.
-type connection struct{ part }
-
-func (c *connection) raw() *C.cluster_client { return (*C.cluster_client)(c.handle) }
-
-func (c *connection) Close() error {
-	c.close(c, func(handle unsafe.Pointer) { C.cluster_client_close((*C.cluster_client)(handle)) })
-	return nil
+// transport carries the calls of a client and its copies, through the library or over HTTP. Results
+// are the JSON of cluster/client/json.hpp.
+type transport interface {
+	invoke(ctx context.Context, caller *Client, method string, given arguments) ([]byte, error)
+	openStream(ctx context.Context, caller *Client, method string, given arguments) (valueSource, error)
+	parseJob(ctx context.Context, caller *Client, text string, options JobFileOptions) (JobSpec, error)
+	storeUpload(ctx context.Context, caller *Client, data []byte, options UploadOptions) (string, error)
+	Close() error
 }
 
-// Connect returns a client without waiting for the network.
-func (r *Runtime) Connect(options ClientOptions) (*Client, error) {
-	opened := &connection{}
-	opened.init(r)
-	err := r.add(opened, func() error {
-		var memory arena
-		defer memory.free()
-		var out *C.cluster_client
-		err := refusal(C.shim_client_connect(r.runtime, C.cluster_client_options{
-			size:       C.sizeof_cluster_client_options,
-			masters:    memory.chars(strings.Join(options.Masters, ",")),
-			socket:     memory.chars(options.Socket),
-			token:      memory.chars(options.Token),
-			timeout_ms: milliseconds(options.Timeout)}, &out))
-		opened.handle = unsafe.Pointer(out)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	return &Client{connection: opened, isOwner: true}, nil
+// methodKind says when a call may be repeated.
+type methodKind int
+
+const (
+	onceMethod  methodKind = iota // A change that is repeated only if no master can have begun it.
+	keyedMethod                   // A change that takes an idempotency key.
+	readMethod
+	watchMethod // A stream that can continue at another master.
+)
+
+type methodTraits struct {
+	kind methodKind
+	// A watch continues with this argument set to this field of its last value.
+	resumeArgument, resumeField string
 }
 
-// Client returns a client of the node's cluster, with the node's permissions. Its calls wait for the
-// cluster to form, for at most a minute. The node closes it.
-func (n *Node) Client() *Client {
-	n.mutex.Lock()
-	defer n.mutex.Unlock()
-	if n.client == nil {
-		n.client = &connection{}
-		n.client.init(n.runtime)
-		var out *C.cluster_client
-		if !n.isEnding && C.cluster_node_client(n.raw(), &out) == C.CLUSTER_OK {
-			n.client.handle = unsafe.Pointer(out)
-			n.inner[n.client] = struct{}{}
-		}
-	}
-	return &Client{connection: n.client}
-}
+func (m methodTraits) isChange() bool { return m.kind == onceMethod || m.kind == keyedMethod }
 
 // WithToken returns a client on the same connections that has only the permissions of this access
 // token.
 func (c *Client) WithToken(token string) *Client {
-	return &Client{connection: c.connection, token: &token, project: c.project}
+	return &Client{connection: c.connection, token: &token, project: c.project, hasProject: c.hasProject}
 }
 
 // WithProject returns a client on the same connections whose plain names, specs and lists concern
 // this project. Results have qualified names such as "shop~web".
 func (c *Client) WithProject(project string) *Client {
-	return &Client{connection: c.connection, token: c.token, project: project}
+	return &Client{connection: c.connection, token: c.token, project: project, hasProject: true}
 }
 
-// Close ends the calls and streams of a client that Connect has returned. Others end with the node
-// or the client that they came from.
+// Close ends the calls and streams of a client that Connect or ConnectHTTP has returned. Others end
+// with the node or the client that they came from.
 func (c *Client) Close() error {
 	if !c.isOwner {
 		return nil
@@ -119,63 +72,26 @@ func (c *Client) Close() error {
 	return c.connection.Close()
 }
 
-func (c *Client) methodOptions(memory *arena) C.cluster_method_options {
-	options := C.cluster_method_options{size: C.sizeof_cluster_method_options}
-	options.project = memory.chars(c.project)
-	if c.token != nil {
-		options.token = memory.word(*c.token)
-	}
-	return options
+// ParseJob parses a job file in TOML or JSON. Over HTTP, the leader does that.
+func (c *Client) ParseJob(ctx context.Context, text string, options JobFileOptions) (JobSpec, error) {
+	return c.connection.parseJob(ctx, c, text, options)
 }
 
-func jsonAt(e *event) []byte { return bytesAt(unsafe.Pointer(e.items), e.item_count) }
+// UploadOptions describe a file for StoreUpload.
+type UploadOptions struct {
+	Job        string // Required: the name of the job, service or schedule that will use it.
+	Role       string // The role of that job. Empty: that of the project.
+	Executable bool
+}
 
-// request starts a call and waits for its JSON. If the context ends, it cancels the call, whose error
-// then says whether a change may have been applied.
-func (c *connection) request(ctx context.Context, begin func(tag C.uint64_t) C.told) ([]byte, error) {
-	if ctx.Err() != nil {
-		return nil, contextEnded(ctx, false)
-	}
-	var text []byte
-	open := &call{end: make(chan struct{}, 1)}
-	open.decode = func(e *event) { text = jsonAt(e) }
-	tag := c.runtime.calls.add(open)
-	if err := refusal(c.with(func() C.told { return begin(C.uint64_t(tag)) })); err != nil {
-		c.runtime.calls.remove(tag)
-		return nil, err
-	}
-	select {
-	case <-open.end:
-	case <-ctx.Done():
-		c.with(func() C.told {
-			C.cluster_client_cancel(c.raw(), C.uint64_t(tag))
-			return C.told{}
-		})
-		// Cleanup, such as that of a backup, may need an agent that does not respond.
-		grace, stop := context.WithTimeout(context.Background(), 100*time.Millisecond)
-		defer stop()
-		if !open.wait(grace) {
-			return nil, contextEnded(ctx, true)
-		}
-		if open.err != nil {
-			return nil, contextEnded(ctx, MayHaveBeenApplied(open.err))
-		}
-	}
-	return text, orDeadline(ctx, open.err)
+// StoreUpload stores one file over HTTP, and returns the value for Upload.Digest, which a spec must
+// use within an hour. Native clients read the uploads of a spec themselves.
+func (c *Client) StoreUpload(ctx context.Context, data []byte, options UploadOptions) (string, error) {
+	return c.connection.storeUpload(ctx, c, data, options)
 }
 
 func invoke[T any](ctx context.Context, c *Client, method string, given arguments) (none T, err error) {
-	encoded, err := encodeJSON(given)
-	if err != nil {
-		return none, err
-	}
-	text, err := c.connection.request(ctx, func(tag C.uint64_t) C.told {
-		var memory arena
-		defer memory.free()
-		options := c.methodOptions(&memory)
-		options.timeout_ms = askedWith(ctx).timeout_ms
-		return C.shim_client_call(c.connection.raw(), memory.word(method), memory.word(encoded), options, tag)
-	})
+	text, err := c.connection.invoke(ctx, c, method, given)
 	if err != nil {
 		return none, err
 	}

@@ -55,6 +55,8 @@ func jsonOf(given any) any {
 			return 0
 		}
 		return given.UnixMilli()
+	case json.RawMessage:
+		return given
 	case []byte:
 		return base64.StdEncoding.EncodeToString(given)
 	}
@@ -99,7 +101,7 @@ func decodeJSON[T any](text []byte) (T, error) {
 	}
 	if err != nil {
 		return result, &Error{Code: ErrProtocol, MayHaveBeenApplied: true,
-			Message: "cannot read the library's result: " + err.Error()}
+			Message: "cannot read the result: " + err.Error()}
 	}
 	return result, nil
 }
@@ -116,12 +118,18 @@ func fillValue(to reflect.Value, from any) (err error) {
 	case json.Number:
 		return fillNumber(to.Addr().Interface(), from)
 	case map[string]any:
+		if to.Kind() != reflect.Map && to.Kind() != reflect.Struct {
+			break
+		}
 		err = fillObject(to, from)
 		if use, is := to.Addr().Interface().(*SecretUse); is && use.Containers != nil && len(*use.Containers) == 0 {
 			use.Containers = nil // Equal records stay equal under ==.
 		}
 		return err
 	case []any:
+		if to.Kind() != reflect.Slice {
+			break
+		}
 		if len(from) > 0 {
 			to.Set(reflect.MakeSlice(to.Type(), len(from), len(from)))
 		}
@@ -138,6 +146,9 @@ func fillValue(to reflect.Value, from any) (err error) {
 			*data, err = base64.StdEncoding.DecodeString(from)
 			return err
 		}
+	}
+	if !reflect.ValueOf(from).CanConvert(to.Type()) {
+		return fmt.Errorf("a %T is no %s", from, to.Type())
 	}
 	to.Set(reflect.ValueOf(from).Convert(to.Type()))
 	return nil
@@ -156,7 +167,9 @@ func numberOfWord(enum numberedEnum, word string) int64 {
 func fillObject(to reflect.Value, from map[string]any) (err error) {
 	if to.Kind() == reflect.Struct {
 		for i := 0; i < to.NumField() && err == nil; i++ {
-			err = fillValue(to.Field(i), from[to.Type().Field(i).Tag.Get("json")])
+			if field := to.Field(i); field.CanSet() {
+				err = fillValue(field, from[to.Type().Field(i).Tag.Get("json")])
+			}
 		}
 		return err
 	}

@@ -1,20 +1,6 @@
 package cluster
 
-// #include "shim.h"
-//
-// static inline told shim_client_stream(cluster_client* client, const char* method, const char* given,
-//                                       cluster_method_options options, cluster_stream** out) {
-//   return tell(cluster_client_stream(client, method, given, &options, out));
-// }
-// static inline told shim_stream_next(cluster_stream* stream, uint64_t tag) {
-//   return tell(cluster_stream_next(stream, tag));
-// }
-import "C"
-
-import (
-	"context"
-	"unsafe"
-)
+import "context"
 
 // Stream is a sequence of values that are fetched on demand. It is closed at its end, after an
 // error, and when the context of the call that returned it ends. One goroutine at a time may read.
@@ -27,7 +13,7 @@ import (
 //	}
 //	return logs.Err()
 type Stream[T any] struct {
-	source   *streamSource
+	source   valueSource
 	value    T
 	err      error
 	hasEnded bool
@@ -58,64 +44,16 @@ func (s *Stream[T]) Err() error { return s.err }
 // Close cancels the stream's work. Any goroutine may call it.
 func (s *Stream[T]) Close() error { return s.source.Close() }
 
-// streamSource owns the handle of a stream.
-type streamSource struct {
-	part
-	ctx   context.Context
-	owner *connection
+// valueSource yields the JSON of a stream's values, and no bytes at its end.
+type valueSource interface {
+	next() ([]byte, error)
+	Close() error
 }
 
 func openStream[T any](ctx context.Context, c *Client, method string, given arguments) (*Stream[T], error) {
-	source := &streamSource{ctx: ctx, owner: c.connection}
-	source.init(c.connection.runtime)
-	if err := source.open(c, method, given); err != nil {
-		source.Close()
+	source, err := c.connection.openStream(ctx, c, method, given)
+	if err != nil {
 		return nil, err
 	}
-	go func() {
-		select {
-		case <-ctx.Done():
-			source.Close()
-		case <-source.ending:
-		}
-	}()
 	return &Stream[T]{source: source}, nil
-}
-
-func (s *streamSource) open(c *Client, method string, given arguments) error {
-	encoded, err := encodeJSON(given)
-	if err != nil {
-		return err
-	}
-	return s.start(func() (unsafe.Pointer, error) {
-		// From here on, the owner keeps its handle until it has closed this stream.
-		if !s.owner.addInner(s) {
-			return nil, errClosed
-		}
-		var memory arena
-		defer memory.free()
-		var out *C.cluster_stream
-		err := refusal(s.owner.with(func() C.told {
-			return C.shim_client_stream(s.owner.raw(), memory.word(method), memory.word(encoded),
-				c.methodOptions(&memory), &out)
-		}))
-		return unsafe.Pointer(out), err
-	})
-}
-
-// next returns no bytes at the end. Some streams, such as that of a restore, change something.
-func (s *streamSource) next() ([]byte, error) {
-	text, err := valueOf(&s.part, s.ctx, write, jsonAt, func(tag C.uint64_t) C.told {
-		return C.shim_stream_next((*C.cluster_stream)(s.handle), tag)
-	})
-	if err != nil && s.ctx.Err() != nil {
-		return nil, contextEnded(s.ctx, true)
-	}
-	return text, err
-}
-
-func (s *streamSource) Close() error {
-	s.close(s, func(handle unsafe.Pointer) { C.cluster_stream_close((*C.cluster_stream)(handle)) })
-	s.owner.removeInner(s)
-	return nil
 }

@@ -1,13 +1,9 @@
 package cluster
 
-// #include "shim.h"
-import "C"
-
 import (
 	"context"
 	"errors"
 	"time"
-	"unsafe"
 )
 
 // Code is the kind of an error, numbered as in cluster/c.h. Each code is also an error to compare
@@ -40,9 +36,15 @@ const (
 	ErrDiskFull        Code = 23
 	ErrReadOnly        Code = 24
 	ErrConflict        Code = 25 // The object does not have the expected revision. Read it again.
+	ErrResultLost      Code = 26 // The proposal was applied, but its result is no longer kept.
 )
 
-func (c Code) Error() string { return C.GoString(C.cluster_error_name(C.int32_t(c))) }
+func (c Code) Error() string {
+	if c < 0 || int(c) >= len(errorCodes) {
+		return "unknown error"
+	}
+	return errorCodes[c].name
+}
 
 // ErrLeaseLost is returned by WhileHolding and WhileLeading if the lease was lost meanwhile.
 // Another process may hold it by now.
@@ -145,18 +147,6 @@ func orDeadline(ctx context.Context, err error) error {
 }
 
 var errClosed = &Error{Code: ErrClosed, Message: "it was closed"}
-
-// refusal converts the result of a C call into an error, or nil on success, and frees the text.
-func refusal(said C.told) error {
-	if said.code == C.CLUSTER_OK {
-		return nil
-	}
-	if said.text == nil {
-		return errClosed
-	}
-	defer C.free(unsafe.Pointer(said.text))
-	return &Error{Code: Code(said.code), Message: C.GoString(said.text)}
-}
 
 func contextEnded(ctx context.Context, isWrite bool) *Error {
 	failure := &Error{Code: ErrCancelled, Message: "the context has ended",

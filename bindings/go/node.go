@@ -6,7 +6,6 @@ import "C"
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 	"unsafe"
@@ -57,27 +56,6 @@ type AgentOptions struct {
 	Resources  string   // "cpus:4;mem:8192". Empty: this machine's.
 	Supervisor string   // Path of cluster-supervisor. Empty: beside the program, else installed.
 	NoCgroups  bool     // Do not enforce the tasks' resource limits.
-}
-
-// NodeState is the state of a node.
-type NodeState int32
-
-const (
-	NodeForming  NodeState = C.CLUSTER_NODE_FORMING // The node looks for the other founders.
-	NodeJoining  NodeState = C.CLUSTER_NODE_JOINING // The node catches up with the others.
-	NodeServing  NodeState = C.CLUSTER_NODE_SERVING
-	NodeElecting NodeState = C.CLUSTER_NODE_ELECTING
-	NodeNoQuorum NodeState = C.CLUSTER_NODE_NO_QUORUM // Too few members are running.
-	NodeFailed   NodeState = C.CLUSTER_NODE_FAILED
-	NodeClosed   NodeState = C.CLUSTER_NODE_CLOSED
-)
-
-func (s NodeState) String() string {
-	names := []string{"forming", "joining", "serving", "electing", "no quorum", "failed", "closed"}
-	if s < 0 || int(s) >= len(names) {
-		return fmt.Sprintf("state %d", int32(s))
-	}
-	return names[s]
 }
 
 // OtherMember is another member, or a process that is expected to become one.

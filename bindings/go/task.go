@@ -53,32 +53,6 @@ type Task struct {
 	Data     []byte // For the executor that runs the task.
 }
 
-// TaskState is the state of a task.
-type TaskState int32
-
-const (
-	TaskStarting TaskState = C.CLUSTER_TASK_STARTING
-	TaskRunning  TaskState = C.CLUSTER_TASK_RUNNING
-	TaskFinished TaskState = C.CLUSTER_TASK_FINISHED // The task exited with code 0.
-	TaskFailed   TaskState = C.CLUSTER_TASK_FAILED
-	TaskKilled   TaskState = C.CLUSTER_TASK_KILLED // The task was told to end.
-	TaskLost     TaskState = C.CLUSTER_TASK_LOST   // The task was lost with its agent.
-	TaskStaging  TaskState = C.CLUSTER_TASK_STAGING
-	TaskError    TaskState = C.CLUSTER_TASK_ERROR // The task was refused before it was launched.
-	TaskKilling  TaskState = C.CLUSTER_TASK_KILLING
-	// The task was never launched. Launch it again with another ID.
-	TaskDropped TaskState = C.CLUSTER_TASK_DROPPED
-)
-
-func (s TaskState) String() string {
-	names := []string{"starting", "running", "finished", "failed", "killed", "lost", "staging", "error",
-		"killing", "dropped"}
-	if s < 0 || int(s) >= len(names) {
-		return "state " + strconv.Itoa(int(s))
-	}
-	return names[s]
-}
-
 // TaskUpdate reports a task's new state.
 type TaskUpdate struct {
 	Task       string

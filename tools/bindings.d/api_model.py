@@ -112,6 +112,12 @@ class Api:
                 subjects[one.subject].append(one)
         return {subject: types for subject, types in subjects.items() if types}
 
+    def error_codes(self) -> list[tuple[str, str]]:
+        """Returns the word in JSON and the name in messages of each error code, by number."""
+        names = {word: name for path in self._root.glob("src/base/result.cpp")
+                 for word, name in re.findall(r'case Errc::(\w+): return "(.*)";', path.read_text())}
+        return [(value.word, names.get(value.name, value.name)) for value in self._type("Errc").values]
+
     def methods_by_subject(self) -> dict[str, list[Method]]:
         subjects: dict[str, list[Method]] = {}
         for method in self.methods:

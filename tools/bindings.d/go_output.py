@@ -2,6 +2,7 @@
 import json
 import re
 
+import http_methods
 from api_model import Api, Member, Method, Type
 from output_text import file_text, listed, wrapped
 
@@ -108,6 +109,17 @@ def function(method: Method) -> list[str]:
             *listed(f"func (c *Client) {name}(", parameters, f") {returned} {{", "\t"), f"\tgiven := {given}", *body, "}"]
 
 
+def tables(api: Api) -> list[str]:
+    lines = ["", "var methods = map[string]methodTraits{"]
+    width = max(len(method.name) for method in api.methods) + len('"":')
+    for method in api.methods:
+        fields = [f"kind: {http_methods.kind(method)}Method"]
+        fields += map('{}: "{}"'.format, ("resumeArgument", "resumeField"), http_methods.RESUMED.get(method.name, ()))
+        lines.append("\t" + f'"{method.name}":'.ljust(width) + " {" + ", ".join(fields) + "},")
+    return [*lines, "}", "", "// The index is the Code.", "var errorCodes = []struct{ word, name string }{",
+            *(f'\t{{"{word}", "{name}"}},' for word, name in api.error_codes()), "}"]
+
+
 def source(lines: list[str]) -> str:
     code = "\n".join(line for line in lines if not line.lstrip().startswith("//"))
     imports = [f'\t"{path}"' for use, path in IMPORTS.items() if use in code]
@@ -121,4 +133,5 @@ def files(api: Api) -> dict[str, str]:
         [line for method in api.methods if len(method.options) > 1 for line in option_interface(method)])
     for subject, methods in api.methods_by_subject().items():
         made[f"client_{subject}"] = source([line for method in methods for line in function(method)])
+    made["client_tables"] = source(tables(api))
     return {f"bindings/go/{name}.go": text for name, text in made.items()}

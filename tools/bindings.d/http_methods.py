@@ -54,4 +54,6 @@ def kind(method: Method) -> str:
         return "watch"
     if method.name in READS or method.name == "exec_output":
         return "read"
+    if method.name == "revoke":
+        return "once"  # With a key, it would not report a right that the grant lacks.
     return "keyed" if any(option.name == "idempotency_key" for option in method.optional()) else "once"

@@ -6,6 +6,7 @@
 #include "base/bytes/sha256.hpp"
 #include "base/task/spec_rules.hpp"
 #include "client/masters/master_backup.hpp"
+#include "cluster/project_names.hpp"
 #include "gateway/web/calls/arguments.hpp"
 #include "gateway/web/change_json.hpp"
 #include "http/parameters.hpp"
@@ -66,7 +67,8 @@ Op<std::string> parse_job_spec(calls::Call call, WebCall web) {
 }
 
 Op<std::string> store_upload(calls::Call call, WebCall web) {
-  wire::PutUploadChunk request{.role = web.parameter("role"), .job = web.parameter("job")};
+  wire::PutUploadChunk request{.role = web.parameter("role"),
+                               .job = qualified_name(call.project(), web.parameter("job"))};
   if (request.role == "*") request.role.clear();
   if (std::string problem = rules::problem_of_role(request.role);
       !request.role.empty() && !problem.empty()) {

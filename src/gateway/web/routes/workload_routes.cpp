@@ -181,6 +181,7 @@ void add_job_routes(RouteTable& table) {
       .needs(Right::run)
       .offers("putUploadChunk")
       .by(store_upload)
+      .takes(project_parameter)
       .takes({"job", "string", "A job, service or schedule that the caller may run.", true})
       .takes({"role", "string", "The role of that job."})
       .takes({"executable", "boolean", "Tasks may run the file."})
