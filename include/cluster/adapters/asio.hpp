@@ -42,24 +42,22 @@ auto async_wait(Op<T> op, Token&& token) {
 
 namespace cluster_detail {
 
-// A template, so that each version of Asio in a program gets its own symbols.
-template <class Context>
 class AsioExecutor final : public StoppableExecutor {
  public:
   // Tells the executor when its context is destroyed.
-  struct Service final : Context::service {
-    explicit Service(Context& io)
-        : Context::service(io), executor(std::make_shared<AsioExecutor>(io)) {}
+  struct Service final : asio::execution_context::service {
+    explicit Service(asio::io_context& io)
+        : asio::execution_context::service(io), executor(std::make_shared<AsioExecutor>(io)) {}
     void shutdown() override {
       const std::lock_guard lock(executor->mutex_);
       executor->io_ = nullptr;
     }
 
-    inline static typename Context::id id;
+    inline static asio::execution_context::id id;
     const std::shared_ptr<AsioExecutor> executor;
   };
 
-  explicit AsioExecutor(Context& io) : io_(&io) {}
+  explicit AsioExecutor(asio::io_context& io) : io_(&io) {}
 
   void execute(Callback callback) override {
     const std::lock_guard lock(mutex_);
@@ -76,7 +74,7 @@ class AsioExecutor final : public StoppableExecutor {
 
  private:
   mutable std::mutex mutex_;
-  Context* io_;
+  asio::io_context* io_;
 };
 
 }  // namespace cluster_detail
@@ -84,7 +82,7 @@ class AsioExecutor final : public StoppableExecutor {
 // Returns an executor for `deliver_on`, `background_on` or `apply_on`. The context may stop or be
 // destroyed before the runtime. For `deliver_on`, only one thread may run it.
 inline std::shared_ptr<Executor> asio_executor(asio::io_context& io) {
-  return asio::use_service<cluster_detail::AsioExecutor<asio::io_context>::Service>(io).executor;
+  return asio::use_service<cluster_detail::AsioExecutor::Service>(io).executor;
 }
 
 }  // namespace cluster
