@@ -330,12 +330,14 @@ void Driver::on(LeadershipChanged&& changed) {
   runner_.update_status([&](LogStatus& status) { status.leadership = changed.leadership; });
   leadership_observers_.on_change(changed.leadership);
   writers_.on_leadership(changed.leadership);
+  proposals_.on_role_change();
   commands_.on_leadership(status().leadership);
 }
 
 void Driver::on(MembersChanged&& changed) {
   ports_->set_members(peers_of(changed.configuration));
   snapshots_.on_members(changed.configuration);
+  proposals_.on_role_change();
   if (!core().is_removed()) return;
   const Error removal = core().removal();
   catch_ups_.settle([&](std::uint64_t tag) {
@@ -371,6 +373,7 @@ void Driver::fail(const Error& why) {
     status.failure = failure;
     status.leadership = Leadership{};
   });
+  proposals_.fail(failure);
   appends_.fail(failure);
   catch_ups_.fail(failure);
   commands_.fail(failure);

@@ -17,6 +17,7 @@
 #include "replog/driver/log_reader.hpp"
 #include "replog/driver/observers.hpp"
 #include "replog/driver/open_appends.hpp"
+#include "replog/driver/proposals.hpp"
 #include "replog/driver/replica_health.hpp"
 #include "replog/driver/snapshots.hpp"
 #include "replog/driver/writer_queue.hpp"
@@ -42,12 +43,14 @@ struct DriverLimits {
   Duration rest_probe = std::chrono::minutes(5);  // See `Core::probe`.
 };
 
+class ClientRouter;
 class SharedLogs;
 
 // Place of a log that shares its host with others.
 struct SharedPlace {
   SharedLogs* logs = nullptr;  // Null: the log is alone. Must outlive the driver.
   LogId log;
+  ClientRouter* clients = nullptr;
 };
 
 class Driver final : private PortUser, private ActionHandler {
@@ -62,6 +65,7 @@ class Driver final : private PortUser, private ActionHandler {
 
   // The calls of `Log` and its writers.
   void append(std::vector<AppendCall> calls) { appends_.append(std::move(calls)); }
+  Proposals& proposals() { return proposals_; }
   void read_after_repair(Position from, Position to, std::size_t bytes_max,
                          Promise<std::vector<Entry>>, const CallOptions& = {});
   void catch_up(Promise<LogRange>, const CallOptions& = {});
@@ -150,6 +154,7 @@ class Driver final : private PortUser, private ActionHandler {
   CoreRunner runner_;
   std::unique_ptr<runtime::Alarm> alarm_;
   OpenAppends appends_;
+  Proposals proposals_{runner_, appends_};
   // Tags of catch-ups and commands begin at random, so that an old response never completes a new
   // request.
   std::uint64_t next_catch_up_;

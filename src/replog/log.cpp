@@ -40,6 +40,7 @@ Log::~Log() {
   runtime::run_on_node(impl_->host, [&uses_background, impl = impl_.get()] {
     for (Callback& dependent : impl->on_close) dependent();
     impl->service.reset();
+    if (impl->driver) impl->driver->proposals().close();
     uses_background = impl->driver && impl->driver->uses_background();
     impl->driver.reset();
     if (impl->own_listener) impl->host.transport().stop_listening(impl->own_listener);
@@ -47,6 +48,7 @@ Log::~Log() {
     // that.
     impl->host.finish_groups();
   });
+  impl_->proposals.take();
   // A snapshot that was being written is abandoned.
   if (uses_background) impl_->host.finish_background();
   std::vector<replog::AppendCall> dropped;
@@ -216,7 +218,7 @@ Log make_log(runtime::Host& host, runtime::ListenerId listener, LogOptions optio
         },
         limits, std::move(opened.snapshots), place);
     if (raw->options.serve_clients) {
-      raw->service = std::make_unique<ClientService>(host, listener, *raw->driver);
+      raw->service = std::make_unique<ClientService>(host, listener, place, *raw->driver);
     }
   });
   return LogAccess::make(std::move(impl));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/random.hpp"
+#include "replog/client_router.hpp"
 #include "replog/journal/journal_store.hpp"
 #include "replog/journal/shared_store.hpp"
 #include "replog/open.hpp"
@@ -56,6 +57,7 @@ struct LogHost::Impl {
       : host(h), options(std::move(o)), store(std::move(s)) {}
   ~Impl() {
     runtime::run_on_node(host, [this] {
+      clients.reset();
       logs.reset();
       if (listener) host.transport().stop_listening(listener);
       // Another process may open the directory only after all writes have finished.
@@ -73,6 +75,7 @@ struct LogHost::Impl {
       replog::SharedLogsOptions shared{.identity = store->identity(),
                                        .silence_max = options.silence_max,
                                        .beat_interval = options.beat_interval};
+      clients = std::make_unique<replog::ClientRouter>(host, listener);
       logs = std::make_unique<replog::SharedLogs>(
           host, listener, shared, [keeps = store](const std::vector<replog::LogChanges>& changes) {
             return keeps->commit(changes);
@@ -85,11 +88,6 @@ struct LogHost::Impl {
   Result<void> complete(LogId log, LogOptions& given) const {
     const replog::Identity& identity = store->identity();
     if (!log) return wrong_option("a log's id is not 0");
-    if (given.serve_clients) {
-      return Error{Errc::unsupported,
-                   "LogOptions::serve_clients: a client names no log; use Log::open for the one "
-                   "that serves clients"};
-    }
     bool is_other = (given.cluster && given.cluster != identity.cluster) ||
                     (given.self && given.self != identity.member);
     if (is_other) return wrong_option("LogOptions name another cluster or member than the host's");
@@ -115,8 +113,9 @@ struct LogHost::Impl {
   LogHostOptions options;
   std::shared_ptr<replog::SharedStore> store;
   runtime::ListenerId listener;
-  std::unique_ptr<replog::SharedLogs> logs;  // Node thread.
-  std::mutex opening;                        // Logs are opened one at a time.
+  std::unique_ptr<replog::SharedLogs> logs;       // Node thread.
+  std::unique_ptr<replog::ClientRouter> clients;  // Node thread.
+  std::mutex opening;                             // Logs are opened one at a time.
 };
 
 LogHost::LogHost(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -144,8 +143,8 @@ Result<Log> LogHost::open_log(LogId log, LogOptions options) {
     return std::move(completed).error();
   }
   if (auto is_free = impl_->check_not_open(log); !is_free) return std::move(is_free).error();
-  return replog::open_shared(impl_->host, {impl_->logs.get(), log}, std::move(options),
-                             impl_->store->store_of(log), impl_);
+  return replog::open_shared(impl_->host, {impl_->logs.get(), log, impl_->clients.get()},
+                             std::move(options), impl_->store->store_of(log), impl_);
 }
 
 NodeId LogHost::self() const { return impl_->store->identity().member; }

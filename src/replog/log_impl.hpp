@@ -11,6 +11,7 @@
 #include "cluster/log.hpp"
 #include "replog/client_service.hpp"
 #include "replog/driver.hpp"
+#include "runtime/inbox.hpp"
 
 namespace cluster {
 
@@ -31,6 +32,8 @@ struct Log::Impl : std::enable_shared_from_this<Log::Impl> {
   std::unique_ptr<replog::ClientService> service;  // Node thread; null if clients are not served.
 
   std::vector<Callback> on_close;  // Node thread. They run before the driver ends.
+
+  runtime::Inbox<replog::ProposeCall> proposals;
 
   mutable std::mutex mutex;
   std::shared_ptr<Impl> viewed;  // Guarded. For a view: its log, or null before `show`.

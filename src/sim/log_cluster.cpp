@@ -284,7 +284,7 @@ void LogCluster::append_to_second(LogMember& member,
     });
     std::vector<replog::AppendCall> calls;
     Bytes data("second" + std::to_string(++second_appends_));
-    calls.push_back({std::move(data), 0, std::move(promise), false, {}, nullptr});
+    calls.push_back({std::move(data), 0, std::move(promise), replog::Kind::data, {}, nullptr});
     member.second->append(std::move(calls));
   });
 }
@@ -417,7 +417,7 @@ void LogCluster::append(LogMember& member, std::string text, std::uint64_t term,
         });
         std::vector<replog::AppendCall> calls;
         checker_.on_asked(member.peer.id, data);
-        calls.push_back({data, term, std::move(promise), false, options, nullptr});
+        calls.push_back({data, term, std::move(promise), replog::Kind::data, options, nullptr});
         member.driver->append(std::move(calls));
       });
 }

@@ -1,7 +1,5 @@
 // Implements `LogClient`: keeps a session to one member, if possible to the leader.
 //
-//   resting -> dialing -> greeting -> open -> (session lost) -> resting
-//
 // If an open session turns out not to lead to the leader, no further calls are sent until the open
 // ones are answered. Then the client moves to the leader.
 #include "cluster/log_client.hpp"
@@ -10,23 +8,18 @@
 #include <deque>
 #include <limits>
 #include <map>
-#include <mutex>
 #include <utility>
 
 #include "base/metrics/metrics.hpp"
-#include "base/random.hpp"
-#include "replog/client/client_messages.hpp"
+#include "replog/client/client_proposals.hpp"
+#include "runtime/inbox.hpp"
 #include "runtime/open_calls.hpp"
-#include "runtime/transport.hpp"
 
 namespace cluster {
 namespace {
 
 using replog::ClientAppend;
 using replog::ClientBody;
-
-constexpr Duration backoff_min = std::chrono::milliseconds(20);
-constexpr Duration backoff_max = std::chrono::seconds(1);
 
 struct ClientCall {
   ClientBody request;
@@ -36,22 +29,14 @@ struct ClientCall {
 };
 
 // Node thread only.
-class Connection final : private runtime::SessionHandler {
+class Connection final : private replog::MemberLinkUser {
  public:
   Connection(runtime::Host& host, LogClientOptions options)
       : host_(host),
         options_(std::move(options)),
-        log_(host.logger().with_part("log client")),
-        random_(host.random_seed()),
-        next_member_(random_.below(options_.members.size())),
-        dial_at_(host.now()),
         calls_(host),
-        alarm_(host.make_alarm([this] { on_wake(); })) {
-    alarm_->set(dial_at_);
-  }
-  ~Connection() override {
-    if (session_) host_.transport().close(session_);
-  }
+        alarm_(host.make_alarm([this] { on_wake(); })),
+        link_(host, options_, *this) {}
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
@@ -61,17 +46,24 @@ class Connection final : private runtime::SessionHandler {
     set_alarm();
   }
 
+  void call(std::vector<replog::ProposeCall> calls) {
+    if (!proposals_) proposals_ = std::make_unique<replog::ClientProposals>(host_, options_);
+    proposals_->propose(std::move(calls));
+  }
+
   Metrics metrics() const {
     return {
         counter("cluster_log_client_appends_total", "Appends asked of this client.", appends_),
-        counter("cluster_log_client_dials_total", "Members dialed.", dials_),
-        counter("cluster_log_client_moves_total", "Moves after the leader.", moves_),
-        gauge("cluster_log_client_open_calls", "Calls without an answer.", open_.size()),
+        counter("cluster_log_client_dials_total", "Members dialed.",
+                link_.dials() + (proposals_ ? proposals_->link().dials() : 0)),
+        counter("cluster_log_client_moves_total", "Moves after the leader.",
+                link_.moves() + (proposals_ ? proposals_->link().moves() : 0)),
+        gauge("cluster_log_client_open_calls", "Calls without an answer.",
+              open_.size() + (proposals_ ? proposals_->open_calls() : 0)),
     };
   }
 
  private:
-  enum class State : std::uint8_t { resting, dialing, greeting, open };
   struct Open {
     ClientCall call;
     runtime::OpenCall registration;
@@ -103,54 +95,12 @@ class Connection final : private runtime::SessionHandler {
     waiting_.push_back(tag);
   }
 
-  void dial() {
-    state_ = State::dialing;
-    member_ = leader_.host.empty() ? options_.members[next_member_++ % options_.members.size()]
-                                   : std::exchange(leader_, {});
-    dials_ += 1;
-    session_ = host_.transport().dial(member_, runtime::Lane::log_client, *this);
-  }
-
-  void on_open(runtime::SessionId session, const Endpoint&) override {
-    if (session != session_) return;
-    state_ = State::greeting;
-    send({0, replog::ClientHello{options_.cluster}});
-  }
-
-  void on_message(runtime::SessionId session, Bytes bytes) override {
-    if (session != session_) return;
-    auto message = replog::decode_client_message(bytes);
-    if (!message) {
-      lose(message.error());
-    } else if (message->tag != 0) {
-      on_response(message->tag, std::move(message->body));
-    } else if (const auto* welcome = std::get_if<replog::ClientWelcome>(&message->body)) {
-      on_welcome(*welcome);
-    } else if (const auto* refusal = std::get_if<Error>(&message->body)) {
-      lose(*refusal);  // Another member may accept us.
-    }
-    set_alarm();
-  }
-
-  void on_close(runtime::SessionId session, const Error& why) override {
-    if (session != session_) return;
-    session_ = {};
-    lose(why);
-    set_alarm();
-  }
-
-  void on_welcome(const replog::ClientWelcome& welcome) {
-    if (state_ == State::greeting) {
-      state_ = State::open;
-      backoff_ = backoff_min;
-      log_.info("serves us", "member", member_, "leads", welcome.leads);
-    }
-    leader_ = welcome.leads || welcome.leader == member_ ? Endpoint{} : welcome.leader;
+  void on_welcome(const replog::ClientWelcome&) override {
     follow_leader();
     send_waiting();
   }
 
-  void on_response(std::uint64_t tag, ClientBody response) {
+  void on_response(std::uint64_t tag, ClientBody response) override {
     auto at = open_.find(tag);
     if (at == open_.end() || !at->second.is_sent) return;  // The call has already timed out.
     if (auto* error = std::get_if<Error>(&response)) {
@@ -164,14 +114,11 @@ class Connection final : private runtime::SessionHandler {
   }
 
   void follow_leader() {
-    if (state_ != State::open || leader_.host.empty() || sent_calls_ > 0) return;
-    moves_ += 1;
-    hang_up();
-    dial();
+    if (!link_.leader().host.empty() && sent_calls_ == 0) link_.move_to_leader();
   }
 
   void send_waiting() {
-    if (state_ != State::open || !leader_.host.empty()) return;
+    if (!link_.is_open() || !link_.leader().host.empty()) return;
     for (; !waiting_.empty(); waiting_.pop_front()) {
       auto at = open_.find(waiting_.front());
       if (at == open_.end()) continue;
@@ -179,9 +126,10 @@ class Connection final : private runtime::SessionHandler {
       open.is_sent = true;
       sent_calls_ += 1;
       // An append is never sent twice, so its data can be moved out.
-      send({at->first,
-            open.is_append() ? std::exchange(open.call.request, ClientAppend{}) : open.call.request,
-            timeout_of(open)});
+      link_.send(
+          {at->first,
+           open.is_append() ? std::exchange(open.call.request, ClientAppend{}) : open.call.request,
+           timeout_of(open)});
     }
   }
 
@@ -193,19 +141,9 @@ class Connection final : private runtime::SessionHandler {
     return left > std::numeric_limits<std::uint32_t>::max() ? 0 : static_cast<std::uint32_t>(left);
   }
 
-  void send(const replog::ClientMessage& message) {
-    host_.transport().send(session_, encode(message));
-  }
-  void hang_up() {
-    if (session_) host_.transport().close(std::exchange(session_, {}));
-  }
-
-  // Ends the session. Reads are sent again to the next member. Nobody can tell whether an append
-  // was carried out, so it fails.
-  void lose(const Error& why) {
-    hang_up();
-    log_.info("lost member", "member", member_, "why", why.message());
-    last_failure_ = why;
+  // Reads are sent again to the next member. Nobody can tell whether an append was carried out, so
+  // it fails.
+  void on_lost(const Error& why) override {
     std::deque<std::uint64_t> again;
     for (auto at = open_.begin(); at != open_.end();) {
       auto lost = at++;
@@ -219,11 +157,6 @@ class Connection final : private runtime::SessionHandler {
       again.push_back(lost->first);
     }
     waiting_.insert(waiting_.begin(), again.begin(), again.end());
-    leader_ = {};
-    state_ = State::resting;
-    auto pause = static_cast<std::uint64_t>(backoff_.count());
-    dial_at_ = host_.now() + Duration(pause / 2 + random_.below(pause / 2 + 1));
-    backoff_ = std::min(backoff_ * 2, backoff_max);
   }
 
   void give_up(std::uint64_t tag, Errc why) {
@@ -236,7 +169,8 @@ class Connection final : private runtime::SessionHandler {
     } else if (open.is_sent) {
       finish(at, Error{why, "no answer came in time", outcome});
     } else {
-      finish(at, Error{why, "no member took it in time: " + last_failure_.message(), outcome});
+      finish(at,
+             Error{why, "no member took it in time: " + link_.last_failure().message(), outcome});
     }
     follow_leader();
     set_alarm();
@@ -253,34 +187,22 @@ class Connection final : private runtime::SessionHandler {
 
   void on_wake() {
     calls_.expire(host_.now());
-    if (state_ == State::resting && host_.now() >= dial_at_) dial();
     set_alarm();
   }
-  void set_alarm() {
-    alarm_->set(std::min(calls_.deadline(), state_ == State::resting ? dial_at_ : time_never));
-  }
+  void set_alarm() { alarm_->set(calls_.deadline()); }
 
   runtime::Host& host_;
   const LogClientOptions options_;
-  const Logger log_;
-  Random random_;
-  State state_ = State::resting;
-  runtime::SessionId session_;
-  std::size_t next_member_;
-  Time dial_at_;
-  Duration backoff_ = backoff_min;
-  Endpoint member_;  // The client is connected to it, or connecting.
-  Endpoint leader_;  // The leader, if it is another member; empty if it is this one or unknown.
-  Error last_failure_{Errc::unreachable, "no member was reached yet"};
-
   runtime::OpenCalls calls_;
   std::uint64_t last_tag_ = 0;
   std::map<std::uint64_t, Open> open_;  // By tag.
   std::deque<std::uint64_t> waiting_;   // Calls to send; may contain calls that have ended.
   std::size_t bytes_ = 0;
   std::size_t sent_calls_ = 0;
-  std::uint64_t dials_ = 0, moves_ = 0, appends_ = 0;
+  std::uint64_t appends_ = 0;
   std::unique_ptr<runtime::Alarm> alarm_;
+  replog::MemberLink link_;
+  std::unique_ptr<replog::ClientProposals> proposals_;  // Null until the first proposal.
 };
 
 }  // namespace
@@ -291,8 +213,8 @@ struct LogClient::Impl : std::enable_shared_from_this<LogClient::Impl> {
   runtime::Host& host;
   runtime::HostHold hold = host.hold();
   std::unique_ptr<Connection> connection;  // Node thread.
-  std::mutex mutex;
-  std::vector<ClientCall> inbox;  // Guarded. Collects calls until the node thread takes them.
+  runtime::Inbox<ClientCall> inbox;
+  runtime::Inbox<replog::ProposeCall> proposals;
 
   // `T` is the response's type in `ClientBody`.
   template <class T>
@@ -305,27 +227,17 @@ struct LogClient::Impl : std::enable_shared_from_this<LogClient::Impl> {
       if (!body) return promise.complete(std::move(body).error());
       promise.complete(std::get<T>(*std::move(body)));
     });
-    bool is_first = false;
-    {
-      std::lock_guard lock(mutex);
-      is_first = inbox.empty();
-      inbox.push_back({std::move(request), ClientBody(T{}).index(), std::move(response), options});
-    }
-    if (is_first) {
-      host.post([weak = weak_from_this()] {
-        if (auto self = weak.lock()) self->drain();
-      });
-    }
+    push(&Impl::inbox, {std::move(request), ClientBody(T{}).index(), std::move(response), options});
     return op;
   }
 
-  void drain() {
-    std::vector<ClientCall> calls;
-    {
-      std::lock_guard lock(mutex);
-      calls.swap(inbox);
-    }
-    if (connection) connection->call(std::move(calls));
+  template <class Call>
+  void push(runtime::Inbox<Call> Impl::*into, Call one) {
+    if (!(this->*into).push(std::move(one))) return;
+    host.post([weak = weak_from_this(), into] {
+      auto self = weak.lock();
+      if (self && self->connection) self->connection->call(((*self).*into).take());
+    });
   }
 };
 
@@ -339,9 +251,8 @@ LogClient::~LogClient() {
     return;
   }
   runtime::run_on_node(impl_->host, [impl = impl_.get()] { impl->connection.reset(); });
-  std::vector<ClientCall> dropped;
-  std::lock_guard lock(impl_->mutex);
-  dropped.swap(impl_->inbox);
+  impl_->inbox.take();
+  impl_->proposals.take();
 }
 
 Result<LogClient> LogClient::open(Runtime& runtime, LogClientOptions options) {
@@ -352,6 +263,9 @@ Result<LogClient> LogClient::open(Runtime& runtime, LogClientOptions options) {
   if (options.members.empty()) {
     return Error{Errc::invalid_argument, "LogClientOptions::members names no member to ask"};
   }
+  if (options.log && !*options.log) {
+    return Error{Errc::invalid_argument, "LogClientOptions::log is 0; the ids of logs start at 1"};
+  }
   auto impl = std::make_shared<Impl>(runtime.host());
   runtime::run_on_node(impl->host, [&] {
     impl->connection = std::make_unique<Connection>(impl->host, std::move(options));
@@ -361,6 +275,15 @@ Result<LogClient> LogClient::open(Runtime& runtime, LogClientOptions options) {
 
 Op<Position> LogClient::append(Bytes data, const CallOptions& options) {
   return impl_->call<Position>(options, ClientAppend{std::move(data)});
+}
+
+Op<Bytes> LogClient::propose(Bytes command, const CallOptions& options) {
+  if (impl_->host.is_forked()) return Op<Bytes>::ready(runtime::forked_error());
+  Promise<Bytes> promise(impl_->host.delivery());
+  Op<Bytes> op = promise.op();
+  impl_->push(&Impl::proposals,
+              {std::move(command), replog::SessionVerb::command, std::move(promise), options});
+  return op;
 }
 
 Op<std::vector<Entry>> LogClient::read(Position from, Position to, std::size_t bytes_max,

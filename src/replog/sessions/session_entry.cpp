@@ -30,4 +30,9 @@ Result<SessionEntry> decode_session_entry(ByteView data) {
   return entry;
 }
 
+Error command_too_large(std::size_t size, std::size_t limit) {
+  return {Errc::too_large, "a command of " + std::to_string(size) + " bytes is over the limit of " +
+                               std::to_string(limit) + " (LogOptions::entry_size_max)"};
+}
+
 }  // namespace cluster::replog

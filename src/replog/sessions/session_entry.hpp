@@ -10,9 +10,6 @@
 
 namespace cluster::replog {
 
-// An entry is at most this much larger than its command.
-inline constexpr std::size_t session_header_max = 64;
-
 // These values are stored and sent: never renumber them.
 enum class SessionVerb : std::uint8_t {
   open = 0,
@@ -27,7 +24,7 @@ struct SessionEntry {
   SessionVerb verb = SessionVerb::open;
   std::uint64_t session = 0;   // For `open`: a random number that identifies the request.
   std::uint64_t awaited = 0;   // The proposer needs no result of a lower sequence number.
-  std::uint64_t sequence = 0;  // At least `awaited`; a session's first command has 0.
+  std::uint64_t sequence = 0;  // At least `awaited`.
   std::uint64_t round = 0;     // Grows whenever the proposer sends its open commands again.
   std::uint64_t age_ms = 0;    // Age of the session on the proposer's monotonic clock.
   ByteView command{};
@@ -38,6 +35,7 @@ struct SessionEntry {
 void write_session_entry(const SessionEntry&, ByteWriter&);
 // The command refers to the end of `data`. Fails with `corrupt`.
 Result<SessionEntry> decode_session_entry(ByteView data);
+Error command_too_large(std::size_t size, std::size_t limit);
 
 // These values are sent: never renumber them.
 enum class ProposalStatus : std::uint8_t {

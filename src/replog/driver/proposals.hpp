@@ -1,0 +1,56 @@
+// Connects proposers with this replica: appends their entries, and passes on the outcomes that its
+// session table reports. Node thread only.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "replog/driver/open_appends.hpp"
+#include "replog/sessions/proposer.hpp"
+
+namespace cluster::replog {
+
+// Receives the outcomes for proposers in other processes.
+class OutcomeObserver {
+ public:
+  virtual ~OutcomeObserver() = default;
+
+  virtual void on_outcomes(std::span<const ProposalOutcome>) = 0;
+  virtual void on_gap(const Error& why) = 0;  // Some outcomes will never be reported.
+};
+
+class Proposals final : private ProposalRoute {
+ public:
+  Proposals(CoreRunner& runner, OpenAppends& appends) : runner_(runner), appends_(appends) {}
+
+  // For this member's own callers.
+  void propose(std::vector<ProposeCall>);
+  void close();
+
+  // For clients. `refusal` says why this replica reports no outcomes.
+  std::optional<Error> refusal() const;
+  std::size_t command_bytes_max() const override { return runner_.options().entry_size_max; }
+  void append(std::vector<Bytes> entries, std::function<void(const Error&)> on_failed);
+  void observe(OutcomeObserver* observer) { observer_ = observer; }
+
+  void on_outcomes(std::span<const ProposalOutcome>);
+  void on_restored();
+  void on_role_change();  // The leader or the members have changed.
+  void fail(const Error&);
+
+ private:
+  bool is_usable() const override;
+  void submit(std::vector<Bytes> entries, std::uint64_t round) override;
+  Error timeout_error() const override;
+
+  CoreRunner& runner_;
+  OpenAppends& appends_;
+  std::unique_ptr<Proposer> proposer_;  // Null until the first call.
+  OutcomeObserver* observer_ = nullptr;
+  runtime::Lifeline lifeline_;
+};
+
+}  // namespace cluster::replog
