@@ -92,6 +92,7 @@ struct MasterStatus {
   isHttps @17 :Bool;
   apis @18 :List(ApiListener);
   knowsAwaitReader @19 :Bool;
+  hasReceipts @20 :Bool;
 }
 
 struct ApiListener {
@@ -572,6 +573,27 @@ struct ChangeGuard {
   isUsersKey @1 :Bool;
   hasRevision @2 :Bool;
   revision @3 :UInt64;
+  wish @4 :ReceiptWish;           # Older masters ignore it, and send the plain response.
+}
+
+struct ReceiptWish {
+  call @0 :UInt64;
+  note @1 :Data;
+  wantsRow @2 :Bool;
+}
+
+struct GetReceipt {
+  key @0 :Text;
+  call @1 :UInt64;
+}
+
+struct Receipt {
+  isRepeated @0 :Bool;
+  isSameCall @1 :Bool;
+  position @2 :UInt64;
+  response @3 :Data;
+  note @4 :Data;
+  row @5 :Registry.ChangedRow;
 }
 
 struct AdminMessage {
@@ -744,6 +766,9 @@ struct AdminMessage {
     getHostPrivileges @165 :Void;
     setHostPolicy @166 :SetHostPolicy;
     hostPrivileges @167 :HostPrivilegeRows;
+    getReceipt @168 :GetReceipt;
+    keepNote @169 :Void;
+    receipt @170 :Receipt;
   }
 }
 

@@ -274,6 +274,29 @@ struct ChangeReceipt {            # Since format 10.
   response @2 :Data;
 }
 
+struct ChangedRow {               # Since format 11, like the next two.
+  secrets @0 :List(SecretRecord);
+  roles @1 :List(RoleRecord);
+  agents @2 :List(AgentRecord);
+  grants @3 :List(GrantRecord);
+  documents @4 :List(DocumentRecord);
+}
+
+struct ReceiptTerms {
+  owner @0 :UInt64;
+  expiresAt @1 :Int64;
+  call @2 :UInt64;
+  note @3 :Data;
+  subject @4 :ExpectedRevision;
+}
+
+struct ReceiptRecord {
+  change @0 :ChangeReceipt;
+  terms @1 :ReceiptTerms;
+  position @2 :UInt64;
+  row @3 :ChangedRow;
+}
+
 struct AuditRecord {
   position @0 :UInt64;
   at @1 :Int64;
@@ -453,6 +476,7 @@ struct Audited {
   from @4 :Text;                  # Since format 8.
   receipt @5 :ChangeReceipt;
   expected @6 :ExpectedRevision;
+  terms @7 :ReceiptTerms;         # Since format 11.
 }
 
 # The following commands: since format 8.
@@ -469,6 +493,7 @@ struct DocumentRecord {
   name @0 :Text;
   value @1 :Data;
   revision @2 :UInt64;
+  settingsRevision @3 :UInt64;    # Since format 11.
 }
 
 struct SetDocument {
@@ -478,6 +503,7 @@ struct SetDocument {
   jobs @3 :List(Spec.JobInfo);
   at @4 :Int64;
   events @5 :List(EventFacts);    # Since format 10.
+  isProgress @6 :Bool;            # Since format 11.
 }
 
 struct RemoveDocument {
@@ -627,5 +653,6 @@ struct StatePart {
     tokens @13 :List(TokenRecord);
     documents @14 :List(DocumentRecord);
     events @15 :List(EventRecord); # Since format 10.
+    receipts @16 :List(ReceiptRecord); # Since format 11.
   }
 }

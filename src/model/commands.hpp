@@ -13,6 +13,7 @@
 #include "base/type_list.hpp"
 #include "cluster/allocator.hpp"
 #include "cluster/fields.hpp"
+#include "model/receipt_record.hpp"
 #include "model/records.hpp"
 
 namespace cluster {
@@ -197,7 +198,9 @@ struct SetDocument {
   std::vector<JobSpec> jobs;   // Their instances are not wanted until `SetInstances` says so.
   WallTime at;
   std::vector<EventFacts> events{};  // They describe this change. Since format 10.
-  CLUSTER_FIELDS(name, value, replaces, jobs, at, events)
+  // The value only records progress, and has the same settings as before. Since format 11.
+  bool is_progress = false;
+  CLUSTER_FIELDS(name, value, replaces, jobs, at, events, is_progress)
 };
 struct RemoveDocument {
   std::string name;
@@ -283,6 +286,8 @@ struct Audited {
   std::string from{};  // See `AuditRecord::from`.
   std::optional<ChangeReceipt> receipt{};
   std::optional<ExpectedRevision> expected{};  // The command is refused at any other revision.
+  // With these and without `what`, the audit trail gets no row. Since format 11.
+  std::optional<ReceiptTerms> terms{};
 };
 
 // All commands, with their names in schema/registry.capnp. A new one is added at the end. This is a

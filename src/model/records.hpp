@@ -246,8 +246,10 @@ struct DocumentRecord {
   std::string name;  // "service/web"
   Bytes value;
   std::uint64_t revision = 0;  // Log position of the entry that set the value.
+  // All revisions from this one on have the same settings. 0: only `revision`. Since format 11.
+  std::uint64_t settings_revision = 0;
 
-  CLUSTER_FIELDS(name, value, revision)
+  CLUSTER_FIELDS(name, value, revision, settings_revision | added_later)
   friend bool operator==(const DocumentRecord&, const DocumentRecord&) = default;
 };
 

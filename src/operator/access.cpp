@@ -40,8 +40,9 @@ struct Table {
   const Request& request;
   const ClusterState& state;
 
-  // Everybody may find the leader, and see what they may do.
-  RequestNeeds operator()(const In<TypeList<wire::GetStatus, wire::GetAccess>> auto&) const {
+  // Everybody may find the leader, and see what they may do and have done.
+  RequestNeeds operator()(
+      const In<TypeList<wire::GetStatus, wire::GetAccess, wire::GetReceipt>> auto&) const {
     return {};
   }
 

@@ -17,6 +17,7 @@
 #include "pki/signer.hpp"
 #include "registry/service/key_service.hpp"
 #include "registry/state/access_control.hpp"
+#include "registry/state/format.hpp"
 
 namespace cluster::operators {
 namespace {
@@ -277,6 +278,7 @@ wire::MasterStatus Service::status_for(const Caller& sender) {
                             .http = http_,
                             .format = state.format()};
   status.knows_await_reader = true;
+  status.has_receipts = state.format() >= registry::format_of_receipts;
   status.is_https = is_https_;
   if (apis_) status.apis = apis_();
   if (knows_rights && registry::AccessControl(state).allows(*caller, Right::view, {})) {

@@ -194,7 +194,8 @@ void ScheduleCore::look(const std::string& name, Live& live, master::Timestamp a
                                .value = live.proposed,
                                .replaces = document.revision,
                                .jobs = std::move(jobs),
-                               .at = at.wall},
+                               .at = at.wall,
+                               .is_progress = true},
                    effects);
   }
   live.is_blocked = !record.waiting.empty();

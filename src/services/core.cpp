@@ -421,11 +421,14 @@ bool ServiceCore::stop_leaving(Round& round, const std::vector<Part>& parts, std
 }
 
 void ServiceCore::save(Round& round, const ServiceRecord& changed) {
+  const bool has_same_goal = changed.instances == round.service.instances &&
+                             intended_version(changed) == intended_version(round.service);
   propose(round, SetDocument{.name = document_of_service(round.name),
                              .value = Bytes(to_json(changed)),
                              .replaces = round.live.revision,
                              .jobs = {},
-                             .at = round.at.wall});
+                             .at = round.at.wall,
+                             .is_progress = has_same_goal});
 }
 
 void ServiceCore::propose(Round& round, ClusterCommand command) {

@@ -198,7 +198,8 @@ void ScalingManager::store(const std::string& name, const ScalingResult& result,
                                     .value = Bytes(to_json(service)),
                                     .replaces = stored->revision,
                                     .jobs = {},
-                                    .at = at.wall},
+                                    .at = at.wall,
+                                    .is_progress = service.instances == before},
                         lifeline_.guard(master::if_refused(
                             [this, name, result, before, tries](
                                 master::Timestamp, const std::string&, master::Effects&) {

@@ -51,13 +51,25 @@ struct AdminBodyTypes {
 };
 using AdminBody = CompiledVariant<AdminBodyTypes>;
 
+// Asks for a `Receipt` (receipt_messages.hpp) instead of the plain response to a change.
+struct ReceiptWish {
+  // A hash of the client's call and its arguments. It identifies a repetition even if names have
+  // led to another request. 0: the request does.
+  std::uint64_t call = 0;
+  Bytes note{};  // Repetitions get it back. It must hold no secret.
+  bool wants_row = false;
+  CLUSTER_FIELDS(call, note, wants_row)
+  friend bool operator==(const ReceiptWish&, const ReceiptWish&) = default;
+};
+
 // Makes a change conditional and safe to repeat: see `ChangeOptions` and ADR 0030.
 struct ChangeGuard {
   std::string key{};          // The idempotency key; empty: none.
   bool is_users_key = false;  // False: a client has made it for its own retries.
   bool has_revision = false;
   std::uint64_t revision = 0;
-  CLUSTER_FIELDS(key, is_users_key, has_revision, revision)
+  std::optional<ReceiptWish> wish{};
+  CLUSTER_FIELDS(key, is_users_key, has_revision, revision, wish)
   friend bool operator==(const ChangeGuard&, const ChangeGuard&) = default;
 };
 

@@ -17,6 +17,7 @@
 #include "wire/monitor_messages.hpp"
 #include "wire/pool_messages.hpp"
 #include "wire/project_messages.hpp"
+#include "wire/receipt_messages.hpp"
 #include "wire/resource_messages.hpp"
 #include "wire/schedule_messages.hpp"
 #include "wire/service_messages.hpp"
@@ -31,12 +32,14 @@ using AgentRequests = JoinedTypes<ExecRequests, FileRequests, MonitorRequests, V
 using MasterRequests =
     JoinedTypes<TaskRequests, ResourceRequests, AccessRequests, MemberRequests, ServiceRequests,
                 ScheduleRequests, InputRequests, IdentityRequests, BackupRequests, ProjectRequests,
-                PoolRequests, MigrationRequests, ImageQueries, EventRequests>::List;
+                PoolRequests, MigrationRequests, ImageQueries, EventRequests,
+                ReceiptRequests>::List;
 using AdminAnswers =
     JoinedTypes<CommonAnswers, TaskAnswers, ResourceAnswers, AccessAnswers, MemberAnswers,
                 ExecAnswers, FileAnswers, MonitorAnswers, VolumeAnswers, ServiceAnswers,
                 ScheduleAnswers, IdentityAnswers, BackupAnswers, ProjectAnswers, PoolAnswers,
-                MigrationAnswers, AgentHistoryAnswers, ImageAnswers, EventAnswers>::List;
+                MigrationAnswers, AgentHistoryAnswers, ImageAnswers, EventAnswers,
+                ReceiptAnswers>::List;
 
 using AdminBodies = JoinedTypes<AdminAnswers, MasterRequests, AgentRequests>::List;
 

@@ -141,9 +141,12 @@ struct MasterStatus {
   bool is_https = false;            // `http` uses TLS.
   std::vector<ApiListener> apis{};  // It can serve these.
   bool knows_await_reader = false;
+  // The requests of receipt_messages.hpp work. Unlike `format`, this does not pass the socket of an
+  // older node, which could not forward them.
+  bool has_receipts = false;
   CLUSTER_FIELDS(self, cluster, term, leader, log_end, applied, digest, agents, frameworks, tasks,
                  jobs, members, version, process, http, missing_keys, format, is_https, apis,
-                 knows_await_reader)
+                 knows_await_reader, has_receipts)
   friend bool operator==(const MasterStatus&, const MasterStatus&) = default;
 };
 struct MetricsAnswer {

@@ -96,6 +96,14 @@ void Sha256::mix(const unsigned char* block) {
   for (std::size_t i = 0; i < state_.size(); ++i) state_[i] += mixed[i];
 }
 
+std::uint64_t short_sha256(std::string_view data) {
+  Sha256 sum;
+  sum.add(data);
+  std::uint64_t hash = 0;
+  for (const std::uint8_t byte : sum.bytes()) hash = hash << 8 | byte;
+  return hash;
+}
+
 std::string sha256_hex(std::string_view data) {
   Sha256 sum;
   sum.add(data);

@@ -28,5 +28,6 @@ class Sha256 {
 };
 
 std::string sha256_hex(std::string_view data);
+std::uint64_t short_sha256(std::string_view data);  // Returns the last eight bytes.
 
 }  // namespace cluster

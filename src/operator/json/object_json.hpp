@@ -11,6 +11,7 @@
 #include <string>
 
 #include "cluster/client/listings.hpp"
+#include "model/receipt_record.hpp"
 #include "model/records.hpp"
 #include "operator/lists/listing.hpp"
 #include "wire/admin_body.hpp"
@@ -46,6 +47,7 @@ Json json_of(const DocumentRecord&);
 Json json_of(const SecretRecord&);  // Without its value.
 Json json_of(const AuditRecord&);
 Json json_of(const EventRecord&);
+Json json_of(const ReceiptRecord&);
 Json json_of(const GrantRecord&);
 Json json_of(const TokenRecord&);  // Without its hash.
 

@@ -168,6 +168,12 @@ Json json_of(const AuditRecord& row) {
   return json;
 }
 
+Json json_of(const ReceiptRecord& row) {
+  return {{"key", std::to_string(row.change.key)},
+          {"position", row.position},
+          {"expires_at", iso_text(row.terms.expires_at)}};
+}
+
 Json json_of(const EventRecord& row) {
   const EventFacts& event = row.first;
   return {{"at", iso_text(event.at)}, {"last_at", iso_text(row.last_at)},

@@ -47,18 +47,19 @@ wire::ScheduleRows schedule_rows(const View& view, const wire::GetSchedules& req
     if (!record->runs.empty()) latest.emplace(record->runs.back(), response.rows.size());
     response.rows.push_back({.record = *std::move(record), .revision = document.revision});
   }
-  const std::size_t schedules = std::max<std::size_t>(response.rows.size(), 1);
-  const std::size_t most = std::clamp<std::size_t>(coming_of_all_max / schedules, 1, coming_max);
-  for (wire::ScheduleRow& row : response.rows) {
-    row.coming = coming_times(row.record, most);
-    if (!row.coming.empty()) row.next = row.coming.front();
-  }
+  for (wire::ScheduleRow& row : response.rows) add_coming_times(row, response.rows.size());
   if (latest.empty()) return response;
   for (const auto& [id, job] : view.state.jobs) {
     const auto row = latest.find(id);
     if (row != latest.end()) response.rows[row->second].last_state = to_string(job.state);
   }
   return response;
+}
+
+void add_coming_times(wire::ScheduleRow& row, std::size_t rows) {
+  row.coming =
+      coming_times(row.record, std::clamp<std::size_t>(coming_of_all_max / rows, 1, coming_max));
+  if (!row.coming.empty()) row.next = row.coming.front();
 }
 
 }  // namespace cluster::operators

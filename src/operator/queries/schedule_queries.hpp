@@ -9,5 +9,7 @@ namespace cluster::operators {
 
 wire::ScheduleRows schedule_rows(const View&, const wire::GetSchedules&,
                                  const registry::CallerRights&);
+// Sets `next` and `coming` from the record, for a response with this many rows.
+void add_coming_times(wire::ScheduleRow&, std::size_t rows = 1);
 
 }  // namespace cluster::operators

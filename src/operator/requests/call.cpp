@@ -22,20 +22,23 @@ void Call::propose(std::string what, ClusterCommand command, OnRefused on_refuse
                    wire::AdminBody done) const {
   if (!has_room()) return;
   if (request.is_dry_run) return reply(std::move(done));
-  command = guard.attach(
-      audited(request.who, std::move(what), at.wall, std::move(command), request.caller.from),
-      done);
+  Audited origin =
+      audited(request.who, std::move(what), at.wall, std::move(command), request.caller.from);
+  command = guard.attach(origin, done);
+  origin.command = nullptr;
   ++*backlog.changes;
-  effects.propose(
-      std::move(command),
-      [changes = backlog.changes, reply = reply, on_refused = std::move(on_refused),
-       done = std::move(done)](master::Timestamp, const Result<void>& result, master::Effects&) {
-        --*changes;
-        if (result) return reply(done);
-        if (result.error().outcome == Outcome::maybe) return reply(wire::Failure{result.error()});
-        const std::string& why = result.error().context;
-        reply(registry::is_conflict(why) ? failure(Errc::conflict, why) : on_refused(why));
-      });
+  effects.propose(std::move(command),
+                  [changes = backlog.changes, reply = reply, on_refused = std::move(on_refused),
+                   guard = guard, origin = std::move(origin), done = std::move(done)](
+                      master::Timestamp, const Result<void>& result, master::Effects& more) {
+                    --*changes;
+                    if (result) return reply(done);
+                    if (result.error().outcome == Outcome::maybe)
+                      return reply(wire::Failure{result.error()});
+                    const std::string& why = result.error().context;
+                    if (registry::is_conflict(why)) return reply(failure(Errc::conflict, why));
+                    guard.respond_unchanged(origin, on_refused(why), reply, more);
+                  });
 }
 
 void Call::change_document(std::string document, std::string what,

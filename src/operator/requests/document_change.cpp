@@ -28,7 +28,13 @@ void try_change(const std::shared_ptr<DocumentChange>& change, master::Timestamp
   if (!made) return change->reply(wire::Failure{std::move(made).error()});
   const bool is_same = known == nullptr ? !made->value : made->value == known->value;
   const wire::AdminBody response = made->response;
-  if (change->is_dry_run || (is_same && made->jobs.empty())) return change->reply(response);
+  if (change->is_dry_run) return change->reply(response);
+  if (is_same && made->jobs.empty()) {
+    if (change->tries == 0) return change->reply(response);  // `Requests::on` adds the receipt.
+    return change->guard.respond_unchanged(
+        audited(change->who, change->what, at.wall, NoChange(), change->from), response,
+        change->reply, effects);
+  }
   ++*change->pending;
   effects.propose(
       change->guard.attach(

@@ -5,12 +5,15 @@
 #include "base/bytes/sha256.hpp"
 #include "model/pool.hpp"
 #include "model/project.hpp"
+#include "operator/access.hpp"
+#include "registry/state/access_control.hpp"
 #include "registry/state/format.hpp"
 #include "registry/state/revisions.hpp"
 #include "wire/access_messages.hpp"
 #include "wire/input_messages.hpp"
 #include "wire/pool_messages.hpp"
 #include "wire/project_messages.hpp"
+#include "wire/receipt_messages.hpp"
 #include "wire/resource_messages.hpp"
 #include "wire/schedule_messages.hpp"
 #include "wire/service_messages.hpp"
@@ -19,12 +22,14 @@
 namespace cluster::operators {
 namespace {
 
-std::uint64_t short_sha256(ByteView bytes) {
-  Sha256 sum;
-  sum.add(bytes);
-  std::uint64_t hash = 0;
-  for (const auto byte : sum.bytes()) hash = hash << 8 | static_cast<std::uint8_t>(byte);
-  return hash;
+constexpr std::chrono::hours users_key_lifetime{24};
+constexpr std::chrono::hours retry_key_lifetime{1};
+
+// The members share their keys, so that copies of one program can repeat each other's changes. So
+// do the tasks of a job.
+std::string key_scope_of(const Caller& caller) {
+  if (caller.is_trusted) return "members";
+  return caller.workload ? "job " + caller.workload->job.value() : "user " + caller.name;
 }
 
 // The receipts that earlier versions have stored do not cover these fields.
@@ -113,17 +118,44 @@ std::optional<ExpectedRevision> changed_row(const wire::AdminBody& body,
   return std::nullopt;
 }
 
+// The state never holds the secret of a token.
 Bytes stored_response(const wire::AdminBody& response) {
-  if (response.is<wire::Done>()) return {};
-  wire::AdminMessage message{.body = response};
-  // The state never holds the secret of a token.
-  if (const auto* token = response.get_if<wire::TokenAnswer>()) {
-    message.body =
-        failure(Errc::already_exists,
-                "this idempotency key has created token " + token->id +
-                    ", whose secret is shown only once; remove the token, and use a new key");
-  }
-  return wire::encode(message);
+  const auto* token = response.get_if<wire::TokenAnswer>();
+  if (token == nullptr) return wire::pack_response(response);
+  return wire::pack_response(
+      failure(Errc::already_exists,
+              "this idempotency key has created token " + token->id +
+                  ", whose secret is shown only once; remove the token, and use a new key"));
+}
+
+// A receipt must show no more than the lists do.
+bool may_view_changed_row(const Request& request, const ClusterState& state) {
+  const wire::AdminBody& body = request.body;
+  if (body.is<wire::SetSecretRequest, wire::SetGrantRequest>()) return true;
+  const auto rights = registry::AccessControl(state).rights_of(request.caller);
+  if (rights.allows(Right::view, {})) return true;
+  if (body.is<wire::ChangeAgentRequest, wire::ChangeReservationRequest>())
+    return rights.allows_some(Right::view);
+  if (const auto* set = body.get_if<wire::SetQuotaRequest>())
+    return rights.allows(Right::view, {.role = set->role});
+  if (const auto* set = body.get_if<wire::SetWeightRequest>())
+    return rights.allows(Right::view, {.role = set->role});
+  const auto needed = needs_of(request, state).needs;
+  return !needed.empty() && rights.allows(Right::view, needed.front().object);
+}
+
+// The audit trail is enough for a client's own retries, unless they want a row.
+std::optional<ReceiptTerms> receipt_terms_of(const Request& request, const ClusterState& state) {
+  const bool is_users_key = request.guard.is_users_key;
+  const wire::ReceiptWish wish = request.guard.wish.value_or(wire::ReceiptWish());
+  if (state.format() < registry::format_of_receipts || (!is_users_key && !wish.wants_row))
+    return std::nullopt;
+  ReceiptTerms terms{.owner = is_users_key ? short_sha256(key_scope_of(request.caller)) : 0,
+                     .call = wish.call,
+                     .note = wish.note};
+  if (wish.wants_row && may_view_changed_row(request, state))
+    terms.subject = changed_row(request.body, state);
+  return terms;
 }
 
 }  // namespace
@@ -132,7 +164,28 @@ Audited Guard::attach(Audited command, const wire::AdminBody& response) const {
   command.expected = expected;
   command.receipt = receipt;
   if (command.receipt) command.receipt->response = stored_response(response);
+  command.terms = terms;
+  if (command.terms)
+    command.terms->expires_at =
+        command.at + (is_users_key ? users_key_lifetime : retry_key_lifetime);
   return command;
+}
+
+void Guard::respond_unchanged(Audited origin, const wire::AdminBody& response, const Reply& reply,
+                              master::Effects& effects) const {
+  if (!receipt || !is_users_key || response.is<wire::Failure>()) return reply(response);
+  origin.what += " (no change)";
+  origin.command = std::make_shared<const AnyCommand>(AnyCommand{NoChange()});
+  Audited command = attach(std::move(origin), response);
+  command.expected.reset();  // It has been compared.
+  effects.propose(std::move(command),
+                  [reply, response](master::Timestamp, const Result<void>& kept, master::Effects&) {
+                    reply(kept ? response : wire::Failure{kept.error()});
+                  });
+}
+
+std::uint64_t receipt_key_of(const std::string& idempotency_key, const Caller& caller) {
+  return short_sha256(key_scope_of(caller) + '\0' + idempotency_key);
 }
 
 std::optional<std::uint64_t> receipt_key_of(const Request& request, const Caller& caller) {
@@ -140,12 +193,7 @@ std::optional<std::uint64_t> receipt_key_of(const Request& request, const Caller
   if (guard.key.empty() || request.is_dry_run || wire::is_read_only(request.body)) return {};
   // A client that has lost the response needs a new token. Nobody knows the secret of the first.
   if (request.body.is<wire::MakeTokenRequest>() && !guard.is_users_key) return {};
-  // The members share their keys, so that copies of one program can repeat each other's changes.
-  // So do the tasks of a job.
-  const std::string scope = caller.is_trusted ? "members"
-                            : caller.workload ? "job " + caller.workload->job.value()
-                                              : "user " + caller.name;
-  return short_sha256(scope + '\0' + guard.key);
+  return receipt_key_of(guard.key, caller);
 }
 
 std::optional<ChangeReceipt> receipt_of(const Request& request, const Caller& caller) {
@@ -156,13 +204,6 @@ std::optional<ChangeReceipt> receipt_of(const Request& request, const Caller& ca
       .request = request.fingerprint ? *request.fingerprint : fingerprint_of(request.body)};
 }
 
-wire::AdminBody response_of(const ChangeReceipt& receipt) {
-  if (receipt.response.empty()) return wire::Done{};
-  auto message = wire::decode_admin_message(receipt.response.view());
-  if (!message) return wire::Failure{std::move(message).error()};
-  return std::move(message->body);
-}
-
 Result<Guard> guard_of(const Request& request, const ClusterState& state) {
   const wire::ChangeGuard& wanted = request.guard;
   if (wire::is_read_only(request.body)) return Guard();
@@ -170,7 +211,10 @@ Result<Guard> guard_of(const Request& request, const ClusterState& state) {
     if (!wanted.is_users_key && !wanted.has_revision) return Guard();
     return Error{Errc::unsupported, wire::format_is_too_old};
   }
-  Guard guard{.receipt = receipt_of(request, request.caller)};
+  if (wanted.wish && wanted.wish->note.size() > wire::receipt_note_size_max)
+    return Error{Errc::too_large, "the note of a receipt has at most 256 KiB"};
+  Guard guard{.receipt = receipt_of(request, request.caller), .is_users_key = wanted.is_users_key};
+  if (guard.receipt) guard.terms = receipt_terms_of(request, state);
   if (!wanted.has_revision) return guard;
   guard.expected = changed_row(request.body, state);
   if (!guard.expected) {

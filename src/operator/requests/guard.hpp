@@ -3,6 +3,7 @@
 
 #include <optional>
 
+#include "master/effects.hpp"
 #include "operator/request.hpp"
 #include "registry/state/cluster_state.hpp"
 
@@ -11,17 +12,22 @@ namespace cluster::operators {
 struct Guard {
   // Returns the command with the expected revision, and with a receipt for this response.
   Audited attach(Audited command, const wire::AdminBody& response) const;
+  // Responds to a change that had nothing to do. A user's key first gets a receipt, or a late
+  // repetition would undo what others have changed since. `origin` needs no command.
+  void respond_unchanged(Audited origin, const wire::AdminBody& response, const Reply&,
+                         master::Effects&) const;
 
   std::optional<ChangeReceipt> receipt{};  // It has no response yet.
   std::optional<ExpectedRevision> expected{};
+  std::optional<ReceiptTerms> terms{};  // They have no expiry yet.
+  bool is_users_key = false;
 };
 
+std::uint64_t receipt_key_of(const std::string& idempotency_key, const Caller& caller);
 // Returns `ChangeReceipt::key`, which is cheap to compute, or none if the request needs no receipt.
 std::optional<std::uint64_t> receipt_key_of(const Request&, const Caller& caller);
 // Also encodes and hashes the whole request. `caller` must be authenticated.
 std::optional<ChangeReceipt> receipt_of(const Request&, const Caller& caller);
-// Returns what a repeated request gets.
-wire::AdminBody response_of(const ChangeReceipt&);
 // Fails if the request cannot have its guard, or if the revision differs already.
 Result<Guard> guard_of(const Request&, const ClusterState&);
 

@@ -1,15 +1,18 @@
-// Recognizes repeated changes at the leader (ADR 0030). Those that were applied have a receipt in
-// the audit trail. Those that are being committed are known here, because a term begins only after
-// all earlier entries are applied. Pure.
+// Recognizes repeated changes at the leader (ADR 0030 and 0063). Those that were applied have a
+// receipt in the state's table or in the audit trail. Those that are being committed are known
+// here, because a term begins only after all earlier entries are applied. Pure.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "operator/request.hpp"
 #include "registry/state/cluster_state.hpp"
+#include "wire/receipt_messages.hpp"
 
 namespace cluster::operators {
 
@@ -20,20 +23,24 @@ class Receipts {
   // Returns true if the key is known. Then `reply` gets the first response, now or later.
   bool replay(const Request&, const Caller& caller, const Reply& reply);
   // Notes a new change. The result also responds to its repetitions; call it on the node thread.
-  Reply begin(const ChangeReceipt&, const Reply& reply);
+  Reply begin(const Request&, const ChangeReceipt&, const std::optional<ReceiptTerms>&,
+              const Reply& reply);
+  wire::AdminBody look_up(const wire::GetReceipt&, const Caller& caller);
 
  private:
   struct OpenChange {
-    std::uint64_t request = 0;
+    ReceiptRecord receipt{};
     std::vector<Reply> replies{};
   };
   using OpenChanges = std::map<std::uint64_t, OpenChange>;
 
+  std::optional<ReceiptRecord> find_applied(std::uint64_t key);
   void index_new_rows();
 
   const ClusterState& state_;
-  std::map<std::uint64_t, ChangeReceipt> applied_;  // By their keys.
-  std::uint64_t indexed_ = 0;                       // The position of the last row in `applied_`.
+  // Has the receipts of the audit trail with their positions, by their keys.
+  std::map<std::uint64_t, std::pair<ChangeReceipt, std::uint64_t>> applied_;
+  std::uint64_t indexed_ = 0;  // The position of the last row in `applied_`.
   // The results of proposals may outlive this object.
   const std::shared_ptr<OpenChanges> open_ = std::make_shared<OpenChanges>();
 };

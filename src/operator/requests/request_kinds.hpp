@@ -43,6 +43,7 @@ RequestKinds pool_requests();
 RequestKinds migration_requests();
 RequestKinds project_requests();
 RequestKinds quota_requests();
+RequestKinds receipt_requests();
 RequestKinds schedule_requests();
 RequestKinds secret_requests();
 RequestKinds service_requests();
@@ -55,7 +56,7 @@ inline const RequestKind* find_request_kind(const wire::AdminBody& body) {
        {job_requests, task_requests, service_requests, schedule_requests, agent_requests,
         api_requests, quota_requests, booking_requests, backup_requests, volume_backup_requests,
         secret_requests, access_requests, identity_requests, input_requests, migration_requests,
-        pool_requests, project_requests}) {
+        pool_requests, project_requests, receipt_requests}) {
     for (const RequestKind& kind : table()) {
       if (kind.matches(body)) return &kind;
     }

@@ -28,6 +28,8 @@ void perform_request(const Call& call) {
 void Requests::on(master::Timestamp at, master::Core& core, const Request& request,
                   const Reply& reply, master::Effects& effects) {
   if (replay(request, request.caller, reply)) return;
+  if (const auto* get = request.body.get_if<wire::GetReceipt>())
+    return reply(receipts_.look_up(*get, request.caller));
   const auto guard = guard_of(request, state_);
   if (!guard) return reply(wire::Failure{guard.error()});
   const auto call_with = [&](const Reply& respond) {
@@ -35,7 +37,7 @@ void Requests::on(master::Timestamp at, master::Core& core, const Request& reque
                 backlog_, secrets_.get(), random_, *guard};
   };
   if (!guard->receipt) return perform_request(call_with(reply));
-  const Reply reply_to_all = receipts_.begin(*guard->receipt, reply);
+  const Reply reply_to_all = receipts_.begin(request, *guard->receipt, guard->terms, reply);
   if (!request.guard.is_users_key) return perform_request(call_with(reply_to_all));
 
   // A change that succeeds at once had nothing to do. It needs a receipt too, or a late repetition

@@ -49,6 +49,7 @@ enum class RowKind : std::uint64_t {
   document = 22,
   stage = 23,
   event = 24,
+  receipt = 25,
 };
 
 // Uses the mixing function of MurmurHash3 x64 128 (Appleby, public domain), and mixes each word

@@ -94,6 +94,10 @@ void RegistryApply::on(const Audited& command) {
   actor_ = command.who;
   std::visit([this](const auto& body) { on(body); }, command.command->command);
   if (events_.empty() || events_.front().kind == Kind::refused) return;
+  if (state_.format_ >= registry::format_of_receipts) {
+    update_receipts(command);
+    if (command.terms && command.what.empty()) return;
+  }
   add_audit({.position = at_.value(),
              .at = command.at,
              .who = command.who,

@@ -160,6 +160,7 @@ struct RegistryApply {
   void record_job(const JobId&, const char* kind, WallTime);
 
   // Limits.
+  void update_receipts(const Audited&);  // apply_receipts.cpp
   void add_audit(AuditRecord);
   void trim_refusals();
   void trim_agents(std::set<std::pair<WallTime, AgentId>>&, std::size_t kept);

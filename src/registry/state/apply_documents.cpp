@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "registry/state/apply.hpp"
+#include "registry/state/format.hpp"
 #include "registry/state/project_gate.hpp"
 
 namespace cluster {
@@ -40,9 +41,14 @@ void RegistryApply::on(const SetDocument& command) {
       return refuse_it("a job " + job.id.value() + " is known already");
     }
   }
-  if (known != nullptr) erase(tables_.documents, command.name);
-  insert(tables_.documents,
-         DocumentRecord{.name = command.name, .value = command.value, .revision = at_.value()});
+  DocumentRecord row{.name = command.name, .value = command.value, .revision = at_.value()};
+  if (known != nullptr) {
+    if (command.is_progress && state_.format_ >= registry::format_of_settings_revisions)
+      row.settings_revision =
+          known->settings_revision != 0 ? known->settings_revision : known->revision;
+    erase(tables_.documents, command.name);
+  }
+  insert(tables_.documents, std::move(row));
   state_.ended_jobs_.on_document(command.name, true);
   events_.push_back(ClusterEvent{.kind = Kind::document_changed, .document = command.name});
   for (const EventFacts& event : command.events) record_event(event);

@@ -22,6 +22,7 @@
 #include "model/commands.hpp"
 #include "model/records.hpp"
 #include "registry/state/ended_jobs.hpp"
+#include "registry/state/receipt_index.hpp"
 #include "registry/state/tables.hpp"
 #include "registry/state/tasks_of_agents.hpp"
 
@@ -44,6 +45,7 @@ struct RegistryLimits {
   std::size_t documents_max = 100'000;  // More are refused.
   std::size_t tokens_max = 50'000;      // If there are more, those that expire first are removed.
   std::size_t events_kept = 10'000;     // event_rules.hpp chooses the rows to remove.
+  std::size_t receipt_bytes_max = 128U << 20;  // receipt_index.hpp chooses the rows to remove.
 };
 
 // The format with which every state begins; registry/state/format.hpp describes them all.
@@ -101,6 +103,7 @@ class ClusterState {
   const Tokens& tokens() const { return tables_.tokens; }
   const Documents& documents() const { return tables_.documents; }
   const Events& events() const { return tables_.events; }
+  const RowTable<ReceiptRecord>& receipts() const { return tables_.receipts; }
   const AuditTrail& audit() const { return tables_.audit; }
 
   const AgentRecord* find(const AgentId&) const;
@@ -181,6 +184,7 @@ class ClusterState {
   std::set<std::pair<WallTime, AgentId>> gone_agents_;
   std::set<std::pair<WallTime, FrameworkId>> removed_frameworks_;
   EndedJobs ended_jobs_;
+  ReceiptIndex receipt_index_;
 
   // Recently requested resources, shared by later tasks that request the same.
   std::array<Shared<Resources>, 256> asked_;

@@ -67,6 +67,7 @@ void write_audited(stored::Audited::Builder out, const Audited& command) {
   if (!command.from.empty()) out.setFrom(wire::to_text(command.from));
   if (command.receipt) wire::write_fields(out.initReceipt(), *command.receipt);
   if (command.expected) wire::write_fields(out.initExpected(), *command.expected);
+  if (command.terms) wire::write_fields(out.initTerms(), *command.terms);
   command_codec().write(out.initCommand(), &command.command->command);
 }
 Audited read_audited(Decoding& decoding, stored::Audited::Reader in) {
@@ -88,6 +89,7 @@ Audited read_audited(Decoding& decoding, stored::Audited::Reader in) {
     command.receipt = wire::read_fields<ChangeReceipt>(decoding, in.getReceipt());
   if (in.hasExpected())
     command.expected = wire::read_fields<ExpectedRevision>(decoding, in.getExpected());
+  if (in.hasTerms()) command.terms = wire::read_fields<ReceiptTerms>(decoding, in.getTerms());
   return command;
 }
 

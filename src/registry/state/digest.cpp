@@ -245,6 +245,7 @@ Digest row_of(const GrantRecord& row) { return hash_of(RowKind::grant, row); }
 Digest row_of(const TokenRecord& row) { return hash_of(RowKind::token, row); }
 Digest row_of(const DocumentRecord& row) { return hash_of(RowKind::document, row); }
 Digest row_of(const EventRecord& row) { return hash_of(RowKind::event, row); }
+Digest row_of(const ReceiptRecord& row) { return hash_of(RowKind::receipt, row); }
 Digest row_of(const AuditRecord& row) { return hash_of(RowKind::audit, row); }
 
 Digest frameworks_made_row_of(std::uint64_t count) {

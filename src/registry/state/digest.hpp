@@ -35,6 +35,7 @@ Digest row_of(const TokenRecord&);
 Digest row_of(const DocumentRecord&);
 Digest row_of(const AuditRecord&);
 Digest row_of(const EventRecord&);
+Digest row_of(const ReceiptRecord&);
 Digest frameworks_made_row_of(std::uint64_t count);
 // Returns the sum of all rows of a job.
 Digest rows_of(const JobRecord&);

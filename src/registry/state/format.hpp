@@ -29,7 +29,9 @@
 //      - agents have labels; services can run on every agent
 //      - agents have subnets, and tasks addresses in them
 //      - the event history; kills have a cause, and lost tasks get one from a late report
-//  11  grants may name the right `host`, and every leader obeys the restrictions of shared clusters
+//  11  grants may name the right `host`, and every leader obeys the restrictions of shared
+//  clusters;
+//      receipts have a table; documents tell progress from changes of their settings
 //
 // Masters of different versions write the newest format that all of them read. Only a log entry
 // raises the format: docs/registry.md, "Formats".
@@ -83,6 +85,8 @@ inline constexpr std::uint32_t format_of_agent_labels = 10;
 inline constexpr std::uint32_t format_of_every_agent = 10;
 inline constexpr std::uint32_t format_of_routes = 10;
 inline constexpr std::uint32_t format_of_teams = 11;
+inline constexpr std::uint32_t format_of_receipts = 11;
+inline constexpr std::uint32_t format_of_settings_revisions = 11;
 
 // Fails with `unsupported` if this program cannot read the format. `by` is the version that raised
 // the format.

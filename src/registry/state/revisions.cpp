@@ -53,6 +53,10 @@ std::uint64_t revision_of(const AgentRecord& agent) {
 std::string conflict_of(const ClusterState& state, const ExpectedRevision& expected) {
   const std::uint64_t current = current_revision(state, expected);
   if (current == expected.revision) return {};
+  if (expected.table == ExpectedRevision::Table::documents && expected.revision < current) {
+    const std::uint64_t since = state.documents().get(expected.name)->settings_revision;
+    if (since != 0 && since <= expected.revision) return {};
+  }
   return std::string(conflict_prefix) + std::to_string(expected.revision) + ", but " +
          expected.name +
          (current == 0 ? " does not exist" : " has revision " + std::to_string(current)) +
@@ -60,5 +64,30 @@ std::string conflict_of(const ClusterState& state, const ExpectedRevision& expec
 }
 
 bool is_conflict(std::string_view refusal) { return refusal.starts_with(conflict_prefix); }
+
+ChangedRow copy_row(const ClusterState& state, const ExpectedRevision& subject) {
+  const std::string& name = subject.name;
+  const auto add = [](auto& rows, const auto* row) {
+    if (row != nullptr) rows.push_back(*row);
+  };
+  ChangedRow copy;
+  switch (subject.table) {
+    case ExpectedRevision::Table::documents:
+      add(copy.documents, state.documents().get(name));
+      break;
+    case ExpectedRevision::Table::agents: add(copy.agents, state.find(AgentId(name))); break;
+    case ExpectedRevision::Table::grants: add(copy.grants, state.grants().get(name)); break;
+    case ExpectedRevision::Table::secrets:
+      add(copy.secrets, state.secrets().get(name));
+      for (SecretRecord& secret : copy.secrets) secret.value.data = {};
+      break;
+    case ExpectedRevision::Table::roles:
+      add(copy.roles, state.roles().get(name));
+      if (copy.roles.empty()) copy.roles.emplace_back().name = name;  // It has only defaults.
+      break;
+    case ExpectedRevision::Table::jobs: break;  // Changes of jobs yield only an id.
+  }
+  return copy;
+}
 
 }  // namespace cluster::registry

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "model/records.hpp"
+#include "model/receipt_record.hpp"
 
 namespace cluster {
 class ClusterState;
@@ -20,8 +20,12 @@ std::uint64_t revision_of(const RoleRecord&);
 std::uint64_t revision_of(const AgentRecord&);
 std::uint64_t revision_of(const GrantRecord&);
 
-// Returns a text that names both revisions; empty if the row has the expected one.
+// Returns a text that names both revisions; empty if the row has the expected one, or has made
+// only progress since.
 std::string conflict_of(const ClusterState&, const ExpectedRevision&);
 bool is_conflict(std::string_view refusal);  // True for such a text.
+
+// Returns the named row for a receipt.
+ChangedRow copy_row(const ClusterState&, const ExpectedRevision& subject);
 
 }  // namespace cluster::registry

@@ -42,6 +42,8 @@ struct Encoded<DocumentRecord> : std::type_identity<schema::DocumentRecord> {};
 template <>
 struct Encoded<EventRecord> : std::type_identity<schema::EventRecord> {};
 template <>
+struct Encoded<ReceiptRecord> : std::type_identity<schema::ReceiptRecord> {};
+template <>
 struct Encoded<AuditRecord> : std::type_identity<schema::AuditRecord> {};
 template <class Row>
 using EncodedList = capnp::List<typename Encoded<Row>::type>;

@@ -43,6 +43,8 @@ constexpr std::size_t frame_rows = rows_at_once;
 template <>
 constexpr std::size_t frame_rows<SecretRecord> = 32;  // A secret can have 64 KiB.
 template <>
+constexpr std::size_t frame_rows<ReceiptRecord> = 16;  // A receipt can hold a document.
+template <>
 constexpr std::size_t frame_rows<JobRecord> = 1;  // A job may have many tasks.
 template <>
 constexpr std::size_t frame_rows<DocumentRecord> = 1;  // A document can have some MiB.
@@ -239,6 +241,7 @@ struct RegistrySnapshot {
     // Adds what is derived from a row, and checks it.
     void index(const auto&) {}
     void index(const DocumentRecord& row) { state.ended_jobs_.on_document(row.name, true); }
+    void index(const ReceiptRecord& row) { state.receipt_index_.insert(row); }
     void index(const AgentRecord& row) { RegistryApply::index(state, row); }
     void index(const FrameworkRecord& row) {
       framework = nullptr;
@@ -434,6 +437,7 @@ struct RegistrySnapshot {
     for_each_table(
         [&]<class Row>(const TableInfo&, const auto& rows, auto& table, std::vector<Row>& some) {
           if constexpr (std::is_same_v<decltype(table), RowTable<Row>&> &&
+                        !std::is_same_v<Row, ReceiptRecord> &&
                         !std::is_same_v<Row, EventRecord>) {  // No history.
             for_each_row(rows, [&](const Row& row) {
               some.push_back(row);

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "cluster/types.hpp"
+#include "model/receipt_record.hpp"
 #include "model/records.hpp"
 #include "registry/state/table.hpp"
 
@@ -33,6 +34,7 @@ struct KeyOfRecord {
   const std::string& operator()(const DocumentRecord& document) const { return document.name; }
   const std::string& operator()(const EventRecord& event) const { return event.key; }
   const std::uint64_t& operator()(const AuditRecord& row) const { return row.position; }
+  const std::uint64_t& operator()(const ReceiptRecord& row) const { return row.change.key; }
 };
 
 // Past records, oldest first. Copies share the rows, which never change.
@@ -110,6 +112,7 @@ struct ClusterTables {
   Rows<DocumentRecord> documents;
   PastRows<AuditRecord> audit;
   Rows<EventRecord> events;
+  Rows<ReceiptRecord> receipts;
 
   friend bool operator==(const ClusterTables&, const ClusterTables&) = default;
 };
@@ -138,6 +141,7 @@ void for_each_table(Use use, Tables&... of) {
   use(Info{"documents", "Documents of controllers, such as services."}, of.documents...);
   use(Info{"audit", "Rows kept of who changed what.", "audit_rows"}, of.audit...);
   use(Info{"events", "Rows of the event history."}, of.events...);
+  use(Info{"receipts", "Receipts of changes with idempotency keys."}, of.receipts...);
 }
 
 // Calls `use(row)` for each row of a table, a view or a history.

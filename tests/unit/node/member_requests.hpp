@@ -103,6 +103,8 @@ inline MemberRows member_lists() {
           {common, wire::GetNode{}, Errc::protocol},  // Only the socket of a node serves it.
           {common, wire::RemoveFrameworkRequest{FrameworkId("none")}, Errc::not_found},
           {common, wire::MakeTokenRequest{.principal = "alice", .lifetime = hour}},
+          {common, wire::GetReceipt{.key = "release"}},
+          {common, wire::KeepNote{}},
           {denied, wire::GetMetrics{}},
           {denied, wire::GetAudit{}},
           {denied, wire::GetPools{}},

@@ -64,6 +64,8 @@ inline std::vector<TableRow> request_table() {
   return {
       {"status", wire::GetStatus{}, all},
       {"access", wire::GetAccess{}, all},
+      {"receipt", wire::GetReceipt{}, all},
+      {"note", wire::KeepNote{}, developers + "web front "},
       {"check", wire::CheckAccess{}, all},
       {"host privileges", wire::GetHostPrivileges{}, viewers},
       {"host policy", wire::SetHostPolicy{}, admins},
