@@ -37,6 +37,8 @@ type JoinTokenOptions struct {
 	Role string `json:"role"`
 	// Limits the rights to this project. Default: the client's project.
 	Project string `json:"project"`
+	// A repetition with this key creates no token, and fails with `already_exists` and the id.
+	IdempotencyKey string `json:"idempotency_key"`
 }
 
 type JoinTokenInfo struct {

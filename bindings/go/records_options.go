@@ -6,8 +6,8 @@ type ChangeOptions struct {
 	// The change fails with `conflict` unless the service, schedule, job, secret, role or agent has
 	// this `revision`. 0: it must not exist.
 	ExpectedRevision *uint64 `json:"expected_revision"`
-	// A change that is repeated with the same key takes effect once, and yields its first result.
-	// Default: a random key, which covers the client's own retries.
+	// A change that is repeated with the same key takes effect once, and yields its first result. A
+	// key lasts for 24 hours. Default: a random one, which covers the client's own retries.
 	IdempotencyKey string `json:"idempotency_key"`
 	// Overrides the safety check that the call describes.
 	Force bool `json:"force"`

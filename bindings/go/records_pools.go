@@ -104,4 +104,6 @@ type DrainAgentsOptions struct {
 	KeepVolumes bool `json:"keep_volumes"`
 	// Leaves all volumes behind except those of ordered instances.
 	Force bool `json:"force"`
+	// As in `ChangeOptions`.
+	IdempotencyKey string `json:"idempotency_key"`
 }

@@ -27,6 +27,8 @@ type Deployment struct {
 	// The service already had what was asked for.
 	IsUnchanged bool     `json:"is_unchanged"`
 	Warnings    []string `json:"warnings"`
+	// The call was a repetition, and later changes have replaced its goal. `wait` succeeds at once.
+	IsSuperseded bool `json:"is_superseded"`
 }
 
 type DeploymentOutcome string
@@ -43,7 +45,7 @@ const (
 
 type ServiceInfo struct {
 	Name string `json:"name"`
-	// It also grows with each step of a deployment.
+	// It also grows with the steps of a deployment, but those are no conflict for `ChangeOptions`.
 	Revision uint64 `json:"revision"`
 	// The version that serves, or that a deployment is replacing; 0: none was deployed completely.
 	Version int `json:"version"`

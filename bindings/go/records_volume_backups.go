@@ -31,6 +31,8 @@ type SnapshotVolumeOptions struct {
 	// Is appended to each volume's name, after a dot. Default: "snapshot-TIME".
 	Name  string `json:"name"`
 	Agent string `json:"agent"`
+	// As in `ChangeOptions`.
+	IdempotencyKey string `json:"idempotency_key"`
 }
 
 type CopyVolumeOptions struct {
@@ -39,6 +41,8 @@ type CopyVolumeOptions struct {
 	// Replaces a volume of that name, and ends the tasks that use it.
 	Force bool   `json:"force"`
 	Agent string `json:"agent"`
+	// As in `ChangeOptions`.
+	IdempotencyKey string `json:"idempotency_key"`
 }
 
 type VolumeBackupOptions struct {
@@ -51,6 +55,8 @@ type VolumeBackupOptions struct {
 	// Then removes all but this many backups from the directory. 0: none.
 	Keep  int    `json:"keep"`
 	Agent string `json:"agent"`
+	// As in `ChangeOptions`.
+	IdempotencyKey string `json:"idempotency_key"`
 }
 
 // The masters' record of one backup file.
@@ -85,4 +91,6 @@ type VolumeRestoreOptions struct {
 	// Ends the tasks that use the volumes. Services start them again.
 	Force bool   `json:"force"`
 	Agent string `json:"agent"`
+	// As in `ChangeOptions`.
+	IdempotencyKey string `json:"idempotency_key"`
 }

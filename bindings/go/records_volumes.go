@@ -66,6 +66,8 @@ type VolumeList struct {
 type VolumeLookupOptions struct {
 	// Considers only this agent. Several may have volumes of the same name.
 	Agent string `json:"agent"`
+	// As in `ChangeOptions`, for the calls that change a volume.
+	IdempotencyKey string `json:"idempotency_key"`
 }
 
 // Names a volume that a call has created, changed or removed.

@@ -170,6 +170,7 @@ Duration Call::timeout() const {
 }
 const std::string& Call::token() const { return state_->token; }
 std::shared_ptr<void>& Call::exec_sessions() const { return state_->connection->exec_sessions(); }
+std::atomic<bool>& Call::has_seen_receipts() const { return state_->connection->has_receipts(); }
 runtime::Host& Call::host() const { return state_->connection->host(); }
 
 std::vector<Endpoint> Call::masters() const {
@@ -305,11 +306,13 @@ Op<wire::AdminBody> Call::send_once(admin::Envelope envelope) const {
   return op;
 }
 
-Op<wire::AdminBody> Call::send_change(wire::AdminBody request, const ChangeOptions& options) const {
+Op<wire::AdminBody> Call::send_change(wire::AdminBody request, const ChangeOptions& options,
+                                      std::optional<wire::ReceiptWish> wish) const {
   wire::ChangeGuard guard{.key = options.idempotency_key,
                           .is_users_key = !options.idempotency_key.empty(),
                           .has_revision = options.expected_revision.has_value(),
-                          .revision = options.expected_revision.value_or(0)};
+                          .revision = options.expected_revision.value_or(0),
+                          .wish = std::move(wish)};
   if (guard.key.empty())
     guard.key = fmt::format("{:x}-{:x}", host().random_seed(), host().random_seed());
   return send_when_supported(*this, {.body = std::move(request), .guard = std::move(guard)});

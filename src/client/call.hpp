@@ -13,6 +13,7 @@
 // loop must return on that.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -78,8 +79,11 @@ class Call {
   // masters do not support it yet, as in their first seconds, it is repeated until `timeout()`.
   template <class Answer>
   Response<Answer> change(wire::AdminBody request, const ChangeOptions& options) const {
-    return Response<Answer>(send_change(std::move(request), options));
+    return Response<Answer>(send_change(std::move(request), options, std::nullopt));
   }
+  // The same with a wish for a receipt; see `commit` in receipts.hpp.
+  Op<wire::AdminBody> send_change(wire::AdminBody, const ChangeOptions&,
+                                  std::optional<wire::ReceiptWish> wish) const;
   // Asks the process at this endpoint, once.
   template <class Answer>
   Response<Answer> ask_at(const Endpoint& at, wire::AdminBody request,
@@ -118,13 +122,13 @@ class Call {
   runtime::Host& host() const;  // For the time and random seeds. It delivers on the node thread.
   // Holds the open commands of the client and its copies (tasks/exec.cpp). Node thread only.
   std::shared_ptr<void>& exec_sessions() const;
+  std::atomic<bool>& has_seen_receipts() const;  // Saves receipts.cpp a request.
 
  private:
   struct State;
   struct Pending;
 
   Op<wire::AdminBody> ask_leader(wire::AdminBody, Duration timeout) const;
-  Op<wire::AdminBody> send_change(wire::AdminBody, const ChangeOptions&) const;
   Op<wire::AdminBody> send_to(const Endpoint&, wire::AdminBody, Duration timeout) const;
   Op<wire::AdminBody> send_to(const admin::AgentTarget&, wire::AdminBody, Duration timeout) const;
   Op<wire::AdminBody> send(admin::Envelope) const;

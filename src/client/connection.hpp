@@ -49,6 +49,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // True once all masters are known to respect `wire::ChangeGuard`.
   bool has_guards() const { return has_guards_; }
   void on_guards_supported() { has_guards_ = true; }
+  // Is set once `wire::MasterStatus::has_receipts` has been seen.
+  std::atomic<bool>& has_receipts() { return has_receipts_; }
 
  private:
   runtime::Host& outer_;
@@ -60,6 +62,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::stop_source closing_;
   std::atomic<std::size_t> threads_ = 0;
   std::atomic<bool> has_guards_ = false;
+  std::atomic<bool> has_receipts_ = false;
 };
 
 }  // namespace cluster::calls

@@ -72,7 +72,10 @@ class Method:
         return [parameter.type for parameter in self.required] + self.options
 
     def optional(self) -> list[Member]:
-        return [member for options in self.options for member in options.members]
+        members = [member for options in self.options for member in options.members]
+        # Several records of options may have the call's one key.
+        surplus = [id(member) for member in members if member.name == "idempotency_key"][:-1]
+        return [member for member in members if id(member) not in surplus]
 
 
 def reachable(types: list[Type]) -> set[str]:

@@ -108,6 +108,10 @@ void add_join_tokens(CliCommand program) {
       .shows_default();
   create.option("name", options->token.user, "The user's name");
   create
+      .option("--idempotency-key", options->token.idempotency_key,
+              "A command that is repeated with the same key creates no second token")
+      .not_empty();
+  create
       .option("--rights", options->token.rights,
               "A permission that the user gets, or `ingress` for agents; may be repeated")
       .one_at_a_time();

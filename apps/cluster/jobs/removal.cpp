@@ -28,10 +28,13 @@ int remove_service(const Client& client, const std::string& name, bool waits, bo
 
 int stop_job(const Client& client, const std::string& name, bool waits, bool as_json,
              const ChangeOptions& change) {
-  const auto jobs = client.find_jobs(name).get();
+  // With a key, the name may have meant another job than it does now.
+  Result<std::vector<JobInfo>> jobs = std::vector<JobInfo>();
+  if (change.idempotency_key.empty()) jobs = client.find_jobs(name).get();
   if (!jobs) return fail(jobs.error());
-  const bool has_ended =
-      std::ranges::all_of(*jobs, [](const JobInfo& job) { return is_terminal(job.state); });
+  const bool has_ended = !jobs->empty() && std::ranges::all_of(*jobs, [](const JobInfo& job) {
+    return is_terminal(job.state);
+  });
   const auto job = has_ended && !change.expected_revision ? JobHandle{jobs->back().id}
                                                           : client.stop_job(name, change).get();
   if (!job) return fail(job.error());

@@ -122,7 +122,11 @@ int change_agents_by_attribute(const Client& client, const ChangeAgentOptions& o
   if ((!drains && options.action != AgentAction::reactivate) || options.change.expected_revision)
     return fail({Errc::invalid_argument,
                  "only drain and reactivate take an attribute, and without --expect-revision"});
-  auto agents = drains ? client.drain_agents(options.agent, options.site).get()
+  if (!drains && !options.change.idempotency_key.empty())
+    complain("warning: --idempotency-key has no effect when agents are reactivated by attribute");
+  DrainAgentsOptions site = options.site;
+  site.idempotency_key = options.change.idempotency_key;
+  auto agents = drains ? client.drain_agents(options.agent, site).get()
                        : client.activate_agents(options.agent).get();
   if (!agents) return fail(agents.error());
   const auto until = std::chrono::steady_clock::now() + options.wait;

@@ -53,7 +53,8 @@ int cmd_back_up_volumes(const VolumeScope& scope, const VolumeBackupArguments& o
                                 .snapshot = options.snapshot,
                                 .force = options.force,
                                 .keep = options.keep,
-                                .agent = scope.agent};
+                                .agent = scope.agent,
+                                .idempotency_key = scope.change.idempotency_key};
   if (scope.json)
     return print_volume_result((*client)->back_up_volumes(options.name, options.place, how).get());
   return print_volume_progress(
@@ -63,8 +64,11 @@ int cmd_back_up_volumes(const VolumeScope& scope, const VolumeBackupArguments& o
 int cmd_restore_volumes(const VolumeScope& scope, const VolumeBackupArguments& options) {
   auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
-  const VolumeRestoreOptions how{
-      .command = options.command, .at = options.at, .force = options.force, .agent = scope.agent};
+  const VolumeRestoreOptions how{.command = options.command,
+                                 .at = options.at,
+                                 .force = options.force,
+                                 .agent = scope.agent,
+                                 .idempotency_key = scope.change.idempotency_key};
   if (scope.json)
     return print_volume_result((*client)->restore_volumes(options.name, options.place, how).get());
   return print_volume_progress(
@@ -99,6 +103,7 @@ void add_volume_backups(CliCommand volumes, const std::shared_ptr<VolumeScope>& 
     command.option("--agent", scope->agent, "The agent that has it, if several have such a volume");
     force = command.flag("--force", options->force,
                          "Kill the tasks that use it; those of services start again afterwards");
+    add_change_options(command, scope->change, false);
     command.json(scope->json);
     add_client(command, scope->client);
     return command;

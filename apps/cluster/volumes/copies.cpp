@@ -23,7 +23,9 @@ int cmd_snapshot(const VolumeScope& scope, const CopyVolumeArguments& options) {
   if (!client) return fail(client.error());
   const auto result =
       (*client)
-          ->snapshot_volumes(options.volume, {.name = options.name, .agent = scope.agent})
+          ->snapshot_volumes(options.volume, {.name = options.name,
+                                              .agent = scope.agent,
+                                              .idempotency_key = scope.change.idempotency_key})
           .get();
   if (!result) return fail(result.error());
   print_messages(*result, scope.json);
@@ -39,7 +41,10 @@ int cmd_snapshot(const VolumeScope& scope, const CopyVolumeArguments& options) {
 int cmd_copy_volume(const VolumeScope& scope, const CopyVolumeArguments& options) {
   auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
-  const CopyVolumeOptions how{.to = options.to, .force = options.force, .agent = scope.agent};
+  const CopyVolumeOptions how{.to = options.to,
+                              .force = options.force,
+                              .agent = scope.agent,
+                              .idempotency_key = scope.change.idempotency_key};
   const auto result = (*client)->copy_volume(options.volume, options.name, how).get();
   if (!result) return fail(result.error());
   print_messages(*result, scope.json);
@@ -82,6 +87,7 @@ void add_volume_copies(CliCommand volumes, const std::shared_ptr<VolumeScope>& s
           "A volume, or all of a service (db) or an instance (db.0)");
   snapshot.option("name", options->name, "Is added to the volume's name; default: snapshot-TIME")
       .not_empty();
+  add_change_options(snapshot, scope->change, false);
   snapshot.footer(
       "Examples:\n"
       "  cluster volumes snapshot db before-upgrade\n"
@@ -98,6 +104,7 @@ void add_volume_copies(CliCommand volumes, const std::shared_ptr<VolumeScope>& s
       .completes({Names::agents});
   copy.flag("--force", options->force,
             "Replace a volume with that name, and kill the tasks that use it");
+  add_change_options(copy, scope->change, false);
   copy.footer(
       "Examples:\n"
       "  cluster volumes copy db.0.data test-data --to web-9\n\n"

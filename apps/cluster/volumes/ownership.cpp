@@ -39,7 +39,8 @@ int cmd_use_volume(const VolumeScope& scope, const UseVolumeArguments& options) 
 int cmd_assign_volume(const VolumeScope& scope, const AssignVolumeOptions& options) {
   auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
-  const VolumeLookupOptions lookup{.agent = scope.agent};
+  const VolumeLookupOptions lookup{.agent = scope.agent,
+                                   .idempotency_key = scope.change.idempotency_key};
   const auto copies = options.is_for_all
                           ? (*client)->share_volume(options.volume, lookup).get()
                           : (*client)->assign_volume(options.volume, options.role, lookup).get();
@@ -87,6 +88,7 @@ void add_volume_ownership(CliCommand volumes, const std::shared_ptr<VolumeScope>
       assign.option("--role", owner->role, "Only tasks of this role may mount it");
   assign.flag("--all-roles", owner->is_for_all, "Tasks of all roles may mount it").excludes(role);
   assign.option("--agent", scope->agent, "The agent, if several have such a volume");
+  add_change_options(assign, scope->change, false);
   assign.json(scope->json);
   add_client(assign, scope->client);
   assign.footer(

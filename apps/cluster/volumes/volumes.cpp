@@ -20,7 +20,11 @@ int cmd_volumes(const VolumesOptions& scope) {
   auto client = CliClient::open(scope.client);
   if (!client) return fail(client.error());
   if (!scope.remove.empty()) {
-    const auto removed = (*client)->remove_volume(scope.remove, {.agent = scope.agent}).get();
+    const auto removed =
+        (*client)
+            ->remove_volume(scope.remove,
+                            {.agent = scope.agent, .idempotency_key = scope.change.idempotency_key})
+            .get();
     if (!removed) return fail(removed.error());
     if (scope.json) std::puts(record_to_json(*removed, 2).c_str());
     return 0;
@@ -54,6 +58,7 @@ void add_volumes(CliCommand program) {
       .completes({Names::volumes});
   const CliCommand remove = command.add("remove", "Delete a volume and everything in it", run);
   remove.option("volume", options->remove, "Its name in `cluster volumes`").not_empty().required();
+  add_change_options(remove, options->change, false);
   describe(remove);
   remove.footer("Example:\n  cluster volumes remove old-database --agent web-7");
   command.footer(

@@ -41,7 +41,9 @@ struct JoinTokenOptions {
   std::vector<Endpoint> addresses{};  // Where newcomers reach masters. Default: the members'.
   std::string role{};                 // Limits the rights to this role and its subroles.
   std::string project{};  // Limits the rights to this project. Default: the client's project.
-  CLUSTER_FIELDS(kind, user, rights, lifetime, uses, addresses, role, project)
+  // A repetition with this key creates no token, and fails with `already_exists` and the id.
+  std::string idempotency_key{};
+  CLUSTER_FIELDS(kind, user, rights, lifetime, uses, addresses, role, project, idempotency_key)
 };
 
 struct JoinTokenInfo {

@@ -32,7 +32,7 @@ struct ChangeOptions {
   // this `revision`. 0: it must not exist.
   std::optional<std::uint64_t> expected_revision{};
   // A change that is repeated with the same key takes effect once, and yields its first result.
-  // Default: a random key, which covers the client's own retries.
+  // A key lasts for 24 hours. Default: a random one, which covers the client's own retries.
   std::string idempotency_key{};
   bool force = false;  // Overrides the safety check that the call describes.
   CLUSTER_FIELDS(expected_revision, idempotency_key, force)

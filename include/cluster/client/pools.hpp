@@ -105,7 +105,9 @@ struct DrainAgentsOptions {
   // Drains each agent as `drain_agent` does, for machines that will return with their data.
   bool keep_volumes = false;
   bool force = false;  // Leaves all volumes behind except those of ordered instances.
-  CLUSTER_FIELDS(keep_volumes, force)
+  // As in `ChangeOptions`.
+  std::string idempotency_key{};
+  CLUSTER_FIELDS(keep_volumes, force, idempotency_key)
 };
 
 }  // namespace cluster

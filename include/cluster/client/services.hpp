@@ -15,7 +15,8 @@ namespace cluster {
 
 struct ServiceInfo {
   std::string name{};
-  std::uint64_t revision = 0;  // It also grows with each step of a deployment.
+  // It also grows with the steps of a deployment, but those are no conflict for `ChangeOptions`.
+  std::uint64_t revision = 0;
   // The version that serves, or that a deployment is replacing; 0: none was deployed completely.
   std::uint32_t version = 0;
   std::uint32_t instances = 0;  // The number of wanted instances.
@@ -50,8 +51,15 @@ struct Deployment {
   std::optional<std::uint32_t> instances{};  // The number that `scale` has set.
   bool is_unchanged = false;                 // The service already had what was asked for.
   std::vector<std::string> warnings{};
-  CLUSTER_FIELDS(service, goal, version, instances, is_unchanged, warnings)
-  friend bool operator==(const Deployment&, const Deployment&) = default;
+  // The call was a repetition, and later changes have replaced its goal. `wait` succeeds at once.
+  bool is_superseded = false;
+  CLUSTER_FIELDS(service, goal, version, instances, is_unchanged, warnings, is_superseded)
+  // A repetition identifies the same change, even if that is superseded.
+  friend bool operator==(const Deployment& a, const Deployment& b) {
+    return a.service == b.service && a.goal == b.goal && a.version == b.version &&
+           a.instances == b.instances && a.is_unchanged == b.is_unchanged &&
+           a.warnings == b.warnings;
+  }
 };
 
 enum class DeploymentOutcome : std::uint8_t {

@@ -16,14 +16,18 @@ namespace cluster {
 struct SnapshotVolumeOptions {
   std::string name{};  // Is appended to each volume's name, after a dot. Default: "snapshot-TIME".
   std::string agent{};
-  CLUSTER_FIELDS(name, agent)
+  // As in `ChangeOptions`.
+  std::string idempotency_key{};
+  CLUSTER_FIELDS(name, agent, idempotency_key)
 };
 
 struct CopyVolumeOptions {
   std::string to{};    // The agent that gets the copy. Default: the same.
   bool force = false;  // Replaces a volume of that name, and ends the tasks that use it.
   std::string agent{};
-  CLUSTER_FIELDS(to, force, agent)
+  // As in `ChangeOptions`.
+  std::string idempotency_key{};
+  CLUSTER_FIELDS(to, force, agent, idempotency_key)
 };
 
 struct VolumeBackupOptions {
@@ -33,7 +37,9 @@ struct VolumeBackupOptions {
   bool force = false;      // Replaces `snapshot`: ends the tasks. Services start them again.
   std::uint32_t keep = 0;  // Then removes all but this many backups from the directory. 0: none.
   std::string agent{};
-  CLUSTER_FIELDS(command, snapshot, force, keep, agent)
+  // As in `ChangeOptions`.
+  std::string idempotency_key{};
+  CLUSTER_FIELDS(command, snapshot, force, keep, agent, idempotency_key)
 };
 
 struct VolumeRestoreOptions {
@@ -42,7 +48,9 @@ struct VolumeRestoreOptions {
   std::string at{};    // The time in the names of the files. Default: the latest complete backup.
   bool force = false;  // Ends the tasks that use the volumes. Services start them again.
   std::string agent{};
-  CLUSTER_FIELDS(command, at, force, agent)
+  // As in `ChangeOptions`.
+  std::string idempotency_key{};
+  CLUSTER_FIELDS(command, at, force, agent, idempotency_key)
 };
 
 struct BackupFile {

@@ -64,7 +64,9 @@ struct VolumeList {
 
 struct VolumeLookupOptions {
   std::string agent{};  // Considers only this agent. Several may have volumes of the same name.
-  CLUSTER_FIELDS(agent)
+  // As in `ChangeOptions`, for the calls that change a volume.
+  std::string idempotency_key{};
+  CLUSTER_FIELDS(agent, idempotency_key)
 };
 
 // Names a volume that a call has created, changed or removed.

@@ -7,6 +7,7 @@
 
 #include "client/agents/plain_calls.hpp"
 #include "client/projects/projects.hpp"
+#include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "operator/queries/group_names.hpp"
 #include "registry/state/format.hpp"
@@ -81,12 +82,23 @@ wire::AdminBody request_to_store(const GrantRecord& grant) {
   return wire::SetGrantRequest{grant};
 }
 
+// A grant that was removed has no row, so the note describes it.
+std::optional<Result<GrantRecord>> grant_in(const Result<wire::Receipt>& receipt) {
+  if (receipt && !receipt->row.grants.empty()) return receipt->row.grants.front();
+  return earlier_result<GrantRecord>(receipt);
+}
+
 // The masters store only whole grants. The expected revision keeps an edit from undoing a
 // concurrent one, which could restore a revoked right.
 Op<GrantRecord> edit_grant(Call call, GrantEdit edit, GrantRecord change, ChangeOptions options) {
   std::string problem = problem_of_grant_edit(edit, change);
   if (options.expected_revision) problem = "a change of a grant takes no expected revision";
   if (!problem.empty()) co_return Error{Errc::invalid_argument, problem};
+  const CallKey key =
+      call_key(options.idempotency_key, "edit_grant", static_cast<int>(edit), call.project(),
+               change.id, fmt::join(change.rights, ","), fmt::join(change.users, ","));
+  const auto first = co_await recall(call, key);
+  if (!first || first->is_same_call) co_return *grant_in(first);
   if (!call.project().empty() && project_of_name(change.job).empty()) {
     change.job = change.job.empty() || change.job == "*"
                      ? call.project() + project_separator + "*"
@@ -112,9 +124,11 @@ Op<GrantRecord> edit_grant(Call call, GrantEdit edit, GrantRecord change, Change
     if (status->format >= registry::format_of_guards) {
       options.expected_revision = stored != nullptr ? registry::revision_of(*stored) : 0;
     }
-    const auto done = co_await call.change<void>(request_to_store(*next), options);
+    const wire::ReceiptWish wish{.call = key.call, .note = note_of(*next), .wants_row = true};
+    const auto done = co_await commit(call, request_to_store(*next), options, wish);
     if (!done && done.error().code == Errc::conflict) continue;
-    if (!done) co_return done.error();
+    if (auto own = grant_in(done)) co_return *std::move(own);
+    if (next->rights.empty()) co_return next;
     // The leader adds the time and the author. The caller may have lost the right to see them.
     const auto after = co_await list_grants(call);
     if (const GrantRecord* now = after ? find_grant(*after, change.id) : nullptr) co_return *now;

@@ -6,6 +6,7 @@
 
 #include "base/task/secret_name.hpp"
 #include "client/agents/plain_calls.hpp"
+#include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "registry/state/format.hpp"
 #include "wire/identity_messages.hpp"
@@ -40,8 +41,9 @@ Op<SecretInfo> store_secret(Call call, wire::SetSecretRequest request, ChangeOpt
                                 rules::secret_size_max)};
   }
   if (auto safe = call.check_privacy("the value"); !safe) co_return safe.error();
-  const auto done = co_await call.change<void>(request, options);
+  const auto done = co_await commit_with_row(call, request, options);
   if (!done) co_return done.error();
+  if (!done->row.secrets.empty()) co_return operators::info_of(done->row.secrets.front());
   auto secret = co_await get_secret(call, request.name);
   if (!secret) co_return unreadable_result(secret.error());
   co_return secret;

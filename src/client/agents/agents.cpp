@@ -10,6 +10,7 @@
 #include "client/agents/plain_calls.hpp"
 #include "client/jobs/outputs.hpp"
 #include "client/jobs/waiting.hpp"
+#include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "client/volumes/moves.hpp"
 #include "model/evacuation.hpp"
@@ -51,18 +52,39 @@ std::string problem_of_agent_change(const wire::AdminBody& request) {
   return reservation.resources.empty() ? "a reservation needs resources, such as cpus:4" : "";
 }
 
+Op<AgentInfo> with_present_use(Call call, AgentRecord own) {
+  const auto agents = co_await call.ask<wire::AgentRows>(wire::GetAgents());
+  if (!agents) co_return unreadable_result(agents.error());
+  wire::AgentRow row;
+  for (const wire::AgentRow& now : agents->rows) {
+    if (now.record.id == own.id) row = now;
+  }
+  row.record = std::move(own);
+  co_return operators::info_of(std::move(row));
+}
+
 // `request` changes an agent or its reservations, and still lacks the agent's id.
 Op<AgentInfo> change_agent(Call call, std::string name, wire::AdminBody request,
                            ChangeOptions options) {
   const std::string problem = problem_of_agent_change(request);
   if (!problem.empty()) co_return Error{Errc::invalid_argument, problem};
-  auto before = co_await get_agent(call, name);
-  if (!before) co_return before;
-  if (auto* change = request.get_if<wire::ChangeAgentRequest>()) change->agent = before->id;
-  if (auto* change = request.get_if<wire::ChangeReservationRequest>()) change->agent = before->id;
-  const auto done = co_await call.change<void>(std::move(request), options);
+  const CallKey key{options.idempotency_key};
+  const auto first = co_await recall(call, key);
+  if (!first) co_return first.error();
+  AgentId id(noted_id(first->note, name).value_or(""));
+  if (id.empty()) {
+    auto before = co_await get_agent(call, name);
+    if (!before) co_return before;
+    id = before->id;
+  }
+  if (auto* change = request.get_if<wire::ChangeAgentRequest>()) change->agent = id;
+  if (auto* change = request.get_if<wire::ChangeReservationRequest>()) change->agent = id;
+  const wire::ReceiptWish wish{.note = note_of_lines({name, id.value()}), .wants_row = true};
+  const auto done = co_await commit(call, std::move(request), options, wish);
   if (!done) co_return done.error();
-  auto after = co_await get_agent(call, before->id.value());
+  if (!done->row.agents.empty())
+    co_return co_await with_present_use(call, done->row.agents.front());
+  auto after = co_await get_agent(call, id.value());
   if (!after) co_return unreadable_result(after.error());
   co_return after;
 }

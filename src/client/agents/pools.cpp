@@ -5,6 +5,7 @@
 
 #include "client/agents/plain_calls.hpp"
 #include "client/jobs/waiting.hpp"
+#include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "model/pool.hpp"
 #include "wire/member_messages.hpp"
@@ -34,14 +35,28 @@ Op<PoolInfo> get_pool(Call call, std::string name) {
   co_return std::move(pools->front());
 }
 
+// Takes the machines from `now`, and the settings from the document that a change has written.
+Result<PoolInfo> pool_as_changed(const DocumentRecord& own, const Result<PoolInfo>& now) {
+  if (now ? now->revision == own.revision : now.error().code != Errc::not_found) return now;
+  const auto record = parse_pool_document<PoolRecord>(own.value.view());
+  if (!record) return record.error();
+  PoolInfo pool = now ? *now : PoolInfo();
+  pool.spec = record->spec;
+  pool.state = record->state;
+  pool.drained = record->drained;
+  pool.revision = own.revision;
+  return pool;
+}
+
 Op<PoolInfo> change_pool(Call call, wire::ChangePoolRequest request, ChangeOptions options) {
   // The masters check this too, but JSON cannot carry every invalid value to them.
   const std::string problem =
       request.action == wire::PoolAction::set ? problem_of(request.pool) : std::string();
   if (!problem.empty()) co_return Error{Errc::invalid_argument, problem};
-  const auto done = co_await call.change<void>(request, options);
+  const auto done = co_await commit_with_row(call, request, options);
   if (!done) co_return done.error();
   auto pool = co_await get_pool(call, request.pool.name);
+  if (!done->row.documents.empty()) pool = pool_as_changed(done->row.documents.front(), pool);
   if (!pool) co_return unreadable_result(pool.error());
   co_return pool;
 }

@@ -3,8 +3,10 @@
 #include <utility>
 
 #include "client/agents/plain_calls.hpp"
+#include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "cluster/rules.hpp"
+#include "registry/state/revisions.hpp"
 #include "schedules/deadline.hpp"
 
 namespace cluster::calls {
@@ -30,13 +32,24 @@ Op<RoleInfo> get_role(Call call, std::string name) {
                   "role " + name + " has no weight, no quota, no framework and no task"};
 }
 
-// Yields `requested` if the role is not listed afterwards: it has only defaults, or the caller may
-// change it but not view it.
+Op<RoleInfo> with_present_use(Call call, RoleRecord own) {
+  const auto roles = co_await call.ask<wire::RoleRows>(wire::GetRoles());
+  if (!roles) co_return unreadable_result(roles.error());
+  wire::RoleRow row;
+  for (const wire::RoleRow& now : roles->rows) {
+    if (now.record.name == own.name) row = now;
+  }
+  row.record = std::move(own);
+  co_return operators::info_of(std::move(row));
+}
+
+// Yields `requested` if the caller may change the role but not view it.
 Op<RoleInfo> change_role(Call call, Result<wire::AdminBody> request, RoleInfo requested,
                          ChangeOptions options) {
   if (!request) co_return request.error();
-  const auto done = co_await call.change<void>(*request, options);
+  const auto done = co_await commit_with_row(call, *request, options);
   if (!done) co_return done.error();
+  if (!done->row.roles.empty()) co_return co_await with_present_use(call, done->row.roles.front());
   auto role = co_await get_role(call, requested.name);
   if (role) co_return role;
   const Errc code = role.error().code;
@@ -49,15 +62,22 @@ wire::SetQuotaRequest quota_removal(std::string role) {
 }
 
 Op<void> reset_role(Call call, std::string name, ChangeOptions options) {
-  auto done = co_await call.change<void>(quota_removal(name), options);
-  if (!done) co_return done;
+  const auto first = co_await commit_with_row(call, quota_removal(name), options);
+  if (!first) co_return first.error();
   // A weight needs more permissions than a quota, so it is set only if that is necessary.
   const wire::SetWeightRequest request{name, RoleInfo().weight};
-  const auto role = co_await get_role(call, name);
-  if (role ? role->weight == request.weight : role.error().code == Errc::not_found) co_return done;
   options.expected_revision.reset();
+  if (first->row.roles.empty()) {
+    const auto role = co_await get_role(call, name);
+    if (role ? role->weight == request.weight : role.error().code == Errc::not_found)
+      co_return Result<void>();
+  } else if (first->row.roles.front().weight == request.weight) {
+    co_return Result<void>();
+  } else if (first->is_repeated) {  // It must not undo what others have set since.
+    options.expected_revision = registry::revision_of(first->row.roles.front());
+  }
   if (!options.idempotency_key.empty()) options.idempotency_key += "/weight";
-  done = co_await call.change<void>(request, options);
+  auto done = co_await call.change<void>(request, options);
   if (done) co_return done;
   co_return Error{done.error().code,
                   "the quota is removed, but not the weight: " + done.error().context,

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "client/agents/plain_calls.hpp"
 #include "client/agents/pools.hpp"
+#include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "model/evacuation.hpp"
 #include "model/pool.hpp"
@@ -83,9 +85,23 @@ std::vector<wire::AdminBody> steps_for_site(const Site& site,
   return steps;
 }
 
+// Leaves out the agents and pools that have joined the site since the call's first attempt.
+Op<void> pin_site(Call call, CallKey key, Site* site) {
+  std::vector<std::string> names = site->pools;
+  for (const AgentInfo& agent : site->agents) names.push_back("agent " + agent.id.value());
+  const auto pinned = co_await pin_objects(call, key, names);
+  if (!pinned) co_return pinned.error();
+  const std::set<std::string> kept(pinned->begin(), pinned->end());
+  std::erase_if(site->pools, [&](const std::string& pool) { return !kept.contains(pool); });
+  std::erase_if(site->agents, [&](const AgentInfo& agent) {
+    return !kept.contains("agent " + agent.id.value());
+  });
+  co_return Result<void>();
+}
+
 // Without `drain`, it activates the agents.
 Op<std::vector<AgentInfo>> change_site(Call scoped, std::string attribute,
-                                       std::optional<DrainAgentsOptions> drain) {
+                                       std::optional<DrainAgentsOptions> drain, CallKey key) {
   const Call call = scoped.with_project({});
   if (attribute.find('=') == std::string::npos)
     co_return Error{Errc::invalid_argument, "write the attribute as NAME=VALUE, as in cloud=a"};
@@ -93,9 +109,11 @@ Op<std::vector<AgentInfo>> change_site(Call scoped, std::string attribute,
   if (!agents) co_return agents.error();
   const auto pools = co_await list_pools(call, std::string());
   if (!pools) co_return pools.error();
-  const Site site{attribute, agents_of_site(*agents, attribute), pools_of_site(*pools, attribute)};
+  Site site{attribute, agents_of_site(*agents, attribute), pools_of_site(*pools, attribute)};
   if (site.agents.empty() && site.pools.empty())
     co_return Error{Errc::not_found, "no agent or pool has " + attribute};
+  const auto pinned = co_await pin_site(call, key, &site);
+  if (!pinned) co_return pinned.error();
   const std::vector<wire::AdminBody> steps = steps_for_site(site, drain);
   const ChangeOptions options;
   for (const wire::AdminBody& step : steps) {
@@ -117,11 +135,18 @@ namespace cluster {
 
 Op<std::vector<AgentInfo>> Client::drain_agents(std::string attribute,
                                                 DrainAgentsOptions options) const {
-  return calls::start(*this, calls::change_site, std::move(attribute), options);
+  const auto key = calls::call_key(options.idempotency_key, "drain_agents", attribute,
+                                   options.keep_volumes, options.force);
+  return calls::start(
+      *this, calls::once<std::vector<AgentInfo>>, key,
+      [key, site = std::move(attribute), drain = std::move(options)](const calls::Call& call) {
+        return calls::change_site(call, site, drain, key);
+      });
 }
 
 Op<std::vector<AgentInfo>> Client::activate_agents(std::string attribute) const {
-  return calls::start(*this, calls::change_site, std::move(attribute), std::nullopt);
+  return calls::start(*this, calls::change_site, std::move(attribute), std::nullopt,
+                      calls::CallKey());
 }
 
 }  // namespace cluster

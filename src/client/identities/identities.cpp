@@ -4,6 +4,7 @@
 #include "base/text/hex.hpp"
 #include "client/jobs/waiting.hpp"
 #include "client/projects/projects.hpp"
+#include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "net/tls/signing.hpp"
 #include "pki/records.hpp"
@@ -16,6 +17,8 @@ namespace cluster::calls {
 namespace {
 
 constexpr Duration authority_poll_interval = std::chrono::milliseconds(200);
+constexpr std::array authority_settings{&AuthoritySettings::certificate_lifetime,
+                                        &AuthoritySettings::renewal_grace};
 
 // Masters of earlier versions close the connection on these requests, so this asks them first.
 Op<wire::AdminBody> ask_authority(Call call, wire::AdminBody request, ChangeOptions options) {
@@ -46,7 +49,24 @@ Op<void> scope_join_token(Call call, wire::AddJoinTokenRequest* request) {
   co_return co_await await_format(call, registry::format_of_teams);
 }
 
+CallKey join_token_key(const Call& call, const JoinTokenOptions& settings) {
+  return call_key(settings.idempotency_key, "create_join_token", call.project(),
+                  word_of(settings.kind), settings.user, fmt::join(settings.rights, ","),
+                  settings.lifetime.count(), settings.uses, settings.role, settings.project);
+}
+
+Error repeated_join_token(const wire::Receipt& first) {
+  return {Errc::already_exists,
+          fmt::format("this idempotency key has created join token {}, whose secret is shown only "
+                      "once; remove the token, and use a new key",
+                      first.note.view())};
+}
+
 Op<NewJoinToken> create_join_token_call(Call call, JoinTokenOptions settings) {
+  const CallKey key = join_token_key(call, settings);
+  const auto first = co_await recall_note(call, key);
+  if (!first) co_return first.error();
+  if (first->is_same_call) co_return repeated_join_token(*first);
   const auto answer = co_await read_authority(call);
   if (!answer) co_return answer.error();
   if (settings.addresses.empty()) {
@@ -72,9 +92,11 @@ Op<NewJoinToken> create_join_token_call(Call call, JoinTokenOptions settings) {
   NewJoinToken made{pki::id_of(request.hash), pki::encode_token(token)};
   if (!pki::decode_token(made.token))
     co_return Error{Errc::invalid_argument, "each address of a join token must be HOST:PORT"};
-  const ChangeOptions options;
-  const auto done = co_await call.change<void>(request, options);
+  const ChangeOptions options{.idempotency_key = key.key};
+  const wire::ReceiptWish wish{.call = key.call, .note = Bytes(made.id)};
+  const auto done = co_await commit(call, request, options, wish);
   if (!done) co_return done.error();
+  if (done->is_same_call && done->note != wish.note) co_return repeated_join_token(*done);
   co_return made;
 }
 
@@ -160,7 +182,17 @@ Op<AuthorityInfo> change_authority(Call call, wire::AdminBody request, ChangeOpt
   }
   const auto done = co_await ask_authority(call, request, options);
   if (!done) co_return done.error();
-  co_return co_await describe_authority(call, false);
+  auto authority = co_await describe_authority(call, false);
+  if (!authority) co_return authority;
+  if (const auto* change = request.get_if<wire::ChangeAuthorityRequest>()) {
+    // Another caller may have changed them again.
+    for (const auto field : authority_settings) {
+      if (change->settings.*field != Duration())
+        authority->settings.*field = change->settings.*field;
+    }
+  }
+  const CallKey key = call_key(options.idempotency_key, "change_authority").step("result");
+  co_return co_await keep_result(call, key, *authority);
 }
 
 }  // namespace

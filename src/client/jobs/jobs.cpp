@@ -7,6 +7,7 @@
 
 #include "client/jobs/job_finder.hpp"
 #include "client/jobs/waiting.hpp"
+#include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "model/job_network.hpp"
 #include "operator/lists/job_lists.hpp"
@@ -118,14 +119,15 @@ Result<JobHandle> job_to_stop(const std::vector<JobRecord>& jobs, const std::str
 }
 
 Op<JobHandle> stop_named_job(Call call, std::string name, ChangeOptions options) {
+  const CallKey key = call_key(options.idempotency_key, "stop_job", name);
+  const auto first = co_await recall(call, key);
+  if (auto earlier = earlier_result<JobHandle>(first)) co_return *std::move(earlier);
   const auto jobs = co_await find_jobs(call, name);
   if (!jobs) co_return jobs.error();
   auto handle = job_to_stop(*jobs, name);
   if (!handle) co_return handle;
   const wire::StopJobRequest stop{.job = JobId(handle->id)};
-  const auto stopped = co_await call.change<void>(stop, options);
-  if (!stopped) co_return stopped.error();
-  co_return handle;
+  co_return co_await commit_with_result(call, stop, options, key, *handle);
 }
 
 Op<void> change_network_of_job(Call call, wire::SetJobNetwork request) {
@@ -134,6 +136,9 @@ Op<void> change_network_of_job(Call call, wire::SetJobNetwork request) {
 
 Op<JobHandle> retry_named_job(Call call, std::string name, StageOptions from,
                               ChangeOptions options) {
+  const CallKey key = call_key(options.idempotency_key, "retry_job", name, from.stage);
+  const auto first = co_await recall(call, key);
+  if (auto earlier = earlier_result<JobHandle>(first)) co_return *std::move(earlier);
   const auto jobs = co_await find_jobs(call, name);
   if (!jobs) co_return jobs.error();
   const JobRecord& job = jobs->back();
@@ -142,8 +147,8 @@ Op<JobHandle> retry_named_job(Call call, std::string name, StageOptions from,
   }
   JobHandle handle{.id = job.spec.id.value()};
   const wire::RetryJobRequest retry{.job = job.spec.id, .stage = from.stage};
-  const auto done = co_await call.change<void>(retry, options);
-  if (done) co_return handle;
+  auto done = co_await commit_with_result(call, retry, options, key, handle);
+  if (done) co_return done;
   const Errc code = done.error().code;
   if (!is_terminal(job.state) || code == Errc::conflict || code == Errc::permission)
     co_return done.error();

@@ -8,9 +8,11 @@
 
 #include "client/jobs/submit.hpp"
 #include "client/projects/projects.hpp"
+#include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "model/project_scope.hpp"
 #include "operator/lists/job_lists.hpp"
+#include "operator/queries/schedule_queries.hpp"
 #include "schedules/changes.hpp"
 #include "schedules/time_zone.hpp"
 #include "schedules/times.hpp"
@@ -18,6 +20,20 @@
 #include "wire/service_messages.hpp"
 
 namespace cluster::calls {
+namespace {
+
+ScheduleInfo schedule_with_spec(const wire::ScheduleRow& row) {
+  ScheduleInfo info = operators::info_of(row);
+  if (auto spec = schedules::job_of(row.record)) {
+    spec->id = {};
+    spec->schedule = row.record.settings;
+    spec->service_settings.notes = row.record.notes;
+    info.spec = unqualified(*std::move(spec));
+  }
+  return info;
+}
+
+}  // namespace
 
 Op<ScheduleInfo> get_schedule(Call call, std::string name) {
   if (name.empty()) co_return Error{Errc::invalid_argument, "the schedule's name is empty"};
@@ -25,15 +41,7 @@ Op<ScheduleInfo> get_schedule(Call call, std::string name) {
   const auto found = co_await call.ask<wire::ScheduleRows>(get);
   if (!found) co_return found.error();
   if (found->rows.empty()) co_return Error{Errc::not_found, "no schedule " + name};
-  const ScheduleRecord& record = found->rows.front().record;
-  ScheduleInfo info = operators::info_of(found->rows.front());
-  if (auto spec = schedules::job_of(record)) {
-    spec->id = {};
-    spec->schedule = record.settings;
-    spec->service_settings.notes = record.notes;
-    info.spec = unqualified(*std::move(spec));
-  }
-  co_return info;
+  co_return schedule_with_spec(found->rows.front());
 }
 
 namespace {
@@ -52,9 +60,17 @@ Op<std::vector<ScheduleInfo>> list_schedules(Call call) {
 // A change that has succeeded does not fail because its result cannot be read: it yields `known`.
 Op<ScheduleInfo> change_schedule(Call call, wire::AdminBody request, ChangeOptions options,
                                  ScheduleInfo known) {
-  const auto done = co_await call.change<void>(std::move(request), options);
+  const auto done = co_await commit_with_row(call, std::move(request), options);
   if (!done) co_return done.error();
   auto now = co_await get_schedule(call, known.name);
+  for (const DocumentRecord& own : done->row.documents) {
+    if (now && now->revision == own.revision) break;
+    auto record = parse_schedule_record(own.value.view());
+    if (!record) co_return known;
+    wire::ScheduleRow row{.record = *std::move(record), .revision = own.revision};
+    operators::add_coming_times(row);
+    co_return schedule_with_spec(row);
+  }
   if (!now) co_return known;
   co_return now;
 }
@@ -67,7 +83,7 @@ Op<ScheduleInfo> store_schedule(Call call, JobSpec given, ChangeOptions options)
   auto spec = scoped_spec(call, std::move(given));
   if (!spec) co_return spec.error();
   const ScheduleInfo known{.name = spec->name, .settings = spec->schedule};
-  spec = co_await upload_files(call, *std::move(spec), known.name);
+  spec = co_await upload_files_once(call, *std::move(spec), known.name, options);
   if (!spec) co_return spec.error();
   const wire::DeployRequest request = deploy_request_of(*spec);
   co_return co_await change_schedule(call, request, options, known);

@@ -7,6 +7,7 @@
 
 #include "client/jobs/job_finder.hpp"
 #include "client/projects/projects.hpp"
+#include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "jobfile/job_defaults.hpp"
 #include "jobfile/job_id.hpp"
@@ -77,6 +78,30 @@ Op<bool> leader_knows_await_reader(Call call) {
   co_return own ? own->knows_await_reader : status->knows_await_reader;
 }
 
+// Replaces names by ids, and yields the note from which a repetition takes the same ones.
+Op<Bytes> resolve_after_jobs(Call call, JobSpec* spec, ChangeOptions options) {
+  if (spec->settings.after_jobs.empty()) co_return Bytes();
+  const CallKey key{options.idempotency_key};
+  const auto first = co_await recall(call, key);
+  if (!first) co_return first.error();
+  std::vector<std::string> lines;
+  for (std::string& entry : spec->settings.after_jobs) {
+    const std::string name = entry.substr(0, entry.find(':'));
+    std::optional<std::string> id = noted_id(first->note, name);
+    if (!id) {
+      auto found = co_await find_jobs(call, name);
+      if (!found) co_return Error{found.error().code, "after_jobs: " + found.error().context};
+      // A repeated submission may find itself.
+      if (found->size() > 1 && found->back().spec.id == spec->id) found->pop_back();
+      id = found->back().spec.id.value();
+    }
+    entry.replace(0, name.size(), *id);
+    lines.push_back(name);
+    lines.push_back(*id);
+  }
+  co_return note_of_lines(lines);
+}
+
 }  // namespace
 
 Op<JobSpec> upload_files(Call call, JobSpec spec, std::string name) {
@@ -101,6 +126,15 @@ Op<JobSpec> upload_files(Call call, JobSpec spec, std::string name) {
   co_return spec;
 }
 
+Op<JobSpec> upload_files_once(Call call, JobSpec spec, std::string name, ChangeOptions options) {
+  if (!has_local_uploads(spec)) co_return spec;
+  const CallKey key{options.idempotency_key};
+  const auto first = co_await recall(call, key);
+  if (!first) co_return first.error();
+  if (first->is_repeated) name.clear();
+  co_return co_await upload_files(call, std::move(spec), name);
+}
+
 wire::DeployRequest deploy_request_of(const JobSpec& spec) {
   wire::DeployRequest request{.job = jobfile::stored_part(spec), .settings = spec.service_settings};
   if (!spec.schedule.times.empty()) request.schedule = spec.schedule;
@@ -113,24 +147,19 @@ Op<JobHandle> submit_job(Call call, JobSpec given, ChangeOptions options) {
   auto spec = spec_to_submit(call, std::move(given), options);
   if (!spec) co_return spec.error();
   JobHandle handle{.id = spec->id.value()};
-  for (std::string& entry : spec->settings.after_jobs) {
-    const std::string name = entry.substr(0, entry.find(':'));
-    auto found = co_await find_jobs(call, name);
-    if (!found) co_return Error{found.error().code, "after_jobs: " + found.error().context};
-    // A repeated submission may find itself.
-    if (found->size() > 1 && found->back().spec.id == spec->id) found->pop_back();
-    entry.replace(0, name.size(), found->back().spec.id.value());
-  }
+  const auto resolved = co_await resolve_after_jobs(call, &*spec, options);
+  if (!resolved) co_return resolved.error();
   // An earlier leader would wait for an agent that knows this optional setting.
   if (std::ranges::any_of(spec->stages, &TaskSettings::await_reader, &StageSpec::settings)) {
     const auto is_known = co_await leader_knows_await_reader(call);
     if (!is_known) co_return is_known.error();
     for (StageSpec& stage : spec->stages) stage.settings.await_reader &= *is_known;
   }
-  auto uploaded = co_await upload_files(call, *std::move(spec), handle.id);
+  auto uploaded = co_await upload_files_once(call, *std::move(spec), handle.id, options);
   if (!uploaded) co_return uploaded.error();
   wire::SubmitJobRequest request{.job = jobfile::stored_part(*std::move(uploaded))};
-  const auto submitted = co_await call.change<void>(std::move(request), options);
+  const wire::ReceiptWish wish{.note = *resolved};
+  const auto submitted = co_await commit(call, std::move(request), options, wish);
   if (!submitted) co_return submitted.error();
   co_return handle;
 }

@@ -12,6 +12,8 @@ namespace cluster::calls {
 // Reads the uploads that have no digest, and yields the spec with their digests. Unless `name` is
 // empty, it also sends them: that is the job's id, or the name of its service or schedule.
 Op<JobSpec> upload_files(Call, JobSpec, std::string name);
+// The same, but sends nothing for a change that has been applied with this idempotency key.
+Op<JobSpec> upload_files_once(Call, JobSpec, std::string name, ChangeOptions);
 
 // Splits the service and schedule settings off a normalized spec.
 wire::DeployRequest deploy_request_of(const JobSpec&);

@@ -150,6 +150,10 @@ ApiMethod without_result(const Method& method, SchemaWriter& inputs) {
     }
     described.is_change |= type.name == "ChangeOptions";
     for (std::size_t i = 0; i < type.members.size(); ++i) {
+      // Several records of options may have the call's one idempotency key.
+      std::erase_if(described.parameters, [&](const ApiParameter& earlier) {
+        return earlier.name == type.members[i].name;
+      });
       described.parameters.push_back(inputs.member_of(type, i));
     }
   }

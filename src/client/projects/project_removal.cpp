@@ -1,8 +1,10 @@
 // `Client::remove_project`. The masters first close the project to new work. Each later step acts
-// on what is left, so a repeated call continues an interrupted one.
+// on what is left, so a repeated call continues an interrupted one. The steps end when the project
+// has been created again since it was closed, even if it was removed again too.
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,6 +12,7 @@
 #include "client/mounts/local_mounts.hpp"
 #include "client/projects/kept_volumes.hpp"
 #include "client/projects/projects.hpp"
+#include "client/receipts.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
 #include "model/project_scope.hpp"
@@ -40,8 +43,32 @@ Result<void> send_removals(const Call& call, std::vector<wire::AdminBody> reques
   return {};
 }
 
+struct ProjectClosure {
+  // The log position at which the project was closed. Older masters do not tell it.
+  std::optional<std::uint64_t> position{};
+  bool is_repeated = false;  // An earlier call with the same idempotency key has closed it.
+};
+
+// Fails with `conflict` if it was created again: nothing else changes a closed project's revision.
 // The scope of `call` is the project, also in the following functions.
-Result<void> stop_project_work(const Call& call) {
+Result<ProjectInfo> closed_project(const Call& call, const ProjectClosure& closure) {
+  auto project = get_project(call, call.project()).get();
+  if (!project) return project;
+  const bool is_closed =
+      project->state == ProjectState::removed || project->state == ProjectState::removing;
+  if (is_closed && (!closure.position || project->revision <= *closure.position)) return project;
+  return Error{Errc::conflict, "project " + project->name + " was created again meanwhile"};
+}
+
+// Call it after listing the objects, so that none of them belongs to a later project.
+Result<void> remove_if_closed(const Call& call, const ProjectClosure& closure,
+                              std::vector<wire::AdminBody> requests) {
+  if (requests.empty()) return {};
+  if (const auto project = closed_project(call, closure); !project) return project.error();
+  return send_removals(call, std::move(requests));
+}
+
+Result<void> stop_project_work(const Call& call, const ProjectClosure& closure) {
   const auto schedules = call.ask<wire::ScheduleRows>(wire::GetSchedules()).get();
   if (!schedules) return schedules.error();
   const auto services = call.ask<wire::ServiceRows>(wire::GetServices()).get();
@@ -64,7 +91,7 @@ Result<void> stop_project_work(const Call& call) {
         job.spec.service.empty())
       requests.emplace_back(wire::StopJobRequest{job.spec.id});
   }
-  return send_removals(call, std::move(requests));
+  return remove_if_closed(call, closure, std::move(requests));
 }
 
 // Covers jobs that were deployed without an application. The latest job of each name decides.
@@ -87,14 +114,12 @@ Result<void> remember_kept_volumes(const Call& call) {
   return request.change.notes.empty() ? Result<void>() : send_removals(call, {request});
 }
 
-Result<void> drain_project(const Call& call) {
+Result<void> drain_project(const Call& call, const ProjectClosure& closure) {
   for (;;) {
-    const auto project = get_project(call, call.project()).get();
+    const auto project = closed_project(call, closure);
     if (!project) return project.error();
     if (project->state == ProjectState::removed) return {};
-    if (project->state != ProjectState::removing)
-      return Error{Errc::conflict, "project " + project->name + " was created again meanwhile"};
-    if (auto stopped = stop_project_work(call); !stopped) return stopped;
+    if (auto stopped = stop_project_work(call, closure); !stopped) return stopped;
     if (auto slept = call.sleep(project_poll_interval).get(); !slept) return slept;
   }
 }
@@ -120,14 +145,15 @@ Result<KnownVolumes> project_volumes(const Call& call) {
   return known;
 }
 
-Result<void> delete_project_data(const Call& call, const KnownVolumes& known) {
+Result<void> delete_project_data(const Call& call, const ProjectClosure& closure,
+                                 const KnownVolumes& known) {
   const auto secrets = call.ask<wire::SecretRows>(wire::GetSecrets()).get();
   if (!secrets) return secrets.error();
-  // Measuring the volumes may have taken long enough for the project to return.
-  if (auto drained = drain_project(call); !drained) return drained;
   // The volumes go first: a caller who may not delete them must not lose their passwords.
   for (const auto& [agent, volumes] : known.answers) {
     for (const wire::VolumeRow& row : volumes.rows) {
+      // Measuring or deleting volumes may have taken long enough for the project to return.
+      if (auto drained = drain_project(call, closure); !drained) return drained;
       auto removed = remove_at(call, agent, row.name);
       if (!removed && removed.error().code != Errc::not_found) return removed;
     }
@@ -140,15 +166,16 @@ Result<void> delete_project_data(const Call& call, const KnownVolumes& known) {
   for (const SecretRecord& secret : secrets->rows) {
     if (call.shows(secret.name)) requests.emplace_back(wire::RemoveSecretRequest{secret.name});
   }
-  return send_removals(call, std::move(requests));
+  return remove_if_closed(call, closure, std::move(requests));
 }
 
 // Without `deletes`, it releases only a project that has no data.
-Result<void> release_project(const Call& call, bool deletes, bool may_release) {
+Result<void> release_project(const Call& call, const ProjectClosure& closure, bool deletes,
+                             bool may_release) {
   auto known = project_volumes(call);
   if (!known) return known.error();
   if (deletes) {
-    const auto project = get_project(call, call.project()).get();
+    const auto project = closed_project(call, closure);
     if (!project) return project.error();
     std::size_t kept = std::erase_if(known->users, [&](const VolumeUser& user) {
       return is_kept_volume(project->notes, user.home.volume);
@@ -158,15 +185,16 @@ Result<void> release_project(const Call& call, bool deletes, bool may_release) {
         return is_kept_volume(project->notes, row.name);
       });
     }
-    if (auto deleted = delete_project_data(call, *known); !deleted) return deleted;
+    if (auto deleted = delete_project_data(call, closure, *known); !deleted) return deleted;
     if (kept > 0) return {};  // The name stays reserved for the owner of the data.
   } else if (!std::ranges::all_of(known->answers,
                                   [](const auto& one) { return one.answer.rows.empty(); })) {
     return {};
   }
   if (!may_release) return {};
-  return send_removals(call, {wire::ChangeProjectRequest{.name = call.project(),
-                                                         .action = wire::ProjectAction::release}});
+  return remove_if_closed(
+      call, closure,
+      {wire::ChangeProjectRequest{.name = call.project(), .action = wire::ProjectAction::release}});
 }
 
 // Lists omit what the caller may not see, and that data would stay unnoticed.
@@ -182,30 +210,75 @@ Result<void> check_may_delete_data(const Call& call) {
   return {};
 }
 
+Result<ProjectClosure> close_project(const Call& call, const CallKey& key,
+                                     const ChangeOptions& options) {
+  const wire::ChangeProjectRequest close{.name = call.project(),
+                                         .action = wire::ProjectAction::remove};
+  auto receipt = recall(call, key).get();
+  if (!receipt) return receipt.error();
+  if (!key.key.empty() && !call.has_seen_receipts()) {
+    // Older masters reveal a repetition only by accepting it with an impossible revision.
+    const auto probe =
+        call.change<void>(close, {.expected_revision = 0, .idempotency_key = key.key}).get();
+    if (probe) return ProjectClosure{.is_repeated = true};
+    if (probe.error().code != Errc::conflict) return probe.error();
+  }
+  if (!receipt->is_repeated) {
+    if (auto noted = remember_kept_volumes(call); !noted) return noted.error();
+  }
+  if (!receipt->is_same_call) receipt = commit(call, close, options, {.call = key.call}).get();
+  if (!receipt) return receipt.error();
+  ProjectClosure closure{.is_repeated = receipt->is_repeated && !key.key.empty()};
+  if (receipt->position != 0) closure.position = receipt->position;
+  return closure;
+}
+
+Result<void> finish_removal(const Call& call, const ProjectClosure& closure, bool deletes,
+                            bool may_release) {
+  Result<void> done = drain_project(call, closure);
+  if (done && deletes && closure.is_repeated && !closure.position) {
+    return Error{Errc::unsupported, "this idempotency key has removed a project " + call.project() +
+                                        ", but the masters are too old to tell whether it was this "
+                                        "one; use a new key to delete its data"};
+  }
+  if (done) revoke_local_mounts(call, call.project());
+  if (done && (may_release || deletes)) {
+    const auto released = release_project(call, closure, deletes, may_release);
+    if (deletes) done = released;  // Otherwise the name just stays reserved.
+  }
+  if (done) return done;
+
+  const auto project = closed_project(call, closure);
+  const Errc found = project ? Errc::ok : project.error().code;
+  // Another call has released it. Other callers may just lack the right to view it.
+  if (found == Errc::not_found && (may_release || deletes)) return {};
+  if (found == Errc::conflict && closure.is_repeated) return {};
+  if (found == Errc::conflict) return Error{found, project.error().context, Outcome::maybe};
+  return Error{done.error().code, done.error().context + "; repeat the removal to finish it",
+               Outcome::maybe};
+}
+
 Result<void> remove_project_call(const Call& unscoped, const std::string& name,
                                  const RemoveProjectOptions& removal,
                                  const ChangeOptions& options) {
   const Call call = unscoped.with_project(name);
+  const CallKey key = call_key(options.idempotency_key, "remove_project", name, removal.volumes);
+  const auto finished = recall(call, key.step("result")).get();
+  if (!finished) return finished.error();
+  if (finished->is_same_call) return {};
+
   const auto access = call.ask<wire::AccessAnswer>(wire::CheckAccess{.right = Right::agents}).get();
   if (!access) return access.error();
   const bool may_release = access->refusal.empty();
   if (removal.volumes && !may_release) {
     if (auto allowed = check_may_delete_data(call); !allowed) return allowed;
   }
-  if (auto noted = remember_kept_volumes(call); !noted) return noted;
-  const wire::ChangeProjectRequest close{.name = name, .action = wire::ProjectAction::remove};
-  if (auto closed = call.change<void>(close, options).get(); !closed) return closed;
-  Result<void> done = drain_project(call);
-  if (done) revoke_local_mounts(call, name);
-  if (done && (may_release || removal.volumes)) {
-    const auto released = release_project(call, removal.volumes, may_release);
-    if (removal.volumes) done = released;  // Otherwise the name just stays reserved.
-  } else if (!done && done.error().code == Errc::not_found && may_release) {
-    return {};  // An earlier call with the same idempotency key has released it.
-  }
-  if (done) return done;
-  return Error{done.error().code, done.error().context + "; repeat the removal to finish it",
-               Outcome::maybe};
+  const auto closure = close_project(call, key, options);
+  if (!closure) return closure.error();
+  auto done = finish_removal(call, *closure, removal.volumes, may_release);
+  // Without this note, a repetition is safe too, but needs the agents.
+  if (done && !key.key.empty()) static_cast<void>(keep_note(call, key.step("result"), {}).get());
+  return done;
 }
 
 }  // namespace

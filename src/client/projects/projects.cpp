@@ -9,8 +9,10 @@
 
 #include "client/agents/plain_calls.hpp"
 #include "client/jobs/waiting.hpp"
+#include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "jobfile/job_defaults.hpp"
+#include "model/project.hpp"
 #include "model/project_scope.hpp"
 #include "registry/state/format.hpp"
 #include "wire/member_messages.hpp"
@@ -48,6 +50,21 @@ Op<std::string> resolve_plain_name(Call call, std::string name) {
                                                       name, fmt::join(names, ", "))};
 }
 
+// Takes the counts from `now`, and the settings from the document that a change has written.
+Result<ProjectInfo> project_as_changed(const DocumentRecord& own, const Result<ProjectInfo>& now) {
+  if (now ? now->revision == own.revision : now.error().code != Errc::not_found) return now;
+  const auto record = parse_project_record(own.value.view());
+  if (!record) return record.error();
+  ProjectInfo project = now ? *now : ProjectInfo{.name = record->name};
+  project.role = record->role;
+  project.allow_from = record->allow_from;
+  project.notes = record->notes;
+  project.default_resources = record->default_resources;
+  project.state = ProjectState::active;
+  project.revision = own.revision;
+  return project;
+}
+
 }  // namespace
 
 Op<ProjectInfo> get_project(Call call, std::string name) {
@@ -65,9 +82,11 @@ Op<ProjectInfo> change_project(Call call, wire::ChangeProjectRequest request,
     const auto ready = co_await await_format(call, registry::format_of_teams);
     if (!ready) co_return ready.error();
   }
-  const auto done = co_await call.change<void>(request, options);
+  const auto done = co_await commit_with_row(call, request, options);
   if (!done) co_return done.error();
   auto project = co_await get_project(call, request.name);
+  if (!done->row.documents.empty())
+    project = project_as_changed(done->row.documents.front(), project);
   if (!project) co_return unreadable_result(project.error());
   co_return project;
 }

@@ -115,6 +115,13 @@ DeploymentProgress progress_of(const wire::ServiceRow& row, const Deployment& aw
                                                    : instance_progress(row, awaited);
 }
 
+bool is_superseded(const ServiceRecord& service, const Deployment& first) {
+  if (service.is_stopping) return true;
+  if (first.goal != DeploymentGoal::instances)
+    return find_version(service, first.version) == nullptr;
+  return first.instances && first.instances != service.instances;
+}
+
 wire::Deployed infer_change(const ServiceRecord& now) {
   if (!now.deployment) return {.version = now.current};
   const DeploymentState state = now.deployment->state;

@@ -19,4 +19,7 @@ wire::Deployed infer_deploy(const std::optional<ServiceRecord>& before, const Se
 // Returns `awaited`, or the version that has replaced it only to add its image's volumes.
 std::uint32_t followed_version(const ServiceRecord&, std::uint32_t awaited);
 
+// True if later changes have left nothing to wait for, and no outcome to report.
+bool is_superseded(const ServiceRecord&, const Deployment&);
+
 }  // namespace cluster::calls

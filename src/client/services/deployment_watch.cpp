@@ -68,6 +68,12 @@ class DeploymentWatch final : public Source<DeploymentProgress> {
     poll_ = std::min(poll_ * 3 / 2, readiness_poll_max);
     const auto found = co_await call.ask<wire::ServiceRows>(get);
     if (!found) co_return found.error();
+    if (awaited_.is_superseded) {
+      DeploymentProgress over{.outcome = DeploymentOutcome::reached,
+                              .text = "applied earlier, and superseded by a later change"};
+      if (!found->rows.empty()) over.service = operators::info_of(found->rows.front());
+      co_return over;
+    }
     if (!found->rows.empty()) {
       const wire::ServiceRow& row = found->rows.front();
       revision_ = row.revision;

@@ -4,6 +4,7 @@
 
 #include "client/jobs/submit.hpp"
 #include "client/projects/projects.hpp"
+#include "client/receipts.hpp"
 #include "client/services/deployment_progress.hpp"
 #include "client/services/ingress_routes.hpp"
 #include "client/services/services.hpp"
@@ -36,6 +37,14 @@ Deployment deployment_of(const wire::ChangeServiceRequest& change, const wire::D
   return deployment;
 }
 
+Op<Deployment> repeated_deployment(Call call, Deployment first) {
+  if (first.goal == DeploymentGoal::removal) co_return first;
+  const auto now = co_await get_service_row(call, first.service);
+  first.is_superseded =
+      now ? is_superseded(now->record, first) : now.error().code == Errc::not_found;
+  co_return first;
+}
+
 Op<Deployment> deploy_service(Call call, JobSpec given, ChangeOptions options) {
   if (!given.schedule.times.empty()) {
     co_return Error{Errc::invalid_argument, given.name + " has a schedule; use `set_schedule`"};
@@ -43,7 +52,7 @@ Op<Deployment> deploy_service(Call call, JobSpec given, ChangeOptions options) {
   auto spec = scoped_spec(call, std::move(given));
   if (!spec) co_return spec.error();
   const std::string name = spec->name;
-  spec = co_await upload_files(call, *std::move(spec), name);
+  spec = co_await upload_files_once(call, *std::move(spec), name, options);
   if (!spec) co_return spec.error();
   wire::DeployRequest request = deploy_request_of(*spec);
   request.wants_version = true;
@@ -51,20 +60,24 @@ Op<Deployment> deploy_service(Call call, JobSpec given, ChangeOptions options) {
   // With older masters, only a comparison shows what the request has begun.
   const auto before = co_await get_service_row(call, name);
   if (!before && before.error().code == Errc::no_leader) co_return before.error();
-  const auto response = co_await call.change<wire::AdminBody>(std::move(request), options);
-  if (!response) co_return response.error();
+  std::vector<std::string> dropped;
+  if (before) dropped = dropped_route_warnings(before->record, spec->service_settings);
+  const wire::ReceiptWish wish{.note = note_of_lines(dropped)};
+  const auto receipt = co_await commit(call, std::move(request), options, wish);
+  if (!receipt) co_return receipt.error();
+  const wire::AdminBody response = wire::unpack_response(receipt->response);
   wire::Deployed deployed;
-  if (const auto* told = response->get_if<wire::Deployed>()) {
+  if (const auto* told = response.get_if<wire::Deployed>()) {
     deployed = *told;
   } else {
     const auto now = co_await get_service_row(call, name);
     if (now)
       deployed = infer_deploy(before ? std::optional(before->record) : std::nullopt, now->record);
   }
-  if (before) {
-    for (std::string& warning : dropped_route_warnings(before->record, spec->service_settings))
-      deployed.warnings.push_back(std::move(warning));
-  }
+  const bool is_repeated = receipt->is_repeated && !options.idempotency_key.empty();
+  if (auto noted = lines_of_note(receipt->note); noted && is_repeated) dropped = *std::move(noted);
+  deployed.warnings.insert(deployed.warnings.end(), dropped.begin(), dropped.end());
+  if (is_repeated) co_return co_await repeated_deployment(call, deployment_of(name, deployed));
   co_return deployment_of(name, deployed);
 }
 
@@ -72,15 +85,30 @@ Op<Deployment> deploy_service(Call call, JobSpec given, ChangeOptions options) {
 
 Op<Deployment> change_service(Call call, wire::ChangeServiceRequest request,
                               ChangeOptions options) {
+  return commit_service_change(std::move(call), std::move(request), std::move(options), {});
+}
+
+Op<Deployment> commit_service_change(Call call, wire::ChangeServiceRequest request,
+                                     ChangeOptions options, wire::ReceiptWish wish) {
   request.wants_version = true;
   request.is_forced = request.is_forced || options.force;
-  const auto response = co_await call.change<wire::AdminBody>(request, options);
-  if (!response) co_return response.error();
-  if (const auto* deployed = response->get_if<wire::Deployed>())
-    co_return deployment_of(request, *deployed);
+  const auto receipt = co_await commit(call, request, options, wish);
+  if (!receipt) co_return receipt.error();
+  const wire::AdminBody response = wire::unpack_response(receipt->response);
+  if (const auto* deployed = response.get_if<wire::Deployed>()) {
+    Deployment deployment = deployment_of(request, *deployed);
+    if (!receipt->is_repeated || options.idempotency_key.empty()) co_return deployment;
+    co_return co_await repeated_deployment(call, deployment);
+  }
   // The master is older, or this has scaled a job that belongs to no service.
   const auto now = co_await get_service_row(call, request.name);
   co_return deployment_of(request, now ? infer_change(now->record) : wire::Deployed());
+}
+
+Op<Deployment> deployment_in(Call call, std::string service, wire::Receipt receipt) {
+  const auto deployed = admin::expect<wire::Deployed>(wire::unpack_response(receipt.response));
+  if (!deployed) co_return deployed.error();
+  co_return co_await repeated_deployment(call, deployment_of(service, *deployed));
 }
 
 }  // namespace cluster::calls

@@ -3,11 +3,16 @@
 
 #include "client/call.hpp"
 #include "cluster/client/services.hpp"
+#include "wire/receipt_messages.hpp"
 #include "wire/service_messages.hpp"
 
 namespace cluster::calls {
 
 // Sends a change of the service's record, and yields what it has begun.
 Op<Deployment> change_service(Call, wire::ChangeServiceRequest, ChangeOptions);
+Op<Deployment> commit_service_change(Call, wire::ChangeServiceRequest, ChangeOptions,
+                                     wire::ReceiptWish);
+// Yields the result of a repeated change that has deployed a version.
+Op<Deployment> deployment_in(Call, std::string service, wire::Receipt);
 
 }  // namespace cluster::calls

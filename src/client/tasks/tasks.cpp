@@ -6,6 +6,7 @@
 
 #include "base/task/app_task_id.hpp"
 #include "client/jobs/job_finder.hpp"
+#include "client/receipts.hpp"
 #include "client/start.hpp"
 #include "client/tasks/agent_poll.hpp"
 #include "client/tasks/task_finder.hpp"
@@ -77,6 +78,9 @@ Op<TaskDescription> task_call(Call call, std::string name) {
 }
 
 Op<TaskInfo> kill_task_call(Call call, std::string id, ChangeOptions options) {
+  const CallKey key = call_key(options.idempotency_key, "kill_task", id).step("result");
+  const auto first = co_await recall(call, key);
+  if (auto earlier = earlier_result<TaskInfo>(first)) co_return *std::move(earlier);
   wire::GetTask get{task_key_of(id)};
   if (id.find("-main-") != std::string::npos) {  // Marathon's API may have shown this id.
     const auto row = co_await look_up_task(call, id, EndedTask::allowed);
@@ -86,11 +90,12 @@ Op<TaskInfo> kill_task_call(Call call, std::string id, ChangeOptions options) {
   const auto killed = co_await call.change<void>(request, options);
   if (!killed) co_return killed.error();
   const auto task = co_await call.ask<wire::TaskAnswer>(get);
-  if (task) co_return operators::description_of(*task).info;
-  // The kill has succeeded, although the caller cannot see the task.
-  co_return TaskInfo{.id = request.task.value(),
-                     .framework = request.framework.value(),
-                     .state = TaskState::killing};
+  // The kill has succeeded, even if the caller cannot see the task.
+  TaskInfo info{.id = request.task.value(),
+                .framework = request.framework.value(),
+                .state = TaskState::killing};
+  if (task) info = operators::description_of(*task).info;
+  co_return co_await keep_result(call, key, info);
 }
 
 Op<TaskInfo> wait_task_call(Call call, TaskInfo wanted) {

@@ -3,6 +3,7 @@
 
 #include "agentlib/volumes/volume_names.hpp"
 #include "backups/backups.hpp"
+#include "client/volumes/keyed_volumes.hpp"
 #include "client/volumes/volume_work.hpp"
 #include "cluster/rules.hpp"
 
@@ -56,6 +57,7 @@ Result<void> snapshot_volumes_work(const std::string& volume, const SnapshotVolu
   if (!known) return known.error();
   auto places = find_volumes(*known, options.agent, volume);
   if (!places) return places.error();
+  if (auto same = pin_volumes(call, context.key, *places); !same) return same;
   const std::string suffix =
       "." + (options.name.empty() ? "snapshot-" + agentlib::time_in_names() : options.name);
   std::vector<backups::Part> local;
@@ -113,6 +115,9 @@ Result<void> copy_volume_work(const std::string& volume, const std::string& copy
     }
   }
   if (auto allowed = check_unreserved(copy); !allowed && !exists) return allowed.error();
+  std::vector<VolumePlace> meant{*from};
+  if (exists) meant.push_back(*replaced);
+  if (auto same = pin_volumes(call, context.key, meant); !same) return same;
   const backups::Part to{
       .name = copy, .agent = {agent->id, agent->endpoint}, .hostname = agent->hostname};
   auto done = backups::copy_volume(context.agents, {.from = part_of(*from),
@@ -130,16 +135,22 @@ namespace cluster {
 
 Op<VolumeResult> Client::snapshot_volumes(std::string source, SnapshotVolumeOptions options) const {
   source = qualified_name(project_, source);
+  const auto key = calls::call_key(options.idempotency_key, "snapshot_volumes", source,
+                                   options.name, options.agent);
   return calls::run_volume_work(
-      *this, std::bind_front(calls::snapshot_volumes_work, std::move(source), std::move(options)));
+      *this, calls::keyed_work(key, std::bind_front(calls::snapshot_volumes_work, std::move(source),
+                                                    std::move(options))));
 }
 
 Op<VolumeResult> Client::copy_volume(std::string volume, std::string copy,
                                      CopyVolumeOptions options) const {
   volume = qualified_name(project_, volume);
   copy = qualified_name(project_of_name(volume), copy);
-  return calls::run_volume_work(*this, std::bind_front(calls::copy_volume_work, std::move(volume),
-                                                       std::move(copy), std::move(options)));
+  const auto key = calls::call_key(options.idempotency_key, "copy_volume", volume, copy, options.to,
+                                   options.force, options.agent);
+  return calls::run_volume_work(
+      *this, calls::keyed_work(key, std::bind_front(calls::copy_volume_work, std::move(volume),
+                                                    std::move(copy), std::move(options))));
 }
 
 }  // namespace cluster

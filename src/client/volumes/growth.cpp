@@ -1,5 +1,6 @@
 // `Client::grow_volume`: deploys a version of a service in which a volume is larger.
 #include "client/jobs/job_finder.hpp"
+#include "client/receipts.hpp"
 #include "client/services/deployment_progress.hpp"
 #include "client/services/deployments.hpp"
 #include "client/services/services.hpp"
@@ -34,6 +35,12 @@ Result<Deployment> grow_by_deployment(const Call& call, const wire::ChangeServic
 Result<Deployment> grow_volume_call(const Call& call, const std::string& volume,
                                     const std::uint64_t& bytes, const VolumeLookupOptions& options,
                                     const ChangeOptions& change) {
+  const CallKey key =
+      call_key(change.idempotency_key, "grow_volume", volume, bytes, options.agent, change.force);
+  const auto first = recall(call, key).get();
+  if (!first) return first.error();
+  if (first->is_same_call)
+    return deployment_in(call, std::string(first->note.view()), *first).get();
   const auto known = learn_volumes(call);
   if (!known) return known.error();
   const auto place = find_volume(*known, options.agent, volume);
@@ -51,7 +58,8 @@ Result<Deployment> grow_volume_call(const Call& call, const std::string& volume,
                                            .wants_version = true};
   // Volumes get generations only once all masters have a version that also knows this action.
   if (request.volume.generation == 0) return grow_by_deployment(call, request, change);
-  return change_service(call, request, change).get();
+  return commit_service_change(call, request, change, {.call = key.call, .note = Bytes(service)})
+      .get();
 }
 
 }  // namespace
@@ -62,6 +70,7 @@ namespace cluster {
 Op<Deployment> Client::grow_volume(std::string volume, std::uint64_t bytes,
                                    VolumeLookupOptions lookup, ChangeOptions options) const {
   volume = qualified_name(project_, volume);
+  if (options.idempotency_key.empty()) options.idempotency_key = lookup.idempotency_key;
   return calls::start_on_thread(*this, calls::grow_volume_call, std::move(volume), bytes,
                                 std::move(lookup), std::move(options));
 }

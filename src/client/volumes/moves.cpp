@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "client/receipts.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
 #include "model/evacuation.hpp"
@@ -34,6 +35,9 @@ wire::ChangeServiceRequest move_request_of(const VolumeUser& user, wire::Service
 Result<VolumeMoveInfo> move_volume_call(const Call& call, const std::string& volume,
                                         const MoveVolumeOptions& options,
                                         const ChangeOptions& change) {
+  const CallKey key = call_key(change.idempotency_key, "move_volume", volume, options.to);
+  if (auto earlier = earlier_result<VolumeMoveInfo>(recall(call, key).get()))
+    return *std::move(earlier);
   const auto user = find_moved_instance(call, volume);
   if (!user) return user.error();
   wire::ChangeServiceRequest request = move_request_of(*user, wire::ServiceAction::move_volumes);
@@ -42,21 +46,28 @@ Result<VolumeMoveInfo> move_volume_call(const Call& call, const std::string& vol
     if (!agent) return agent.error();
     request.volume.agent = agent->id.value();
   }
-  if (const auto done = call.change<void>(request, change).get(); !done) return done.error();
-  return VolumeMoveInfo{
+  const VolumeMoveInfo move{
       .service = user->service,
       .instance = user->home.instance,
       .volume = user->home.volume,
       .from = user->home.agent,
       .to = request.volume.agent,
       .state = options.to.empty() ? VolumeMoveState::placing : VolumeMoveState::copying};
+  return commit_with_result(call, request, change, key, move).get();
 }
 
 Result<void> cancel_volume_move_call(const Call& call, const std::string& volume,
                                      const ChangeOptions& change) {
-  const auto user = find_moved_instance(call, volume);
-  if (!user) return user.error();
-  return call.change<void>(move_request_of(*user, wire::ServiceAction::cancel_move), change).get();
+  const CallKey key = call_key(change.idempotency_key, "cancel_volume_move", volume);
+  auto receipt = recall(call, key).get();
+  if (receipt && !receipt->is_same_call) {
+    const auto user = find_moved_instance(call, volume);
+    if (!user) return user.error();
+    receipt = commit(call, move_request_of(*user, wire::ServiceAction::cancel_move), change,
+                     {.call = key.call})
+                  .get();
+  }
+  return receipt ? Result<void>() : receipt.error();
 }
 
 VolumeMoveState move_state_of(const VolumeMove& move) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/task/spec_rules.hpp"
+#include "client/volumes/keyed_volumes.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
 #include "wire/service_messages.hpp"
@@ -38,6 +39,9 @@ Result<VolumeRef> use_volume_call(const Call& call, const std::string& volume,
   if (options.agent.empty() != options.empty) {
     return Error{Errc::invalid_argument, "choose a copy with --on AGENT, or write --empty"};
   }
+  const CallKey key = call_key(change.idempotency_key, "use_volume", volume, options.agent,
+                               options.empty, options.instance);
+  if (auto earlier = earlier_result<VolumeRef>(recall(call, key).get())) return *std::move(earlier);
   const auto known = learn_volumes(call);
   if (!known) return known.error();
   const auto user = find_choosing_instance(*known, volume, options);
@@ -61,9 +65,9 @@ Result<VolumeRef> use_volume_call(const Call& call, const std::string& volume,
                  fmt::format("agent {} has not reported the identity of {}; upgrade it first",
                              user->home.agent, volume)};
   }
-  if (const auto done = call.change<void>(request, change).get(); !done) return done.error();
-  if (options.empty) return VolumeRef{.name = volume, .instance = instance_name(*user)};
-  return ref_of({place->row, place->agent, *user});
+  const VolumeRef used = options.empty ? VolumeRef{.name = volume, .instance = instance_name(*user)}
+                                       : ref_of({place->row, place->agent, *user});
+  return commit_with_result(call, request, change, key, used).get();
 }
 
 // Each agent that has used an external volume stores its role.
@@ -82,9 +86,10 @@ Result<std::vector<VolumePlace>> find_assigned_copies(const KnownVolumes& known,
 }
 
 // Without a role, all roles may use the volume.
-Result<std::vector<VolumeRef>> assign_volume_call(const Call& call, const std::string& volume,
+Result<std::vector<VolumeRef>> assign_volume_call(const std::string& volume,
                                                   const std::optional<std::string>& role,
-                                                  const VolumeLookupOptions& options) {
+                                                  const VolumeLookupOptions& options,
+                                                  const Call& call, const CallKey& key) {
   if (role) {
     std::string problem = role->empty() ? "name a role with --role, or write --all-roles"
                                         : rules::problem_of_role(*role);
@@ -97,6 +102,7 @@ Result<std::vector<VolumeRef>> assign_volume_call(const Call& call, const std::s
   if (!owner_of_volume(volume)) known->users.clear();
   const auto copies = find_assigned_copies(*known, options.agent, volume);
   if (!copies) return copies.error();
+  if (auto same = pin_volumes(call, key, *copies); !same) return same.error();
   const wire::ChangeVolume request{.name = volume,
                                    .action = wire::VolumeAction::assign,
                                    .other = role.value_or(std::string(all_roles))};
@@ -125,15 +131,20 @@ Op<VolumeRef> Client::use_volume(std::string volume, UseVolumeOptions choice,
 Op<std::vector<VolumeRef>> Client::assign_volume(std::string volume, std::string role,
                                                  VolumeLookupOptions options) const {
   volume = qualified_name(project_, volume);
-  return calls::start_on_thread(*this, calls::assign_volume_call, std::move(volume),
-                                std::move(role), std::move(options));
+  const auto key =
+      calls::call_key(options.idempotency_key, "assign_volume", volume, role, options.agent);
+  return calls::change_volumes_once(*this, key,
+                                    std::bind_front(calls::assign_volume_call, std::move(volume),
+                                                    std::move(role), std::move(options)));
 }
 
 Op<std::vector<VolumeRef>> Client::share_volume(std::string volume,
                                                 VolumeLookupOptions options) const {
   volume = qualified_name(project_, volume);
-  return calls::start_on_thread(*this, calls::assign_volume_call, std::move(volume), std::nullopt,
-                                std::move(options));
+  const auto key = calls::call_key(options.idempotency_key, "share_volume", volume, options.agent);
+  return calls::change_volumes_once(*this, key,
+                                    std::bind_front(calls::assign_volume_call, std::move(volume),
+                                                    std::nullopt, std::move(options)));
 }
 
 }  // namespace cluster

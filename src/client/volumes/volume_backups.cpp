@@ -9,6 +9,7 @@
 #include "backups/backups.hpp"
 #include "client/tasks/task_finder.hpp"
 #include "client/volumes/backup_records.hpp"
+#include "client/volumes/keyed_volumes.hpp"
 #include "client/volumes/volume_work.hpp"
 #include "wire/service_messages.hpp"
 
@@ -57,9 +58,10 @@ Result<BackupParts> find_instances_to_save(const Call& call, const std::string& 
   return parts;
 }
 
-Result<BackupParts> find_backup_parts(const Call& call, const std::string& name,
+Result<BackupParts> find_backup_parts(const VolumeContext& context, const std::string& name,
                                       const std::string& agent, const backups::Request& request,
                                       const char* other_way) {
+  const Call& call = context.call;
   if (request.place.empty())
     return Error{Errc::invalid_argument, "name a file, a directory or s3://BUCKET/PATH/"};
   if (!request.command.empty()) return find_instances_to_save(call, name);
@@ -80,6 +82,7 @@ Result<BackupParts> find_backup_parts(const Call& call, const std::string& name,
     }
     parts.push_back(part_of(place));
   }
+  if (auto same = pin_volumes(call, context.key, *places); !same) return same.error();
   return parts;
 }
 
@@ -87,13 +90,18 @@ Result<void> back_up_work(const std::string& name, const std::string& place,
                           const VolumeBackupOptions& options, const VolumeContext& context) {
   if (options.snapshot && options.force)
     return Error{Errc::invalid_argument, "snapshot and force exclude each other"};
+  if (place == "-" && !options.idempotency_key.empty()) {
+    return Error{Errc::invalid_argument,
+                 "a repetition would write nothing to the standard output; name a file, or omit "
+                 "the idempotency key"};
+  }
   backups::Request request{.place = place,
                            .command = options.command,
                            .stops_tasks = options.force,
                            .snapshot = options.snapshot,
                            .keep = options.keep};
   auto parts =
-      find_backup_parts(context.call, name, options.agent, request, ", and --snapshot only pauses");
+      find_backup_parts(context, name, options.agent, request, ", and --snapshot only pauses");
   if (!parts) return parts.error();
   request.parts = *std::move(parts);
   std::vector<VolumeBackupInfo> written;
@@ -164,7 +172,7 @@ Result<void> restore_work(const std::string& name, const std::string& place,
                           const VolumeRestoreOptions& options, const VolumeContext& context) {
   backups::Request request{
       .place = place, .command = options.command, .stops_tasks = options.force, .at = options.at};
-  auto parts = find_backup_parts(context.call, name, options.agent, request, "");
+  auto parts = find_backup_parts(context, name, options.agent, request, "");
   if (!parts) return parts.error();
   request.parts = *std::move(parts);
   if (auto done = backups::restore(context.agents, request); !done) return done;
@@ -183,6 +191,22 @@ Result<void> restore_work(const std::string& name, const std::string& place,
   return {};
 }
 
+VolumeWork keyed_backup(std::string name, std::string place, VolumeBackupOptions options) {
+  const CallKey key = call_key(options.idempotency_key, "back_up_volumes", name, place,
+                               fmt::join(options.command, "\n"), options.snapshot, options.force,
+                               options.keep, options.agent);
+  return keyed_work(
+      key, std::bind_front(back_up_work, std::move(name), std::move(place), std::move(options)));
+}
+
+VolumeWork keyed_restore(std::string name, std::string place, VolumeRestoreOptions options) {
+  const CallKey key =
+      call_key(options.idempotency_key, "restore_volumes", name, place,
+               fmt::join(options.command, "\n"), options.at, options.force, options.agent);
+  return keyed_work(
+      key, std::bind_front(restore_work, std::move(name), std::move(place), std::move(options)));
+}
+
 }  // namespace
 }  // namespace cluster::calls
 
@@ -191,29 +215,29 @@ namespace cluster {
 Op<VolumeResult> Client::back_up_volumes(std::string name, std::string place,
                                          VolumeBackupOptions options) const {
   name = qualified_name(project_, name);
-  return calls::run_volume_work(*this, std::bind_front(calls::back_up_work, std::move(name),
-                                                       std::move(place), std::move(options)));
+  return calls::run_volume_work(
+      *this, calls::keyed_backup(std::move(name), std::move(place), std::move(options)));
 }
 
 Op<VolumeResult> Client::restore_volumes(std::string name, std::string place,
                                          VolumeRestoreOptions options) const {
   name = qualified_name(project_, name);
-  return calls::run_volume_work(*this, std::bind_front(calls::restore_work, std::move(name),
-                                                       std::move(place), std::move(options)));
+  return calls::run_volume_work(
+      *this, calls::keyed_restore(std::move(name), std::move(place), std::move(options)));
 }
 
 Stream<VolumeResult> Client::back_up_volumes_with_progress(std::string name, std::string place,
                                                            VolumeBackupOptions options) const {
   name = qualified_name(project_, name);
-  return calls::stream_volume_work(*this, std::bind_front(calls::back_up_work, std::move(name),
-                                                          std::move(place), std::move(options)));
+  return calls::stream_volume_work(
+      *this, calls::keyed_backup(std::move(name), std::move(place), std::move(options)));
 }
 
 Stream<VolumeResult> Client::restore_volumes_with_progress(std::string name, std::string place,
                                                            VolumeRestoreOptions options) const {
   name = qualified_name(project_, name);
-  return calls::stream_volume_work(*this, std::bind_front(calls::restore_work, std::move(name),
-                                                          std::move(place), std::move(options)));
+  return calls::stream_volume_work(
+      *this, calls::keyed_restore(std::move(name), std::move(place), std::move(options)));
 }
 
 }  // namespace cluster

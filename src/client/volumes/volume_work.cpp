@@ -82,6 +82,25 @@ void merge_volume_results(VolumeResult& all, const VolumeResult& part) {
   append_bytes(all.error, part.error);
 }
 
+Result<void> do_keyed_work(const CallKey& key, const VolumeWork& work,
+                           const VolumeContext& context) {
+  if (const auto earlier = earlier_result<VolumeResult>(recall_note(context.call, key).get())) {
+    if (!*earlier) return earlier->error();
+    context.report(**earlier);
+    return {};
+  }
+  VolumeResult all;
+  const VolumeReporter report = [&](VolumeResult part) {
+    merge_volume_results(all, {.volumes = part.volumes, .files = part.files});
+    context.report(std::move(part));
+  };
+  if (auto done = work({context.call, context.agents, report, context.has_error_output, key});
+      !done)
+    return done;
+  const auto kept = keep_result(context.call.detached(), key, all).get();
+  return kept ? Result<void>() : kept.error();
+}
+
 Op<VolumeResult> volume_work_call(Call call, VolumeWork work) {
   VolumeResult all;
   const VolumeReporter report = [&all](const VolumeResult& part) {
@@ -160,6 +179,11 @@ class VolumeProgressSource final : public Source<VolumeResult> {
 };
 
 }  // namespace
+
+VolumeWork keyed_work(CallKey key, VolumeWork work) {
+  if (key.key.empty()) return work;
+  return std::bind_front(do_keyed_work, std::move(key), std::move(work));
+}
 
 Op<VolumeResult> run_volume_work(const Client& client, VolumeWork work) {
   return start(client, volume_work_call, std::move(work));

@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "backups/agents.hpp"
+#include "client/receipts.hpp"
 #include "client/volumes/volume_finder.hpp"
 #include "cluster/client.hpp"
 
@@ -15,8 +16,13 @@ struct VolumeContext {
   backups::Agents& agents;
   const std::function<void(VolumeResult)>& report;  // Adds to the result.
   const bool& has_error_output;                     // A command has written to its standard error.
+  CallKey key{};
 };
 using VolumeWork = std::function<Result<void>(const VolumeContext&)>;
+
+// Returns work that only reports its first result if it has succeeded with this key before. That
+// lacks the output of commands, which may be secret.
+VolumeWork keyed_work(CallKey, VolumeWork);
 
 Op<VolumeResult> run_volume_work(const Client&, VolumeWork);
 Stream<VolumeResult> stream_volume_work(const Client&, VolumeWork);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/volumes/external_volumes.hpp"
+#include "client/volumes/keyed_volumes.hpp"
 #include "client/volumes/on_thread.hpp"
 #include "client/volumes/volume_finder.hpp"
 #include "wire/service_messages.hpp"
@@ -100,10 +101,13 @@ Result<VolumeList> volumes_call(const Call& call, const VolumeLookupOptions& opt
   return list;
 }
 
-Result<std::vector<VolumeRef>> remove_volume_call(const Call& call, const std::string& name,
-                                                  const VolumeLookupOptions& options) {
-  const auto known = learn_volumes(call);
+Result<std::vector<VolumeRef>> remove_volume_call(const std::string& name,
+                                                  const VolumeLookupOptions& options,
+                                                  const Call& call, const CallKey& key) {
+  auto known = learn_volumes(call);
   if (!known) return known.error();
+  auto gone = pin_removed_volumes(call, key, name, options.agent, *known);
+  if (!gone || !gone->empty()) return gone;
   auto external = remove_external_volume(call, *known, options.agent, name);
   if (!external || !external->empty()) return external;
   const auto place = find_volume(*known, options.agent, name, false);
@@ -145,8 +149,10 @@ Op<VolumeList> Client::volumes(VolumeLookupOptions options) const {
 Op<std::vector<VolumeRef>> Client::remove_volume(std::string volume,
                                                  VolumeLookupOptions options) const {
   volume = qualified_name(project_, volume);
-  return calls::start_on_thread(*this, calls::remove_volume_call, std::move(volume),
-                                std::move(options));
+  const auto key = calls::call_key(options.idempotency_key, "remove_volume", volume, options.agent);
+  return calls::change_volumes_once(
+      *this, key,
+      std::bind_front(calls::remove_volume_call, std::move(volume), std::move(options)));
 }
 
 }  // namespace cluster

@@ -61,7 +61,7 @@ void call_for_services(const Client& client, const std::string& folder) {
   value_of(client.copy_volume(volume, "copy"));
   send_only(client.assign_volume("copy", "eng"));
   send_only(client.remove_volume("copy"));
-  value_of(client.kill_task(task));
+  value_of(client.kill_task(task, {.idempotency_key = "kill"}));
 }
 
 void call_for_jobs(const Client& client, const std::string& folder) {

@@ -64,7 +64,9 @@ TEST_CASE("each route is one operation of OpenAPI, and agrees with its method",
     CHECK(openapi_document().find("\"operationId\":\"" + id + '"') != std::string::npos);
     const ApiMethod* method = method_of(route);
     if (method == nullptr) continue;
-    CHECK(route.guards.key == method->is_change);
+    const bool has_key =
+        std::ranges::count(method->parameters, "idempotency_key", &ApiParameter::name) == 1;
+    CHECK(route.guards.key == (has_key && route.method != "GET"));
     const auto inputs = inputs_of(route);
     std::vector<std::string> names = route_words(route.options);
     for (const std::string& segment : route_words(route.path, '/')) {

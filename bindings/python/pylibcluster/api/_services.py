@@ -30,6 +30,8 @@ class Deployment:
     #: The service already had what was asked for.
     is_unchanged: bool = False
     warnings: list[str] = field(default_factory=list)
+    #: The call was a repetition, and later changes have replaced its goal. `wait` succeeds at once.
+    is_superseded: bool = False
 
 
 class DeploymentOutcome(OpenEnum):
@@ -45,7 +47,7 @@ class DeploymentOutcome(OpenEnum):
 @dataclass(slots=True, kw_only=True)
 class ServiceInfo:
     name: str = ""
-    #: It also grows with each step of a deployment.
+    #: It also grows with the steps of a deployment, but those are no conflict for `ChangeOptions`.
     revision: int = 0
     #: The version that serves, or that a deployment is replacing; 0: none was deployed completely.
     version: int = 0

@@ -23,6 +23,9 @@ static void describe(Type& type, const JoinTokenOptions& plain) {
   add(type, plain.role, "role", "Limits the rights to this role and its subroles.");
   add(type, plain.project, "project",
       "Limits the rights to this project. Default: the client's project.");
+  add(type, plain.idempotency_key, "idempotency_key",
+      "A repetition with this key creates no token, and fails with `already_exists` and the "
+      "id.");
 }
 
 static void describe(Type& type, const JoinTokenInfo& plain) {

@@ -7,7 +7,8 @@ static void describe(Type& type, const ChangeOptions& plain) {
       "agent has this `revision`. 0: it must not exist.");
   add(type, plain.idempotency_key, "idempotency_key",
       "A change that is repeated with the same key takes effect once, and yields its first "
-      "result. Default: a random key, which covers the client's own retries.");
+      "result. A key lasts for 24 hours. Default: a random one, which covers the client's own"
+      " retries.");
   add(type, plain.force, "force", "Overrides the safety check that the call describes.");
 }
 

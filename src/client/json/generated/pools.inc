@@ -81,4 +81,5 @@ static void describe(Type& type, const DrainAgentsOptions& plain) {
       "Drains each agent as `drain_agent` does, for machines that will return with their "
       "data.");
   add(type, plain.force, "force", "Leaves all volumes behind except those of ordered instances.");
+  add(type, plain.idempotency_key, "idempotency_key", "As in `ChangeOptions`.");
 }

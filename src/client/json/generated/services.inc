@@ -18,6 +18,9 @@ static void describe(Type& type, const Deployment& plain) {
   add(type, plain.instances, "instances", "The number that `scale` has set.");
   add(type, plain.is_unchanged, "is_unchanged", "The service already had what was asked for.");
   add(type, plain.warnings, "warnings", "");
+  add(type, plain.is_superseded, "is_superseded",
+      "The call was a repetition, and later changes have replaced its goal. `wait` succeeds "
+      "at once.");
 }
 
 static void describe(Type& type, const DeploymentOutcome&) {
@@ -31,7 +34,9 @@ static void describe(Type& type, const DeploymentOutcome&) {
 static void describe(Type& type, const ServiceInfo& plain) {
   set_record(type, "ServiceInfo", "");
   add(type, plain.name, "name", "");
-  add(type, plain.revision, "revision", "It also grows with each step of a deployment.");
+  add(type, plain.revision, "revision",
+      "It also grows with the steps of a deployment, but those are no conflict for "
+      "`ChangeOptions`.");
   add(type, plain.version, "version",
       "The version that serves, or that a deployment is replacing; 0: none was deployed "
       "completely.");

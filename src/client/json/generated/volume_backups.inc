@@ -25,6 +25,7 @@ static void describe(Type& type, const SnapshotVolumeOptions& plain) {
   add(type, plain.name, "name",
       "Is appended to each volume's name, after a dot. Default: \"snapshot-TIME\".");
   add(type, plain.agent, "agent", "");
+  add(type, plain.idempotency_key, "idempotency_key", "As in `ChangeOptions`.");
 }
 
 static void describe(Type& type, const CopyVolumeOptions& plain) {
@@ -33,6 +34,7 @@ static void describe(Type& type, const CopyVolumeOptions& plain) {
   add(type, plain.force, "force",
       "Replaces a volume of that name, and ends the tasks that use it.");
   add(type, plain.agent, "agent", "");
+  add(type, plain.idempotency_key, "idempotency_key", "As in `ChangeOptions`.");
 }
 
 static void describe(Type& type, const VolumeBackupOptions& plain) {
@@ -47,6 +49,7 @@ static void describe(Type& type, const VolumeBackupOptions& plain) {
   add(type, plain.keep, "keep",
       "Then removes all but this many backups from the directory. 0: none.");
   add(type, plain.agent, "agent", "");
+  add(type, plain.idempotency_key, "idempotency_key", "As in `ChangeOptions`.");
 }
 
 static void describe(Type& type, const VolumeBackupInfo& plain) {
@@ -76,4 +79,5 @@ static void describe(Type& type, const VolumeRestoreOptions& plain) {
   add(type, plain.force, "force",
       "Ends the tasks that use the volumes. Services start them again.");
   add(type, plain.agent, "agent", "");
+  add(type, plain.idempotency_key, "idempotency_key", "As in `ChangeOptions`.");
 }

@@ -54,6 +54,8 @@ static void describe(Type& type, const VolumeLookupOptions& plain) {
   set_record(type, "VolumeLookupOptions", "");
   add(type, plain.agent, "agent",
       "Considers only this agent. Several may have volumes of the same name.");
+  add(type, plain.idempotency_key, "idempotency_key",
+      "As in `ChangeOptions`, for the calls that change a volume.");
 }
 
 static void describe(Type& type, const VolumeRef& plain) {

@@ -103,7 +103,8 @@ void add_identity_routes(RouteTable& table) {
   table.post("join-tokens", "create_join_token", "Create a join token")
       .note(by_kind)
       .offers("addJoinToken")
-      .calls("kind user rights lifetime uses addresses role project");
+      .calls("kind user rights lifetime uses addresses role project")
+      .guarded(only_key);
   table.post("join-tokens/{id}/remove", "remove_join_token", "Remove a join token")
       .note(by_kind)
       .offers("removeJoinToken")

@@ -32,7 +32,8 @@ void add_pool_routes(RouteTable& table) {
       .calls("force")
       .guarded(key_and_revision);
   change("drain-agents", "drain_agents", "Evacuate all agents with an attribute")
-      .calls("keep_volumes force");
+      .calls("keep_volumes force")
+      .guarded(only_key);
   change("activate-agents", "activate_agents", "Activate all agents with an attribute").calls();
 }
 

@@ -142,24 +142,29 @@ void add_volume_routes(RouteTable& table) {
   table.post("volumes/{volume}/remove", "remove_volume", "Delete a volume")
       .needs(Right::run)
       .or_everywhere(Right::agents)
-      .offers("removeVolume")
-      .calls("agent");
+      .offers("removeVolume getReceipt keepNote")
+      .calls("agent")
+      .guarded(only_key);
   table.post("volumes/{volume}/assign", "assign_volume", "Give a volume to a role")
       .needs(Right::agents)
       .offers("changeVolume")
-      .calls("agent");
+      .calls("agent")
+      .guarded(only_key);
   table.post("volumes/{volume}/share", "share_volume", "Share a volume with all roles")
       .needs(Right::agents)
-      .calls("agent");
+      .calls("agent")
+      .guarded(only_key);
   table.post("volumes/{source}/snapshot", "snapshot_volumes", "Take a snapshot")
       .needs(Right::run)
       .or_everywhere(Right::agents)
       .offers("startVolumeOperation stepVolumeOperation")
-      .calls("name agent");
+      .calls("name agent")
+      .guarded(only_key);
   table.post("volumes/{volume}/copy", "copy_volume", "Copy a volume")
       .needs(Right::run)
       .or_everywhere(Right::agents)
-      .calls("to force agent");
+      .calls("to force agent")
+      .guarded(only_key);
   const auto change = [&](const char* path, const char* id, const char* summary) -> RouteTable& {
     return table.post(path, id, summary).needs(Right::run).guarded(key_and_revision);
   };
