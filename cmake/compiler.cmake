@@ -47,6 +47,11 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   add_compile_options("$<${is_gcc}:-Wno-stringop-overflow;-Wno-stringop-overread>")
 endif()
 
+# This lets a program that links with --gc-sections drop the functions that it does not use.
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+  add_compile_options(-ffunction-sections -fdata-sections)
+endif()
+
 find_program(CLUSTER_MOLD mold)
 if(CLUSTER_MOLD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=mold)
