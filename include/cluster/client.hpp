@@ -10,7 +10,7 @@
 //
 // Threads: every method may be called from any thread, and returns at once. Continuations run where
 // the runtime delivers. Copies share their connections. When the last copy and its streams are
-// destroyed, open calls fail with `closed`; the runtime must outlive them.
+// destroyed, open calls fail with `closed`.
 #pragma once
 
 #include <cstdint>

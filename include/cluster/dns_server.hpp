@@ -5,7 +5,7 @@
 //
 // Queries fail with SERVFAIL until a leader has sent the instances. While no master answers, the
 // last known instances are served. The server has threads of its own, and logs to the client's
-// runtime, which must outlive it.
+// runtime.
 #pragma once
 
 #include <chrono>

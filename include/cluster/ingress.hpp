@@ -4,7 +4,7 @@
 //   auto ingress = Ingress::start(node.client(), {.directory = "ingress"}).value();
 //
 // It listens once a leader has sent the services. While no master answers, the last known routes
-// stay. It has a thread of its own, and logs to the client's runtime, which must outlive it.
+// stay. It has a thread of its own, and logs to the client's runtime.
 #pragma once
 
 #include <memory>
