@@ -99,6 +99,14 @@ void set_text(Pending& pending, std::string text) {
   pending.items = kept;
 }
 
+void set_bytes(Pending& pending, Bytes bytes) {
+  auto kept = std::make_shared<Bytes>(std::move(bytes));
+  pending.event.items = kept->data();
+  pending.event.item_count = kept->size();
+  pending.event.item_size = 1;
+  pending.items = std::move(kept);
+}
+
 Pending failure(std::uint64_t tag, const Error& error, std::int32_t kind) {
   Pending pending = event_of(tag, kind);
   pending.event.error = static_cast<std::int32_t>(error.code);

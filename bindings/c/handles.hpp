@@ -28,7 +28,9 @@ class Node;
 
 namespace cluster::c {
 
+class Followers;
 class Machine;
+class StateFunctions;
 
 // Stores the error for this thread's cluster_error_text and returns its code.
 std::int32_t refuse(Error);
@@ -93,6 +95,7 @@ void set_item(Pending& pending, std::shared_ptr<Kept> kept, const Item& item) {
   pending.items = std::move(kept);
 }
 void set_text(Pending&, std::string text);
+void set_bytes(Pending&, Bytes);
 Pending entries_event(std::uint64_t tag, std::int32_t kind, std::vector<Entry> entries);
 Pending leadership_event(std::uint64_t tag, const Leadership&);
 cluster_key_value row_of(const KeyValue&);
@@ -148,6 +151,7 @@ struct cluster_queue {
 
 struct cluster_runtime {
   std::shared_ptr<cluster::c::Queue> queue;
+  std::unique_ptr<cluster::LogSink> log_sink{};
   std::optional<cluster::Runtime> own;  // None: the runtime belongs to a simulated machine.
   cluster::Runtime* runtime = nullptr;
   cluster::testing::Node* node = nullptr;  // The simulated machine.
@@ -156,19 +160,14 @@ struct cluster_runtime {
 };
 
 struct cluster_log {
-  // Calls that wait for new entries. A follower tracks the end of the log for them.
-  struct Waits {
-    std::mutex mutex;
-    bool is_following = false;
-    std::multimap<std::uint64_t, std::uint64_t> tags;  // By the position that the call waits for.
-  };
-
   std::shared_ptr<cluster::c::Queue> queue;
-  std::shared_ptr<Waits> waits = std::make_shared<Waits>();
+  std::shared_ptr<cluster::c::Followers> followers;  // Null: a state gets the entries.
   std::shared_ptr<std::atomic<bool>> is_closing = std::make_shared<std::atomic<bool>>(false);
   std::unique_ptr<cluster::c::Machine> machine;
-  std::optional<cluster::Log> own;  // None: the log belongs to a registry.
-  cluster::Log* log = nullptr;      // Null: the registry's process is not a member.
+  std::shared_ptr<cluster::c::StateFunctions> functions;
+  std::unique_ptr<cluster::ReplicatedState> state;  // Calls `functions`.
+  std::optional<cluster::Log> own;                  // None: the log belongs to a registry.
+  cluster::Log* log = nullptr;                      // Null: the registry's process is not a member.
 
   ~cluster_log();
 };

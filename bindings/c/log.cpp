@@ -1,7 +1,10 @@
-#include "bindings/c/handles.hpp"
+#include "bindings/c/log.hpp"
+
+#include "bindings/c/followers.hpp"
 #include "bindings/c/machine.hpp"
 #include "bindings/c/options.hpp"
 #include "bindings/c/sim.hpp"
+#include "bindings/c/state.hpp"
 
 using namespace cluster;
 using namespace cluster::c;
@@ -51,7 +54,10 @@ std::int32_t refuse_role(std::int32_t role) {
 
 }  // namespace
 
-cluster_log::~cluster_log() = default;
+cluster_log::~cluster_log() {
+  own.reset();
+  if (functions) functions->detach();
+}
 
 std::int32_t cluster::c::refusal_of(const cluster_log* log) {
   if (auto code = refusal_of<cluster_log>(log)) return code;
@@ -60,26 +66,43 @@ std::int32_t cluster::c::refusal_of(const cluster_log* log) {
                 "this registry was connected, not opened: it is no member, and has no log");
 }
 
-int32_t cluster_log_open(cluster_runtime* runtime, const cluster_log_options* given,
-                         cluster_log** out) {
+std::int32_t cluster::c::open_log(const cluster_runtime& runtime, const cluster_log_options* given,
+                                  LogOwner owner, cluster_log** out,
+                                  const std::function<Result<Log>(LogOptions)>& open) {
   if (out == nullptr) return refuse(Errc::invalid_argument, "`out` is NULL");
-  if (auto code = refusal_of(runtime)) return code;
-  auto options = taken_log_options(given);
+  auto options = taken_log_options(given, owner);
   if (!options) return refuse(options.error());
-  set_snapshots(*options, *runtime);
+  const auto known =
+      *taken(given, cluster_log_options CLUSTER_LOG_OPTIONS_INIT, "cluster_log_options");
+  set_snapshots(*options, runtime);
+  options->serve_clients = known.serve_clients != 0;
   auto handle = std::make_unique<cluster_log>();
-  handle->queue = runtime->queue;
-  if (given->has_state_machine != 0) {
+  handle->queue = runtime.queue;
+  if (known.has_state_machine != 0) {
     handle->machine =
-        std::make_unique<Machine>(runtime->queue, given->machine_tag, handle->is_closing);
+        std::make_unique<Machine>(runtime.queue, known.machine_tag, handle->is_closing);
     options->state_machine = handle->machine.get();
+  } else if (known.state != nullptr) {
+    auto functions = StateFunctions::take(known.state);
+    if (!functions) return refuse(functions.error());
+    handle->functions = *std::move(functions);
+    handle->state = state_calling(handle->functions);
+    options->state = handle->state.get();
   }
-  auto log = Log::open(*runtime->runtime, *std::move(options));
+  auto log = open(*std::move(options));
   if (!log) return refuse(log.error());
-  handle->own.emplace(*std::move(log));
-  handle->log = &*handle->own;
+  handle->log = &handle->own.emplace(*std::move(log));
+  if (!handle->machine && !handle->state) handle->followers = std::make_shared<Followers>(*handle);
   *out = handle.release();
   return CLUSTER_OK;
+}
+
+int32_t cluster_log_open(cluster_runtime* runtime, const cluster_log_options* given,
+                         cluster_log** out) {
+  if (auto code = refusal_of(runtime)) return code;
+  return open_log(*runtime, given, LogOwner::program, out, [&](LogOptions options) {
+    return Log::open(*runtime->runtime, std::move(options));
+  });
 }
 
 void cluster_log_close(cluster_log* log) {
@@ -87,9 +110,7 @@ void cluster_log_close(cluster_log* log) {
   *log->is_closing = true;
   log->queue->wake_sources();
   if (log->machine) log->machine->close();
-  log->own.reset();
-  const Error closed{Errc::closed, "the log was closed"};
-  for (auto [from, tag] : log->waits->tags) log->queue->push(failure(tag, closed));
+  if (log->followers) log->followers->close();
   delete log;
 }
 
@@ -126,65 +147,36 @@ int32_t cluster_log_read(cluster_log* log, uint64_t from, uint64_t to, size_t by
   if (auto code = refusal_of(log)) return code;
   auto call = taken_call(given);
   if (!call) return refuse(call.error());
-  return answer(log->queue, tag, CLUSTER_EVENT_ENTRIES,
-                log->log->read(Position(from), Position(to), bytes_max, call->call),
-                [tag](std::vector<Entry> entries) {
-                  return entries_event(tag, CLUSTER_EVENT_ENTRIES, std::move(entries));
-                });
+  return answer_entries(log->queue, tag,
+                        log->log->read(Position(from), Position(to), bytes_max, call->call));
 }
 
 int32_t cluster_log_catch_up(cluster_log* log, const cluster_call* given, uint64_t tag) {
   if (auto code = refusal_of(log)) return code;
   auto call = taken_call(given);
   if (!call) return refuse(call.error());
-  return answer(log->queue, tag, CLUSTER_EVENT_RANGE, log->log->catch_up(call->call),
-                [tag](const LogRange& range) {
-                  return event_of(tag, CLUSTER_EVENT_RANGE, range.first.value(), range.end.value());
-                });
+  return answer_range(log->queue, tag, log->log->catch_up(call->call));
 }
 
 int32_t cluster_log_follow(cluster_log* log, uint64_t from, uint64_t tag) {
   if (auto code = refusal_of(log)) return code;
-  if (log->machine || !log->own) {
+  if (!log->followers) {
     return refuse(Errc::unsupported,
                   "a log with a state machine is not followed: its entries are "
                   "that state machine's");
   }
-  log->log->follow(Position(from), [queue = log->queue, is_closing = log->is_closing,
-                                    tag](const std::vector<Entry>& entries) {
-    queue->push_when_room(entries_event(tag, CLUSTER_EVENT_ENTRIES, entries), *is_closing);
-  });
+  log->followers->follow(Position(from), tag);
   return CLUSTER_OK;
 }
 
 int32_t cluster_log_wait(cluster_log* log, uint64_t from, uint64_t tag) {
   if (auto code = refusal_of(log)) return code;
-  if (log->machine || !log->own) {
+  if (!log->followers) {
     return refuse(Errc::unsupported,
                   "a log with a state machine has no followers: its entries are "
                   "that state machine's");
   }
-  auto waits = log->waits;
-  std::unique_lock lock(waits->mutex);
-  const std::uint64_t end = log->log->range().end.value();
-  if (from < end) {
-    lock.unlock();
-    log->queue->push(event_of(tag, CLUSTER_EVENT_DONE, end));
-    return CLUSTER_OK;
-  }
-  waits->tags.emplace(from, tag);
-  if (std::exchange(waits->is_following, true)) return CLUSTER_OK;
-  lock.unlock();
-  log->log->follow(Position(end), [waits, queue = log->queue](const std::vector<Entry>& entries) {
-    if (entries.empty()) return;
-    const std::uint64_t seen = entries.back().position.value() + 1;
-    std::lock_guard inner(waits->mutex);
-    auto reached = waits->tags.lower_bound(seen);
-    for (auto at = waits->tags.begin(); at != reached; ++at) {
-      queue->push(event_of(at->second, CLUSTER_EVENT_DONE, seen));
-    }
-    waits->tags.erase(waits->tags.begin(), reached);
-  });
+  log->followers->wait(Position(from), tag);
   return CLUSTER_OK;
 }
 
@@ -227,7 +219,20 @@ int32_t cluster_log_read_barrier(cluster_log* log, const cluster_call* given, ui
   if (auto code = refusal_of(log)) return code;
   auto call = taken_call(given);
   if (!call) return refuse(call.error());
-  return answer_number(log->queue, tag, log->log->read_barrier(call->call));
+  return answer(log->queue, tag, CLUSTER_EVENT_DONE, log->log->read_barrier(call->call),
+                [tag, is_closing = log->is_closing](Position end) {
+                  // The machine of a closing log drops its entries.
+                  if (*is_closing) return failure(tag, {Errc::closed, "the log was closed"});
+                  return event_of(tag, CLUSTER_EVENT_DONE, end.value());
+                });
+}
+
+int32_t cluster_log_backup(cluster_log* log, const char* path, const cluster_call* given,
+                           uint64_t tag) {
+  if (auto code = refusal_of(log)) return code;
+  auto call = taken_call(given);
+  if (!call) return refuse(call.error());
+  return answer_number(log->queue, tag, log->log->backup(text(path), call->call));
 }
 
 int32_t cluster_log_members(cluster_log* log, uint64_t tag) {
@@ -238,17 +243,32 @@ int32_t cluster_log_members(cluster_log* log, uint64_t tag) {
 
 int32_t cluster_log_add_member(cluster_log* log, const char* host, uint16_t port, int32_t role,
                                const cluster_call* given, uint64_t tag) {
+  return cluster_log_add_host(log, 0, host, port, role, given, tag);
+}
+
+int32_t cluster_log_add_host(cluster_log* log, uint64_t id, const char* host, uint16_t port,
+                             int32_t role, const cluster_call* given, uint64_t tag) {
   if (auto code = refusal_of(log)) return code;
   if (!is_role(role)) return refuse_role(role);
   auto call = taken_call(given);
   if (!call) return refuse(call.error());
   return answer(log->queue, tag, CLUSTER_EVENT_TOKEN,
-                log->log->add_member({{text(host), port}, role_of(role)}, call->call),
+                log->log->add_member({{text(host), port}, role_of(role), NodeId(id)}, call->call),
                 [tag](const JoinToken& token) {
                   Pending pending = event_of(tag, CLUSTER_EVENT_TOKEN);
                   set_text(pending, to_string(token));
                   return pending;
                 });
+}
+
+int32_t cluster_log_replace_member(cluster_log* log, uint64_t from, uint64_t to,
+                                   const cluster_call* given, uint64_t tag) {
+  if (auto code = refusal_of(log)) return code;
+  auto call = taken_call(given);
+  if (!call) return refuse(call.error());
+  return answer(log->queue, tag, CLUSTER_EVENT_MEMBERS,
+                log->log->replace_member(NodeId(from), NodeId(to), call->call),
+                [tag](Members members) { return members_event(tag, std::move(members)); });
 }
 
 int32_t cluster_log_set_role(cluster_log* log, uint64_t member, int32_t role,

@@ -55,15 +55,11 @@ Result<void> Machine::restore(SnapshotReader& reader) {
     if (!part) return std::move(part).error();
     auto next = part->empty() ? Result<Bytes>(Bytes()) : reader.read(restore_part_bytes);
     const bool is_last = next && next->empty();
-    auto kept = std::make_shared<Bytes>(*part);
     Pending pending = event_of(tag_, CLUSTER_EVENT_RESTORE);
     pending.event.flags = place;
     if (is_last) pending.event.flags |= CLUSTER_FLAG_LAST;
-    pending.event.items = kept->data();
-    pending.event.item_count = kept->size();
-    pending.event.item_size = 1;
-    pending.bytes = kept->size();
-    pending.items = kept;
+    set_bytes(pending, *part);
+    pending.bytes = part->size();
     queue_->push(std::move(pending));
     if (is_last) return {};
     place = 0;

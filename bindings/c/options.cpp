@@ -3,14 +3,6 @@
 namespace cluster::c {
 namespace {
 
-void set_given(Duration& to, std::int64_t ms) {
-  if (ms > 0) to = std::chrono::milliseconds(ms);
-}
-template <class Number>
-void set_given(Number& to, std::uint64_t given) {
-  if (given > 0) to = static_cast<Number>(given);
-}
-
 Result<LogOptions> limits_of(const cluster_log_options& given) {
   if (given.request_timeout_ms < 0 || given.election_timeout_ms < 0 ||
       given.heartbeat_interval_ms < 0) {
@@ -26,6 +18,7 @@ Result<LogOptions> limits_of(const cluster_log_options& given) {
   set_given(options.store_bytes_max, given.store_bytes_max);
   set_given(options.snapshots.after_bytes, given.snapshot_after_bytes);
   set_given(options.snapshots.after_entries, given.snapshot_after_entries);
+  set_given(options.snapshots.keep_bytes, given.snapshot_keep_bytes);
   return options;
 }
 
@@ -37,11 +30,15 @@ Result<LogOptions> taken_log_limits(const cluster_log_options* given) {
   return limits_of(*known);
 }
 
-Result<LogOptions> taken_log_options(const cluster_log_options* given) {
+Result<LogOptions> taken_log_options(const cluster_log_options* given, LogOwner owner) {
   if (given == nullptr) return Error{Errc::invalid_argument, "the log's options are NULL"};
   auto known = taken(given, cluster_log_options CLUSTER_LOG_OPTIONS_INIT, "cluster_log_options");
   if (!known) return std::move(known).error();
-  if (text(known->directory).empty()) {
+  if (known->state != nullptr && (owner == LogOwner::registry || known->has_state_machine != 0)) {
+    return Error{Errc::invalid_argument,
+                 "cluster_log_options.state must be NULL for a registry and with a state machine"};
+  }
+  if (owner != LogOwner::log_host && text(known->directory).empty()) {
     return Error{Errc::invalid_argument,
                  "cluster_log_options.directory is not set; name one for this replica alone"};
   }

@@ -73,6 +73,13 @@ bool Queue::push_when_room(Pending pending, const std::atomic<bool>& is_source_c
   return true;
 }
 
+bool Queue::push_if_room(Pending pending) {
+  std::lock_guard lock(mutex_);
+  if (is_closed_ || bytes_ >= bytes_max_) return false;
+  push_locked(std::move(pending));
+  return true;
+}
+
 bool Queue::has_events() {
   std::lock_guard lock(mutex_);
   return !waiting_.empty();

@@ -48,6 +48,8 @@ class Queue {
   // Waits for room if the queue is full. Returns false if the event was dropped because the queue
   // is closed or `is_source_closed` became true.
   bool push_when_room(Pending, const std::atomic<bool>& is_source_closed);
+  // Drops the event and returns false if the queue is full or closed.
+  bool push_if_room(Pending);
   void wake_sources();  // Call it after a source was closed.
 
   // Implements cluster_queue_next.

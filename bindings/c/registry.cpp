@@ -232,7 +232,7 @@ int32_t cluster_registry_open(cluster_runtime* runtime, const cluster_log_option
                               cluster_registry** out) {
   if (out == nullptr) return refuse(Errc::invalid_argument, "`out` is NULL");
   if (auto code = refusal_of(runtime)) return code;
-  auto options = taken_log_options(given);
+  auto options = taken_log_options(given, LogOwner::registry);
   if (!options) return refuse(options.error());
   if (given->has_state_machine != 0) {
     return refuse(Errc::invalid_argument,

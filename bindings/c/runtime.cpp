@@ -1,6 +1,7 @@
 #include "cluster/open_runtime.hpp"
 
 #include "bindings/c/handles.hpp"
+#include "bindings/c/log_lines.hpp"
 #include "cluster/workload_identity.hpp"
 
 using namespace cluster;
@@ -100,6 +101,17 @@ int32_t cluster_runtime_open(const cluster_runtime_options* given, cluster_runti
   if (!security) return refuse(security.error());
   RuntimeOptions runtime;
   runtime.security = *std::move(security);
+  if (options->workers_max != 0) runtime.workers_max = options->workers_max;
+  if (options->log_level < 0 || options->log_level > CLUSTER_LEVEL_ERROR) {
+    return refuse(Errc::invalid_argument, "cluster_runtime_options.log_level is " +
+                                              std::to_string(options->log_level) +
+                                              "; take one of CLUSTER_LEVEL_*, or 0");
+  }
+  if (options->log_level != 0) {
+    handle->log_sink = std::make_unique<QueueSink>(options->queue->queue, options->log_tag);
+    runtime.log_sink = handle->log_sink.get();
+    runtime.log_level = static_cast<LogLevel>(options->log_level - CLUSTER_LEVEL_DEBUG);
+  }
   auto opened = open_runtime(std::move(runtime));
   if (!opened) return refuse(opened.error());
   handle->queue = options->queue->queue;

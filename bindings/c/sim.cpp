@@ -75,7 +75,8 @@ std::int32_t refusal_of(const cluster_sim* sim, std::uint32_t node) {
 void cluster::c::set_snapshots(LogOptions& options, const cluster_runtime& runtime) {
   const SnapshotPolicy unsaid;
   const bool is_said = options.snapshots.after_entries != unsaid.after_entries ||
-                       options.snapshots.after_bytes != unsaid.after_bytes;
+                       options.snapshots.after_bytes != unsaid.after_bytes ||
+                       options.snapshots.keep_bytes != unsaid.keep_bytes;
   if (runtime.node != nullptr && !is_said) {
     options.snapshots = runtime.node->log_options().snapshots;
   }

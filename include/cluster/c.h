@@ -12,10 +12,10 @@
  *   cluster_event events[64];
  *   int n = cluster_queue_next(queue, events, sizeof events[0], 64, 1000);   // One has tag 7.
  *
- * The library never calls your code. A call that takes time gets a `tag` of your choice, returns at
- * once, and completes with exactly one event, which has that tag, in the queue of its runtime.
- * Entries to apply, watched changes and losses of leases arrive there too, in order. The queue has
- * a descriptor for polling; take its events in batches.
+ * The library calls no code of yours but a cluster_state. A call that takes time gets a `tag` of
+ * your choice, returns at once, and completes with exactly one event, which has that tag, in the
+ * queue of its runtime. Entries to apply, watched changes and losses of leases arrive there too, in
+ * order. The queue has a descriptor for polling; take its events in batches.
  *
  * Return values: 0 or one of CLUSTER_E_*. After an error `cluster_error_text` returns a description
  * for people, and no event follows. Enumerations are int32_t; treat unknown values as failures.
@@ -54,7 +54,7 @@ extern "C" {
 #endif
 
 /* Grows by one with each addition. A binding compares it with the version that it was made for. */
-#define CLUSTER_ABI_VERSION 6
+#define CLUSTER_ABI_VERSION 7
 CLUSTER_API uint32_t cluster_abi_version(void);
 
 /* ---- Errors: the codes of cluster::Errc; never renumbered ---- */
@@ -85,7 +85,8 @@ enum {
   CLUSTER_E_CANCELLED = 22,
   CLUSTER_E_DISK_FULL = 23,
   CLUSTER_E_READ_ONLY = 24,
-  CLUSTER_E_CONFLICT = 25
+  CLUSTER_E_CONFLICT = 25,
+  CLUSTER_E_RESULT_LOST = 26
 };
 
 /* Returns a name such as "timed out" for CLUSTER_E_TIMED_OUT, or "unknown error". */
@@ -133,6 +134,8 @@ enum {
   CLUSTER_EVENT_WRITER = 7,     /* handle: cluster_writer; a: its term */
   CLUSTER_EVENT_LEADERSHIP = 8, /* a: the term, b: the leader or 0, flags: CLUSTER_FLAG_SELF */
   CLUSTER_EVENT_HEALTH = 9,     /* flags: CLUSTER_FLAG_LIVE, _READY; items: the reason's text */
+  CLUSTER_EVENT_RESULTS = 10,   /* items: cluster_result, in the order of the commands */
+  CLUSTER_EVENT_LOG_LINE = 11,  /* items: one cluster_log_line; a: lines dropped before it */
 
   CLUSTER_EVENT_APPLY = 16,    /* items: cluster_entry */
   CLUSTER_EVENT_SNAPSHOT = 17, /* a: the number for the response; see cluster_snapshot_write */
@@ -238,6 +241,24 @@ CLUSTER_API int cluster_queue_next(cluster_queue*, cluster_event* events, size_t
 
 /* ---- The runtime: threads, network, certificates ---- */
 
+enum {
+  CLUSTER_LEVEL_DEBUG = 1,
+  CLUSTER_LEVEL_INFO = 2,
+  CLUSTER_LEVEL_WARNING = 3,
+  CLUSTER_LEVEL_ERROR = 4
+};
+
+/* A diagnostic message; see cluster/logger.hpp. */
+typedef struct cluster_log_line {
+  int32_t level; /* CLUSTER_LEVEL_* */
+  int32_t reserved;
+  const char* part;  /* "replog", "master" ... */
+  const char* event; /* A few words, always the same for one event. */
+  const char* text;  /* "event name=value name=value" */
+  const cluster_pair* fields;
+  size_t field_count;
+} cluster_log_line;
+
 typedef struct cluster_runtime_options {
   size_t size;
   cluster_queue* queue;    /* Receives the runtime's events. */
@@ -249,9 +270,14 @@ typedef struct cluster_runtime_options {
   const char* credentials; /* Takes the certificates in this directory of cluster_login. */
   int32_t managed; /* 1: takes those of the one node that is opened with a cluster_enrollment. */
   int32_t reserved;
+  /* Lines from `log_level` on arrive as CLUSTER_EVENT_LOG_LINE with `log_tag`. They are dropped
+   * while the queue is full. */
+  uint64_t log_tag;
+  int32_t log_level;    /* CLUSTER_LEVEL_*; 0: no lines. */
+  uint32_t workers_max; /* Limits the threads that call a cluster_state; 0: the default. */
 } cluster_runtime_options;
 #define CLUSTER_RUNTIME_OPTIONS_INIT \
-  { sizeof(cluster_runtime_options), NULL, NULL, NULL, NULL, 0, NULL, 0, 0 }
+  { sizeof(cluster_runtime_options), NULL, NULL, NULL, NULL, 0, NULL, 0, 0, 0, 0, 0 }
 
 CLUSTER_API int32_t cluster_runtime_open(const cluster_runtime_options*, cluster_runtime** out);
 CLUSTER_API void cluster_runtime_close(cluster_runtime*);
@@ -296,6 +322,54 @@ typedef struct cluster_entry {
   cluster_slice data;
 } cluster_entry;
 
+typedef struct cluster_state_writer cluster_state_writer;
+typedef struct cluster_state_reader cluster_state_reader;
+
+typedef struct cluster_checkpoint {
+  uint64_t applied_end;    /* All entries before this one are applied; 0: the state is new. */
+  cluster_slice log_state; /* Opaque. */
+} cluster_checkpoint;
+
+/* The state that answers proposals; cluster/replicated_state.hpp has the contract.
+ *
+ * Threads of the library call the functions from the log's open until its close returns, one at a
+ * time. Only `write_snapshot` and `release_snapshot` run in parallel with the others. They must not
+ * wait for their log or close it. Bytes that they yield must stay valid until the next `apply` or
+ * `checkpoint`.
+ *
+ * They return 0, or an error from cluster_state_fail or another function of the library. A failed
+ * snapshot is discarded; every other error stops this replica. */
+typedef struct cluster_state {
+  size_t size;
+  void* context;
+  int32_t (*apply)(void* context, const cluster_entry*, cluster_slice* result);
+  /* Yields a view of the state, quickly. It is written at most once, and always released. */
+  int32_t (*begin_snapshot)(void* context, void** view);
+  int32_t (*write_snapshot)(void* context, void* view, cluster_state_writer*);
+  void (*release_snapshot)(void* context, void* view); /* May be NULL. */
+  int32_t (*restore)(void* context, cluster_state_reader*);
+  /* State on disk has all three of these, and state in memory none. */
+  int32_t (*checkpoint)(void* context, cluster_checkpoint* stored);
+  int32_t (*commit)(void* context, const cluster_checkpoint*);
+  int32_t (*sync)(void* context);
+} cluster_state;
+#define CLUSTER_STATE_INIT \
+  { sizeof(cluster_state), NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL }
+
+/* Sets this thread's error text and returns CLUSTER_E_FAILED. */
+CLUSTER_API int32_t cluster_state_fail(const char* why);
+/* Write and read a snapshot's next bytes, and wait for the disk. `*count` is 0 at the end. One
+ * thread at a time may use the handle, until the function that received it returns. */
+CLUSTER_API int32_t cluster_state_write(cluster_state_writer*, cluster_slice data);
+CLUSTER_API int32_t cluster_state_read(cluster_state_reader*, void* to, size_t capacity,
+                                       size_t* count);
+
+typedef struct cluster_result {
+  int32_t error;      /* 0 or CLUSTER_E_* */
+  int32_t outcome;    /* for errors: CLUSTER_MAYBE or CLUSTER_NOT_APPLIED */
+  cluster_slice data; /* The result of `apply`, or the error's text. */
+} cluster_result;
+
 typedef struct cluster_log_options {
   size_t size;
   const char* directory;
@@ -321,18 +395,34 @@ typedef struct cluster_log_options {
   uint64_t store_bytes_max;
   uint64_t snapshot_after_bytes;
   uint64_t snapshot_after_entries;
-  int32_t serve_clients; /* Registries only: accept clients that use cluster_registry_connect. */
+  int32_t serve_clients; /* 1: accepts cluster_log_client_open or cluster_registry_connect. */
   int32_t reserved_too;
+  const cluster_state* state;   /* Logs only, in place of `has_state_machine`. */
+  uint64_t snapshot_keep_bytes; /* Entries kept before a snapshot, for members that are behind. */
 } cluster_log_options;
 #define CLUSTER_LOG_OPTIONS_INIT                                                                  \
   {                                                                                               \
     sizeof(cluster_log_options), NULL, 0, 0, NULL, 0, NULL, NULL, 0, 0, 0, {0, 0, 0, 0}, 0, 0, 0, \
-        0, 0, 0, 0, 0, 0, 0, 0                                                                    \
+        0, 0, 0, 0, 0, 0, 0, 0, NULL, 0                                                           \
   }
 
 CLUSTER_API int32_t cluster_log_open(cluster_runtime*, const cluster_log_options*,
                                      cluster_log** out);
 CLUSTER_API void cluster_log_close(cluster_log*);
+/* Waits for the running functions of the log's cluster_state and calls none afterwards, so the
+ * replica stops when it needs one. For an interpreter that exits while the log is open. */
+CLUSTER_API void cluster_log_detach_state(cluster_log*);
+
+/* Has each member's cluster_state apply the command exactly once. Yields CLUSTER_EVENT_DONE, whose
+ * items are the result's bytes. */
+CLUSTER_API int32_t cluster_log_propose(cluster_log*, cluster_slice command, const cluster_call*,
+                                        uint64_t tag);
+/* Proposes independent commands; yields CLUSTER_EVENT_RESULTS once each has succeeded or failed. */
+CLUSTER_API int32_t cluster_log_propose_all(cluster_log*, const cluster_slice* commands,
+                                            size_t count, const cluster_call*, uint64_t tag);
+/* Writes a file for cluster_log_host_restore_log; yields CLUSTER_EVENT_DONE with its position. */
+CLUSTER_API int32_t cluster_log_backup(cluster_log*, const char* path, const cluster_call*,
+                                       uint64_t tag);
 
 /* Appends an entry; yields CLUSTER_EVENT_DONE with the position. */
 CLUSTER_API int32_t cluster_log_append(cluster_log*, cluster_slice data, const cluster_call*,
@@ -346,7 +436,7 @@ CLUSTER_API int32_t cluster_log_read(cluster_log*, uint64_t from, uint64_t to, s
 /* Learns everything that was chosen before the call; yields CLUSTER_EVENT_RANGE. */
 CLUSTER_API int32_t cluster_log_catch_up(cluster_log*, const cluster_call*, uint64_t tag);
 /* Follows the log: yields CLUSTER_EVENT_ENTRIES repeatedly, starting at `from`, until the log is
- * closed. */
+ * closed or an event has an error, such as CLUSTER_E_TRUNCATED. */
 CLUSTER_API int32_t cluster_log_follow(cluster_log*, uint64_t from, uint64_t tag);
 /* Yields CLUSTER_EVENT_DONE with `range().end` once there may be an entry at `from` or later.
  * Together with cluster_log_read this lets you follow the log at your own pace. */
@@ -359,7 +449,7 @@ CLUSTER_API int32_t cluster_log_truncate(cluster_log*, uint64_t to, const cluste
                                          uint64_t tag);
 /* These two require a state machine and yield CLUSTER_EVENT_DONE with the position that was
  * reached. A barrier's event arrives after the CLUSTER_EVENT_APPLY of all entries that it waited
- * for. */
+ * for, or after the cluster_state has applied them. */
 CLUSTER_API int32_t cluster_log_take_snapshot(cluster_log*, const cluster_call*, uint64_t tag);
 CLUSTER_API int32_t cluster_log_read_barrier(cluster_log*, const cluster_call*, uint64_t tag);
 
@@ -368,7 +458,13 @@ CLUSTER_API int32_t cluster_log_members(cluster_log*, uint64_t tag);
 /* Adds a learner or witness; yields CLUSTER_EVENT_TOKEN with the token to start it with. */
 CLUSTER_API int32_t cluster_log_add_member(cluster_log*, const char* host, uint16_t port,
                                            int32_t role, const cluster_call*, uint64_t tag);
-/* These two yield CLUSTER_EVENT_MEMBERS. */
+/* Does the same for a log of a cluster_log_host; `id` is the new host's `self`. */
+CLUSTER_API int32_t cluster_log_add_host(cluster_log*, uint64_t id, const char* host, uint16_t port,
+                                         int32_t role, const cluster_call*, uint64_t tag);
+/* Makes the learner `to` a voter once it has caught up, and removes `from`. This and the next two
+ * yield CLUSTER_EVENT_MEMBERS. */
+CLUSTER_API int32_t cluster_log_replace_member(cluster_log*, uint64_t from, uint64_t to,
+                                               const cluster_call*, uint64_t tag);
 CLUSTER_API int32_t cluster_log_set_role(cluster_log*, uint64_t member, int32_t role,
                                          const cluster_call*, uint64_t tag);
 CLUSTER_API int32_t cluster_log_remove_member(cluster_log*, uint64_t member, const cluster_call*,
@@ -409,6 +505,77 @@ CLUSTER_API int32_t cluster_snapshot_end(cluster_log*, uint64_t snapshot, int32_
 /* Writes the metrics in Prometheus' text format: copies up to `capacity` bytes, with a terminating
  * 0 if there is room, and returns the length of the whole text. */
 CLUSTER_API size_t cluster_log_metrics(cluster_log*, char* to, size_t capacity);
+
+/* ---- Many logs in one process; see cluster/log_host.hpp ---- */
+
+typedef struct cluster_log_host cluster_log_host;
+
+typedef struct cluster_log_host_options {
+  size_t size;
+  const char* directory;
+  uint64_t cluster; /* An existing directory knows this and `self`. */
+  uint64_t self;
+  const char* listen;     /* "10.0.0.1:7400" */
+  int64_t silence_max_ms; /* 0 selects the default, here and below. */
+  int64_t beat_interval_ms;
+  uint64_t store_bytes_max;
+  int32_t keep_leaders; /* 1: does not spread the leaders over the hosts. */
+  int32_t reserved;
+} cluster_log_host_options;
+#define CLUSTER_LOG_HOST_OPTIONS_INIT \
+  { sizeof(cluster_log_host_options), NULL, 0, 0, NULL, 0, 0, 0, 0, 0 }
+
+CLUSTER_API int32_t cluster_log_host_open(cluster_runtime*, const cluster_log_host_options*,
+                                          cluster_log_host** out);
+CLUSTER_API void cluster_log_host_close(cluster_log_host*); /* Its open logs keep working. */
+/* The next four wait for the disk. The options need no directory, identity or endpoint. */
+CLUSTER_API int32_t cluster_log_host_open_log(cluster_log_host*, uint64_t log,
+                                              const cluster_log_options*, cluster_log** out);
+/* Creates a log from a file of cluster_log_backup, with this host as its only member. */
+CLUSTER_API int32_t cluster_log_host_restore_log(cluster_log_host*, uint64_t log, const char* path,
+                                                 const cluster_log_options*, cluster_log** out);
+/* Opens a log that has lost its quorum for good, with this host as its only member. */
+CLUSTER_API int32_t cluster_log_host_recover_log(cluster_log_host*, uint64_t log,
+                                                 const cluster_log_options*, cluster_log** out);
+/* Deletes this host's replica, which must be closed. */
+CLUSTER_API int32_t cluster_log_host_remove_log(cluster_log_host*, uint64_t log);
+/* Yields CLUSTER_EVENT_DONE, whose items are the ids (uint64_t) of all logs, open or not. */
+CLUSTER_API int32_t cluster_log_host_logs(cluster_log_host*, uint64_t tag);
+CLUSTER_API uint64_t cluster_log_host_self(cluster_log_host*);
+/* These two copy their text as cluster_log_metrics does. */
+CLUSTER_API size_t cluster_log_host_endpoint(cluster_log_host*, char* to, size_t capacity);
+CLUSTER_API size_t cluster_log_host_metrics(cluster_log_host*, char* to, size_t capacity);
+
+/* ---- A log for processes that are not its members; see cluster/log_client.hpp ---- */
+
+typedef struct cluster_log_client cluster_log_client;
+
+typedef struct cluster_log_client_options {
+  size_t size;
+  uint64_t cluster;
+  const char* members; /* Some of them: "10.0.0.1:7400,10.0.0.2:7400" */
+  uint64_t log;        /* The log's id if the members are cluster_log_hosts. */
+  int32_t is_hosted;   /* 1: they are, although `log` is 0. */
+  int32_t reserved;
+  int64_t request_timeout_ms; /* 0 selects the default, here and below. */
+  uint64_t queue_bytes_max;
+} cluster_log_client_options;
+#define CLUSTER_LOG_CLIENT_OPTIONS_INIT \
+  { sizeof(cluster_log_client_options), 0, NULL, 0, 0, 0, 0, 0 }
+
+CLUSTER_API int32_t cluster_log_client_open(cluster_runtime*, const cluster_log_client_options*,
+                                            cluster_log_client** out);
+CLUSTER_API void cluster_log_client_close(cluster_log_client*);
+/* These work like the functions of a cluster_log. */
+CLUSTER_API int32_t cluster_log_client_propose(cluster_log_client*, cluster_slice command,
+                                               const cluster_call*, uint64_t tag);
+CLUSTER_API int32_t cluster_log_client_append(cluster_log_client*, cluster_slice data,
+                                              const cluster_call*, uint64_t tag);
+CLUSTER_API int32_t cluster_log_client_read(cluster_log_client*, uint64_t from, uint64_t to,
+                                            size_t bytes_max, const cluster_call*, uint64_t tag);
+CLUSTER_API int32_t cluster_log_client_catch_up(cluster_log_client*, const cluster_call*,
+                                                uint64_t tag);
+CLUSTER_API size_t cluster_log_client_metrics(cluster_log_client*, char* to, size_t capacity);
 
 /* ---- Changes of agents, frameworks, jobs and tasks; see cluster/events.hpp ---- */
 
