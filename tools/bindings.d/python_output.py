@@ -2,7 +2,9 @@
 import ast
 import json
 import keyword
+from typing import NamedTuple
 
+import http_methods
 from api_model import Api, Member, Method, Type, reachable
 from output_text import file_text, listed, wrapped
 
@@ -14,10 +16,27 @@ SCALARS = {"bool": ("bool", "False"), "int": ("int", "0"), "int64": ("int", "0")
 FACTORIES = {"list": "list", "map": "dict", "resources": "dict"}
 BASES = {"JobSpec": "(JobFile)"}  # These add handwritten methods.
 IMPORTS = {"collections.abc": ["Mapping", "Sequence"], "dataclasses": ["dataclass", "field"], "datetime": ["datetime"],
-           "typing": ["Any", "overload"], "pylibcluster": ["api"], "pylibcluster._connection": ["Caller", "Stream"],
+           "typing": ["Any", "overload"], "pylibcluster": ["api"], "pylibcluster._caller": ["Caller", "Stream"],
+           "pylibcluster._sync_caller": ["SyncCaller", "SyncStream"],
            "pylibcluster._job_files": ["JobFile"], "pylibcluster._options": ["show_fields"],
            "pylibcluster._records": ["OpenEnum", "Resources", "Seconds", "as_bytes"]}
 INDENT = "    "
+
+
+class Style(NamedTuple):
+    """What differs between the methods for asyncio and those that block."""
+    package: str
+    prefix: str  # Precedes the names `Caller` and `Stream`.
+    define: str
+    wait: str
+    class_name: str
+    comment: str
+
+
+STYLES = (Style("_calls", "", "async def", "await ", "Calls", "The methods that `Client` and `HttpClient` inherit."),
+          Style("_sync_calls", "Sync", "def", "", "SyncClient",
+                "A client whose methods block: `SyncClient(run, client)` with a `Blocking` and a `Client` of its loop. "
+                "Any thread may call. Ctrl-C cancels a call, but a change may have been applied by then."))
 
 
 def name_of(member: Member) -> str:
@@ -79,26 +98,26 @@ def result_of(method: Method) -> str:
     return annotation(method.result, "api.") if method.result else "None"
 
 
-def function(method: Method) -> list[str]:
+def function(method: Method, style: Style) -> list[str]:
     parameters = ["self", *(parameter(one, True) for one in method.required), "*",
                   *(parameter(one, False) for one in method.optional()), "timeout: Seconds | None = None"]
     arguments = [f'"{one.name}": ' + (f"as_bytes({name_of(one)})" if one.type.kind == "bytes" else name_of(one))
                  for one in method.required + method.optional()]
     result = result_of(method)
     if method.is_stream:
-        start, returned, action = "def", f"Stream[{result}]", f"return self._stream({result}"
+        start, returned, action = "def", f"{style.prefix}Stream[{result}]", f"return self._stream({result}"
     elif method.result:
-        start, returned, action = "async def", result, f"return await self._call({result}"
+        start, returned, action = style.define, result, f"return {style.wait}self._call({result}"
     else:
-        start, returned, action = "async def", result, "await self._call(object"
+        start, returned, action = style.define, result, f"{style.wait}self._call(object"
     return ["", *listed(f"    {start} {method.name}(", parameters, f") -> {returned}:", INDENT),
             *docstring(method.comment, INDENT * 2, method.optional()),
             *listed(f'        {action}, "{method.name}", timeout, {{', arguments, "})", INDENT)]
 
 
-def wait_function(overloads: list[Method]) -> list[str]:
+def wait_function(overloads: list[Method], style: Style) -> list[str]:
     def head(taken: str, result: str) -> list[str]:
-        return listed("    async def wait(", ["self", f"what: {taken}", "/", "*", "timeout: Seconds | None = None"],
+        return listed(f"    {style.define} wait(", ["self", f"what: {taken}", "/", "*", "timeout: Seconds | None = None"],
                       f") -> {result}", INDENT)
 
     lines, body = [], []
@@ -106,7 +125,7 @@ def wait_function(overloads: list[Method]) -> list[str]:
         taken = annotation(method.required[0].type, "api.")
         lines += ["", "    @overload", *head(taken, result_of(method) + ": ...")]
         body += [f"        if isinstance(what, {taken}):",
-                 f"            return await self.{method.name}(what, timeout=timeout)"]
+                 f"            return {style.wait}self.{method.name}(what, timeout=timeout)"]
     names = ", ".join(f"`{method.name}`" for method in overloads)
     return [*lines, "", *head("object", "Any:"),
             *docstring(f"Waits for what a change has returned, with one of {names}.", INDENT * 2, []), *body,
@@ -124,6 +143,31 @@ def module(summary: str, lines: list[str], imports: dict[str, list[str]], export
     return file_text("#", head + lines)
 
 
+def call_modules(api: Api, style: Style) -> dict[str, str]:
+    made, classes = {}, {}
+    for subject, methods in api.methods_by_subject().items():
+        name = subject.title() + "Calls"
+        classes[f"pylibcluster.{style.package}.{subject}"] = [name]
+        made[f"{style.package}/{subject}"] = module(methods[0].section + ".", [
+            "", "", f"class {name}({style.prefix}Caller):",
+            *(line for method in methods for line in function(method, style))], {})
+    made[f"{style.package}/__init__"] = module("Joins the methods of all subjects.", [
+        "", "", *listed(f"class {style.class_name}(", [name for [name] in classes.values()], "):", INDENT),
+        *docstring(style.comment, INDENT, []),
+        *wait_function([method for method in api.methods if method.cpp_name == "wait"], style)], classes)
+    return made
+
+
+def tables(api: Api) -> str:
+    def table(name: str, entries: list[tuple[str, object]]) -> list[str]:
+        return [*listed(name + " = {", [f"{key!r}: {value!r}".replace("'", '"') for key, value in entries], "}", INDENT), ""]
+
+    return module("The error codes, and what tools/bindings.d/http_methods.py says about each method.", [
+        *table("ERROR_CODES", [(word, (number, name)) for number, (word, name) in enumerate(api.error_codes())]),
+        *table("METHOD_KINDS", [(method.name, http_methods.kind(method)) for method in api.methods]),
+        *table("RESUMED", list(http_methods.RESUMED.items()))], {})
+
+
 def files(api: Api) -> dict[str, str]:
     # Options are keyword arguments, so they need no classes.
     types = api.types_by_subject(reachable(
@@ -139,13 +183,7 @@ def files(api: Api) -> dict[str, str]:
     made["api/__init__"] = module("The records and enums that `Client` takes and returns.", [
         "", "__all__ = [", *wrapped(", ".join(map(json.dumps, names)), INDENT), "]", "",
         "show_fields({name: globals()[name] for name in __all__})"], records, names)
-    classes = {}
-    for subject, methods in api.methods_by_subject().items():
-        name = subject.title() + "Calls"
-        classes[f"pylibcluster._calls.{subject}"] = [name]
-        made[f"_calls/{subject}"] = module(methods[0].section + ".", [
-            "", "", f"class {name}(Caller):", *(line for method in methods for line in function(method))], {})
-    made["_calls/__init__"] = module("The methods that `Client` inherits.", [
-        "", "", *listed("class Calls(", [name for [name] in classes.values()], "):", INDENT),
-        *wait_function([method for method in api.methods if method.cpp_name == "wait"])], classes)
+    for style in STYLES:
+        made |= call_modules(api, style)
+    made["_tables"] = tables(api)
     return {f"{FOLDER}/{name}.py": text for name, text in made.items()}

@@ -15,16 +15,17 @@ signal handlers and prints nothing. Calls that wait release the GIL.
 from pylibcluster import api
 from pylibcluster._allocator import Allocation, Allocator, ClaimRefusal, RoleUse
 from pylibcluster._blocking import Blocking
+from pylibcluster._caller import Stream
 from pylibcluster._client import Client
 from pylibcluster._cluster import Cluster, ClusterOptions
-from pylibcluster._connection import Stream
 from pylibcluster._enrollment import Enrollment, login
 from pylibcluster._errors import (AlreadyExists, Cancelled, Closed, ClusterError, Conflict, Fenced,
                                   InvalidArgument, NoLeader, NotFound, Overloaded, PermissionDenied,
-                                  StorageFailed, TimedOut, TooLarge, Truncated, Unsupported,
+                                  ResultLost, StorageFailed, TimedOut, TooLarge, Truncated, Unsupported,
                                   WrongCluster)
 from pylibcluster._events import EventBatch, EventStream, RowChange
 from pylibcluster._executor import ExecutorEvent, Kill, Launch, Shutdown, TaskExecutor
+from pylibcluster._http.client import HttpClient, SyncHttpClient
 from pylibcluster._link import RemoteTraceback
 from pylibcluster._log import Entry, Leadership, Log, Member, StateMachine, Status
 from pylibcluster._node import AgentOptions, Node, NodeStatus, OtherMember
@@ -37,6 +38,8 @@ from pylibcluster._runtime import Runtime
 from pylibcluster._scheduler import (Disconnected, Message, Offer, Refused, Rescinded, Scheduler,
                                      SchedulerEvent, SchedulerOptions, Subscribed, Task,
                                      TaskOptions, TaskUpdate)
+from pylibcluster._sync_caller import SyncStream
+from pylibcluster._sync_calls import SyncClient
 from pylibcluster._web import OidcProvider, WebOptions
 from pylibcluster._work import (Piece, PieceOwner, Work, WorkKind, WorkMember, WorkOptions,
                                 WorkSpec, WorkStatus, piece_of)
@@ -53,6 +56,7 @@ __all__ = [
     "Refused", "Registry", "RemoteTraceback", "Rescinded", "RowChange", "Runtime", "Scheduler", "SchedulerEvent",
     "SchedulerOptions", "Shutdown", "StateMachine", "Status", "StorageFailed", "Subscribed", "Task",
     "TaskExecutor", "TaskOptions", "TaskUpdate", "TimedOut", "TooLarge", "TransactionResult", "Truncated", "Turn", "Unsupported",
+    "HttpClient", "ResultLost", "SyncClient", "SyncHttpClient", "SyncStream",
     "Watch", "Work", "WorkKind", "WorkMember", "WorkOptions", "WorkSpec", "WorkStatus",
     "WorkerFailed", "WrongCluster", "api", "login", "piece_of", "ticks", "until_answered"]
 

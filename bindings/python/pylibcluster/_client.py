@@ -22,7 +22,7 @@ class Client(Calls, Part):
     its call, but a change may have been applied by then. `pylibcluster.api` has the records.
     """
 
-    _owns_connection = False
+    _connection: Connection
 
     @classmethod
     @opening
@@ -45,18 +45,3 @@ class Client(Calls, Part):
         client = cls(Connection(runtime, out[0]))
         client._owns_connection = True
         return client
-
-    def with_token(self, token: str) -> Client:
-        """Returns a client on the same connections that has only the permissions of this access token."""
-        return Client(self._connection, token or "", self._project)
-
-    def with_project(self, project: str) -> Client:
-        """Returns a client on the same connections whose plain names, specs and lists concern this
-        project. Results have qualified names such as "shop~web"."""
-        return Client(self._connection, self._token, project)
-
-    async def close(self) -> None:
-        """Ends the calls and streams of a client that `connect` has returned. Others end with the
-        node or the client that they came from."""
-        if self._owns_connection:
-            await self._connection.close()

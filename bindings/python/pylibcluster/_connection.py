@@ -1,17 +1,14 @@
-"""Calls and streams by name, on which the generated methods of `Client` are built."""
+"""Carries the calls and streams of a `Client` through the library."""
 from __future__ import annotations
 
 import asyncio
-import contextlib
-from collections.abc import AsyncIterator, Callable
-from typing import Any, Self, TypeVar
+from collections.abc import Callable
+from typing import Any
 
-from pylibcluster._errors import Closed, InvalidArgument
+from pylibcluster._caller import Call
+from pylibcluster._errors import Closed
 from pylibcluster._library import Arguments, check, ffi, lib
-from pylibcluster._records import decode, encode
 from pylibcluster._runtime import Event, Part, Runtime
-
-_Value = TypeVar("_Value")
 
 
 def milliseconds(timeout: float | None) -> int:
@@ -33,6 +30,28 @@ class Connection(Part):
         if self._client is None:
             raise Closed("the client was closed", name="closed")
         return self._client
+
+    async def call(self, call: Call) -> bytes:
+        tag, result = self._runtime._value(Event.bytes)
+        try:
+            self.start(lib.cluster_client_call, call, tag)
+            text: bytes = await result
+            return text
+        except asyncio.CancelledError:
+            self.cancel(tag)
+            raise
+        finally:
+            self._runtime._forget(tag)
+
+    def open(self, call: Call) -> NativeSource:
+        return NativeSource(self, call)
+
+    def start(self, function: Callable[..., int], call: Call, last: Any) -> None:
+        arguments = Arguments()
+        options = arguments.struct("cluster_method_options")
+        options.timeout_ms, options.token = milliseconds(call.timeout), arguments.chars(call.token)
+        options.project = arguments.chars(call.project)
+        check(function(self.handle(), call.method.encode(), call.arguments, options, last))
 
     def cancel(self, tag: int) -> None:
         if self._client is not None:
@@ -58,97 +77,23 @@ class Connection(Part):
             lib.cluster_client_close(client)
 
 
-class Stream(AsyncIterator[_Value]):
-    """Values that arrive over time: `async for event in client.logs("web", follow=True)`.
+class NativeSource:
+    """Opens its stream with the first read."""
 
-    The work begins with the first read. It ends with `aclose`, with an `async with` block, or when
-    the stream is dropped. A read that is cancelled or times out loses no value.
-    """
-
-    def __init__(self, connection: Connection, kind: type[_Value], open_it: Callable[[Any], int]) -> None:
+    def __init__(self, connection: Connection, call: Call) -> None:
         self._connection = connection
-        self._kind = kind
-        self._open = open_it
+        self._call = call
         self._stream: Any = None
-        self._next: asyncio.Future[bytes] | None = None
-        self._is_reading = False
-        self._has_ended = False
 
-    def _request(self) -> asyncio.Future[bytes]:
+    def read(self) -> asyncio.Future[bytes]:
         self._connection.handle()
         if self._stream is None:
             out = ffi.new("cluster_stream**")
-            check(self._open(out))
+            self._connection.start(lib.cluster_client_stream, self._call, out)
             self._stream = out[0]
             self._connection.streams.add(self._stream)
-        request = self._connection._runtime._ask_for(Event.bytes, lib.cluster_stream_next, self._stream)
-        # Keeps asyncio from reporting an error that nobody reads any more.
-        request.add_done_callback(lambda done: done.exception())
-        return request
+        return self._connection._runtime._ask_for(Event.bytes, lib.cluster_stream_next, self._stream)
 
-    async def __anext__(self) -> _Value:
-        if self._has_ended:
-            raise StopAsyncIteration
-        if self._is_reading:
-            raise InvalidArgument("another task is reading this stream", name="invalid argument")
-        request = self._next = self._next or self._request()
-        self._is_reading = True
-        try:
-            await asyncio.wait([request])
-        finally:
-            self._is_reading = False
-        self._next = None
-        if text := request.result():
-            return decode(self._kind, text)
-        await self.aclose()
-        raise StopAsyncIteration
-
-    async def aclose(self) -> None:
-        """Cancels the stream's work. A read that waits raises `Closed`."""
-        self._has_ended = True
+    def close(self) -> None:
         stream, self._stream = self._stream, None
         self._connection.close_stream(stream)
-
-    async def __aenter__(self) -> Self:
-        return self
-
-    async def __aexit__(self, *error: object) -> None:
-        await self.aclose()
-
-    def __del__(self) -> None:
-        # Any thread may run this, also after the loop was closed.
-        if self._stream in self._connection.streams:
-            with contextlib.suppress(RuntimeError):
-                self._connection._runtime._loop.call_soon_threadsafe(self._connection.close_stream, self._stream)
-
-
-class Caller:
-    def __init__(self, connection: Connection, token: str | None = None, project: str | None = None) -> None:
-        self._connection = connection
-        self._token = token
-        self._project = project
-
-    def _start(self, function: Callable[..., int], method: str, timeout: float | None, given: bytes, last: Any) -> int:
-        arguments = Arguments()
-        options = arguments.struct("cluster_method_options")
-        options.timeout_ms, options.token = milliseconds(timeout), arguments.chars(self._token)
-        options.project = arguments.chars(self._project)
-        return function(self._connection.handle(), method.encode(), given, options, last)
-
-    async def _call(self, kind: type[_Value], method: str, timeout: float | None, arguments: dict[str, object]) -> _Value:
-        runtime = self._connection._runtime
-        tag, result = runtime._value(Event.bytes)
-        try:
-            check(self._start(lib.cluster_client_call, method, timeout, encode(arguments), tag))
-            return decode(kind, await result)
-        except asyncio.CancelledError:
-            self._connection.cancel(tag)
-            raise
-        finally:
-            runtime._forget(tag)
-
-    def _stream(self, kind: type[_Value], method: str, timeout: float | None,
-                arguments: dict[str, object]) -> Stream[_Value]:
-        given = encode(arguments)
-        return Stream(self._connection, kind,
-                      lambda out: self._start(lib.cluster_client_stream, method, timeout, given, out))

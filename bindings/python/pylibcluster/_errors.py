@@ -1,6 +1,8 @@
 """The exceptions of this package: one class for each error code that programs handle."""
 from __future__ import annotations
 
+from pylibcluster._tables import ERROR_CODES
+
 
 class ClusterError(Exception):
     """A call failed. `code` is the error's number in cluster/c.h, and `name` is its name in
@@ -96,12 +98,23 @@ class Conflict(ClusterError):
     code = 25
 
 
+class ResultLost(ClusterError):
+    """The proposal was applied, but its result is no longer kept."""
+    code = 26
+
+
 _classes: dict[int, type[ClusterError]] = {kind.code: kind for kind in (
     InvalidArgument, NotFound, Fenced, NoLeader, TimedOut, Closed, Overloaded, TooLarge, Truncated,
-    StorageFailed, WrongCluster, Unsupported, Cancelled, AlreadyExists, PermissionDenied, Conflict)}
+    StorageFailed, WrongCluster, Unsupported, Cancelled, AlreadyExists, PermissionDenied, Conflict,
+    ResultLost)}
 _classes.update({11: StorageFailed, 23: StorageFailed, 24: StorageFailed})
 
 
 def error_of(code: int, name: str, message: str, may_have_been_applied: bool = False) -> ClusterError:
     return _classes.get(code, ClusterError)(message, code=code, name=name,
                                             may_have_been_applied=may_have_been_applied)
+
+
+def error_named(word: str, message: str, may_have_been_applied: bool = False) -> ClusterError:
+    """Takes a code as the HTTP API writes it: "not_found"."""
+    return error_of(*ERROR_CODES.get(word, ERROR_CODES["failed"]), message, may_have_been_applied)

@@ -14,6 +14,8 @@ from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from typing import Any, TypeVar
 
+from pylibcluster._errors import error_named
+
 Seconds = float
 #: Amounts, ranges and sets: {"cpus": 0.5, "mem": 64, "ports": "[80-89]", "racks": "{a,b}"}.
 Resources = dict[str, float | str]
@@ -98,5 +100,8 @@ def _decoder(kind: Any) -> Callable[[Any], Any]:
 def decode(kind: type[_Value], text: bytes) -> _Value:
     """Ignores the keys that a newer library has added."""
     key: Any = kind
-    value: _Value = _decoder(key)(json.loads(text))
+    try:
+        value: _Value = _decoder(key)(json.loads(text))
+    except (ValueError, TypeError, AttributeError) as error:
+        raise error_named("protocol", f"cannot read the result: {error}", True) from error
     return value

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from pylibcluster import api
-from pylibcluster._connection import Caller
+from pylibcluster._caller import Caller
 from pylibcluster._records import Seconds
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from pylibcluster import api
-from pylibcluster._connection import Caller
+from pylibcluster._caller import Caller
 from pylibcluster._records import Seconds
 
 

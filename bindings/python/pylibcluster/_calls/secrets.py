@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 from pylibcluster import api
-from pylibcluster._connection import Caller
+from pylibcluster._caller import Caller
 from pylibcluster._records import Seconds, as_bytes
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from pylibcluster import api
-from pylibcluster._connection import Caller, Stream
+from pylibcluster._caller import Caller, Stream
 from pylibcluster._records import Seconds
 
 
