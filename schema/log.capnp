@@ -82,6 +82,9 @@ struct LogEnvelope {
 
   # The log of a host with several logs; 0: the only log of its directory.
   log @28 :UInt64;
+  # Only for such logs: the position and the incarnations of the sender's configuration.
+  membersSince @33 :UInt64;
+  incarnations @34 :List(UInt64);
 }
 
 struct PreVote {
@@ -222,6 +225,7 @@ struct LogCommanded {
 }
 struct CampaignNow {
   ballot @0 :Ballot;
+  movable @1 :Bool;
 }
 struct RangeChecksum {
   first @0 :UInt64;
@@ -252,6 +256,10 @@ struct Resting {
 }
 struct HostBeat {
   life @0 :UInt64;
+  balances @1 :Bool;
+  leaders @2 :UInt32;
+  offered @3 :List(UInt64);
+  accepted @4 :List(UInt64);
 }
 struct NoSuchLog {
 }

@@ -226,7 +226,8 @@ class Log {
   // was made. Reads of it are linearizable afterwards.
   Op<Position> read_barrier(const CallOptions& options = default_call);
   // Writes everything that was chosen when the call was made to a file, for `LogHost::restore_log`.
-  // Yields the position that the backup reaches.
+  // Yields the position that the backup reaches. The file must not exist, and appears only when it
+  // is complete. By default, only the wait for the leader has a timeout.
   Op<Position> backup(std::string path, const CallOptions& options = default_call);
 
   Members members() const;
@@ -236,7 +237,9 @@ class Log {
   // progress: others fail with `overloaded`.
   Op<Members> change_members(std::vector<MemberEdit> edits,
                              const CallOptions& options = default_call);
-  // Adds a learner or witness and yields the token to start it with.
+  // Adds a learner or witness and yields the token to start it with. With `AddMember::host` it
+  // retries across changes of leader, and a repetition yields the same token until the newcomer has
+  // joined, then `already_exists`.
   Op<JoinToken> add_member(AddMember newcomer, const CallOptions& options = default_call);
   // Completes a move: waits until the learner `to` has caught up, makes it a voter, and removes
   // `from`. It continues across changes of leader until its timeout, and can be repeated.

@@ -4,7 +4,7 @@
 //
 // Open one host per process and open logs on it. Each log has an id, which is the same at all its
 // members, and may have its own `StateMachine`. An idle log is quiescent: it sends no heartbeats,
-// and its members rely on the hosts watching each other instead. See docs/log.md, "Many logs".
+// and its members rely on the hosts watching each other instead. See docs/shards.md.
 #pragma once
 
 #include <memory>
@@ -33,10 +33,13 @@ struct LogHostOptions {
   Duration silence_max = std::chrono::milliseconds(600);
   Duration beat_interval = std::chrono::milliseconds(60);
 
-  // Writes beyond this limit make all logs fail.
+  // Logs with a state take snapshots to stay within this limit. Writes beyond it make all logs
+  // fail.
   std::size_t store_bytes_max = std::size_t{64} << 30;
 
-  bool balance_leaders = true;  // Spreads the leaders of the logs evenly over their hosts.
+  // Spreads the leaders of the logs evenly over their hosts. A leader stays if it has a `Writer` or
+  // was named by `transfer_leadership`. A log without `LogOptions::state` moves only while idle.
+  bool balance_leaders = true;
 };
 
 // Threads: every method may be called from any thread but the runtime's own.
@@ -55,15 +58,17 @@ class LogHost {
   // the log yet, `members` (the same list at all founders) or `join` must say how it begins.
   // `LogOptions::directory`, `cluster`, `self`, `listen`, `store` and `store_bytes_max` come from
   // the host; if given, they must agree with it. Fails with `invalid_argument` for an id that is
-  // already open, and with `unsupported` for `serve_clients`, because a client cannot name a log.
+  // already open.
   Result<Log> open_log(LogId, LogOptions);
 
   // Deletes this host's replica, which must be closed, and frees its space. The files of a
-  // `DurableState` are the caller's to delete.
+  // `DurableState` are the caller's to delete. Succeeds if there is no such replica.
   Result<void> remove_log(LogId);
-  // Creates a log from a file of `Log::backup`, with this host as its only member.
+  // Creates a log from a file of `Log::backup`, with this host as its only member. Fails with
+  // `already_exists` if the host has a replica. A `DurableState` must be new.
   Result<Log> restore_log(LogId, const std::string& path, LogOptions);
-  // Opens a log that has lost its quorum for good, with this host as its only member.
+  // Opens a log that has lost its quorum for good, with this host as its only member. Entries that
+  // this replica lacks are lost. Fails with `not_found` if the host has no replica.
   Result<Log> recover_log(LogId, LogOptions);
 
   // Lists the logs that the store knows, open or not.

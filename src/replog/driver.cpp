@@ -17,7 +17,7 @@ LogOptions with_self(LogOptions options, NodeId self) {
 }
 
 CoreOptions core_options(const LogOptions& options, const Identity& identity,
-                         const DriverLimits& limits, bool may_rest) {
+                         const DriverLimits& limits, bool is_hosted) {
   CoreOptions core;
   core.self = identity.member;
   core.incarnation = identity.incarnation;
@@ -31,7 +31,9 @@ CoreOptions core_options(const LogOptions& options, const Identity& identity,
   core.clock_drift_permille_max = options.clock_drift_permille_max;
   core.has_state_machine = options.state_machine != nullptr;
   core.snapshot_chunk_bytes = limits.snapshot_chunk_bytes;
-  core.may_rest = may_rest;
+  core.may_rest = is_hosted;
+  core.is_hosted = is_hosted;
+  core.is_successor = identity.is_successor;
   core.rest_probe = limits.rest_probe;
   core.catch_up_bytes_per_second = options.catch_up_bytes_per_second;
   return core;
@@ -80,7 +82,7 @@ Driver::Driver(runtime::Host& host, runtime::ListenerId listener, std::shared_pt
   const Configuration& configuration = core().configuration();
   std::vector<Peer> members =
       configuration.is_empty() ? peers_before_forming(options_) : peers_of(configuration);
-  PortUser& user = *this;
+  HostedReplica& user = *this;
   if (place.logs != nullptr) {
     ports_ = place.logs->open(place.log, std::move(members), user);
   } else {
@@ -177,7 +179,13 @@ void Driver::change_members(std::vector<MemberEdit> edits, Promise<Members> prom
 
 void Driver::add_member(AddMember newcomer, Promise<JoinToken> promise,
                         const CallOptions& options) {
+  if (newcomer.host) return moves_.add(std::move(newcomer), std::move(promise), options);
   commands_.add_member(std::move(newcomer), std::move(promise), options);
+}
+
+void Driver::replace_member(NodeId from, NodeId to, Promise<Members> promise,
+                            const CallOptions& options) {
+  moves_.replace(from, to, std::move(promise), options);
 }
 
 void Driver::transfer_leadership(NodeId to, Promise<Leadership> promise,
@@ -189,7 +197,7 @@ void Driver::transfer_leadership(NodeId to, Promise<Leadership> promise,
 
 void Driver::on_envelope(runtime::SessionId session, Envelope envelope) {
   if (has_failed()) return;
-  const Sender from{envelope.from, envelope.incarnation};
+  const Sender from = sender_of(envelope, identity().incarnation);
   ports_->answer_on(session, from.id);
   disk_.check();
   if (!disk_.admits(envelope.message)) return;

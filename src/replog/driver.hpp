@@ -15,6 +15,7 @@
 #include "replog/driver/core_runner.hpp"
 #include "replog/driver/disk_monitor.hpp"
 #include "replog/driver/log_reader.hpp"
+#include "replog/driver/member_moves.hpp"
 #include "replog/driver/observers.hpp"
 #include "replog/driver/open_appends.hpp"
 #include "replog/driver/proposals.hpp"
@@ -53,7 +54,7 @@ struct SharedPlace {
   ClientRouter* clients = nullptr;
 };
 
-class Driver final : private PortUser, private ActionHandler {
+class Driver final : private HostedReplica, private ActionHandler {
  public:
   // Calls `publish` with each new status. The listener is only used by a log that is alone.
   Driver(runtime::Host&, runtime::ListenerId, std::shared_ptr<Store>, Recovered, LogOptions,
@@ -82,6 +83,8 @@ class Driver final : private PortUser, private ActionHandler {
   void truncate(Position to, Promise<Position>, const CallOptions& = {});
   void change_members(std::vector<MemberEdit>, Promise<Members>, const CallOptions& = {});
   void add_member(AddMember, Promise<JoinToken>, const CallOptions& = {});
+  void replace_member(NodeId from, NodeId to, Promise<Members>, const CallOptions& = {});
+  void pin_term(std::uint64_t term) { runner_.core().pin_term(term); }
   void transfer_leadership(NodeId to, Promise<Leadership>, const CallOptions& = {});
 
   // Reads at once. Fails with `overloaded` if an entry is damaged here and not repaired yet.
@@ -118,6 +121,15 @@ class Driver final : private PortUser, private ActionHandler {
   void perform(Action) override;
   void on_disk_failed(const Error& why) override { fail(why); }
   void on_wake();
+
+  // Calls of a `LogHost` (driver/hosted_replica.cpp).
+  bool leads() const override;
+  bool is_ready_to_lead() const override;
+  bool can_yield_to(NodeId) const override;
+  void yield_to(NodeId) override;
+  bool compacts() const override;
+  bool release_space() override;
+  void on_space_freed() override { disk_.check(); }
 
   // Actions of the core.
   void act(Action&&) override;
@@ -160,6 +172,7 @@ class Driver final : private PortUser, private ActionHandler {
   std::uint64_t next_catch_up_;
   runtime::CallList<LogRange, std::uint64_t> catch_ups_;  // By tag.
   CommandCalls commands_;
+  MemberMoves moves_{*this, runner_, commands_};
   WriterQueue writers_;
   LogReader reader_;
   Position forget_before_;  // A truncation up to here waits for a repair.

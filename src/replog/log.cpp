@@ -134,6 +134,7 @@ Op<Log::Writer> Log::start_writer(const CallOptions& options) {
   term.op().then([promise = std::move(promise),
                   log = std::weak_ptr(impl_)](Result<std::uint64_t> result) mutable {
     if (!result) return promise.complete(std::move(result).error());
+    if (auto home = log.lock(); home && home->driver) home->driver->pin_term(*result);
     auto writer = std::make_unique<Writer::Impl>();
     writer->log = log;
     writer->term = *result;
@@ -149,6 +150,9 @@ Result<Log::Writer> Log::current_writer() {
   if (auto refused = impl_->refusal()) return *std::move(refused);
   Leadership leadership = this->leadership();
   if (!leadership.is_self) return Error{Errc::fenced, "this member does not lead"};
+  if (impl_->keeps) {
+    impl_->on_driver([term = leadership.term](replog::Driver& driver) { driver.pin_term(term); });
+  }
   auto writer = std::make_unique<Writer::Impl>();
   writer->log = impl_;
   writer->term = leadership.term;
@@ -190,6 +194,10 @@ Op<Members> Log::change_members(std::vector<MemberEdit> edits, const CallOptions
 
 Op<JoinToken> Log::add_member(AddMember newcomer, const CallOptions& options) {
   return impl_->call<JoinToken>(options, &replog::Driver::add_member, std::move(newcomer));
+}
+
+Op<Members> Log::replace_member(NodeId from, NodeId to, const CallOptions& options) {
+  return impl_->call<Members>(options, &replog::Driver::replace_member, from, to);
 }
 
 Op<Leadership> Log::transfer_leadership(NodeId to, const CallOptions& options) {

@@ -2,14 +2,16 @@
 #include "cluster/log_host.hpp"
 
 #include <mutex>
+#include <set>
 #include <utility>
 
-#include "base/random.hpp"
 #include "replog/client_router.hpp"
+#include "replog/hosting/stored_replica.hpp"
 #include "replog/journal/journal_store.hpp"
 #include "replog/journal/shared_store.hpp"
 #include "replog/open.hpp"
 #include "replog/shared_logs.hpp"
+#include "replog/storage/disks.hpp"
 #include "runtime/host.hpp"
 
 namespace cluster {
@@ -17,10 +19,11 @@ namespace {
 
 Error wrong_option(std::string what) { return Error{Errc::invalid_argument, std::move(what)}; }
 
-Result<std::shared_ptr<replog::SharedStore>> open_store(runtime::Host& host,
-                                                        const LogHostOptions& options) {
+Result<std::unique_ptr<replog::Store>> open_host_journal(runtime::Host& host,
+                                                         const LogHostOptions& options) {
   replog::Identity identity{
-      .cluster = options.cluster, .member = options.self, .incarnation = system_random() | 1};
+      .cluster = options.cluster, .member = options.self, .incarnation = host.random_seed() | 1};
+  if (replog::Disks* disks = host.disks()) return disks->open_store(options.directory, identity);
   auto directory = replog::Directory::open(options.directory, identity, replog::shared_journal);
   if (!directory) return std::move(directory).error();
   replog::JournalOptions journal_options;
@@ -28,9 +31,7 @@ Result<std::shared_ptr<replog::SharedStore>> open_store(runtime::Host& host,
   if (host.lends_background()) {
     journal_options.prepare_on = [&host](Callback step) { host.post_background(std::move(step)); };
   }
-  auto journal = replog::open_journal_store(*std::move(directory), journal_options);
-  if (!journal) return std::move(journal).error();
-  return replog::SharedStore::open(*std::move(journal));
+  return replog::open_journal_store(*std::move(directory), journal_options);
 }
 
 Result<void> check_options(const LogHostOptions& options) {
@@ -52,7 +53,7 @@ Result<void> check_options(const LogHostOptions& options) {
 }  // namespace
 
 // Kept alive by the host and by each open log.
-struct LogHost::Impl {
+struct LogHost::Impl : std::enable_shared_from_this<Impl> {
   Impl(runtime::Host& h, LogHostOptions o, std::shared_ptr<replog::SharedStore> s)
       : host(h), options(std::move(o)), store(std::move(s)) {}
   ~Impl() {
@@ -74,7 +75,9 @@ struct LogHost::Impl {
       options.listen = host.transport().endpoint(listener);
       replog::SharedLogsOptions shared{.identity = store->identity(),
                                        .silence_max = options.silence_max,
-                                       .beat_interval = options.beat_interval};
+                                       .beat_interval = options.beat_interval,
+                                       .balance_leaders = options.balance_leaders,
+                                       .space_needs = [this] { return store->space_needs(); }};
       clients = std::make_unique<replog::ClientRouter>(host, listener);
       logs = std::make_unique<replog::SharedLogs>(
           host, listener, shared, [keeps = store](const std::vector<replog::LogChanges>& changes) {
@@ -85,9 +88,8 @@ struct LogHost::Impl {
   }
 
   // Fills in the options that the host decides for its logs; fails if they are given and differ.
-  Result<void> complete(LogId log, LogOptions& given) const {
+  Result<void> complete(const replog::StoredReplica& replica, LogOptions& given) const {
     const replog::Identity& identity = store->identity();
-    if (!log) return wrong_option("a log's id is not 0");
     bool is_other = (given.cluster && given.cluster != identity.cluster) ||
                     (given.self && given.self != identity.member);
     if (is_other) return wrong_option("LogOptions name another cluster or member than the host's");
@@ -96,16 +98,34 @@ struct LogHost::Impl {
     }
     given.cluster = identity.cluster;
     given.self = identity.member;
-    given.directory = options.directory + "/log-" + std::to_string(log.value());
+    given.directory = replica.directory();
     if (!given.join.empty()) given.listen = options.listen;
     return {};
   }
 
-  Result<void> check_not_open(LogId log) {
+  // Calls `f(StoredReplica&)` if the log is closed, and keeps other calls away from it meanwhile.
+  template <class T, class F>
+  Result<T> with_closed(LogId log, F f) {
+    if (host.is_forked()) return runtime::forked_error();
+    if (!log) return wrong_option("a log's id is not 0");
+    const std::string name = "log " + std::to_string(log.value());
+    if (std::lock_guard lock(mutex); !busy.insert(log).second) {
+      return wrong_option(name + " is being opened or removed by another call");
+    }
     bool is_open = false;
     runtime::run_on_node(host, [&] { is_open = logs->is_open(log); });
-    if (!is_open) return {};
-    return wrong_option("log " + std::to_string(log.value()) + " is open already");
+    replog::StoredReplica replica(host, *store, options.directory, log);
+    Result<T> result =
+        is_open ? Result<T>(wrong_option(name + " is open already; destroy its Log first"))
+                : f(replica);
+    std::lock_guard lock(mutex);
+    busy.erase(log);
+    return result;
+  }
+
+  Result<Log> open(LogId log, LogOptions given) {
+    return replog::open_shared(host, {logs.get(), log, clients.get()}, std::move(given),
+                               store->store_of(log), shared_from_this());
   }
 
   runtime::Host& host;
@@ -115,7 +135,8 @@ struct LogHost::Impl {
   runtime::ListenerId listener;
   std::unique_ptr<replog::SharedLogs> logs;       // Node thread.
   std::unique_ptr<replog::ClientRouter> clients;  // Node thread.
-  std::mutex opening;                             // Logs are opened one at a time.
+  std::mutex mutex;
+  std::set<LogId> busy;  // Guarded. See `with_closed`.
 };
 
 LogHost::LogHost(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -125,31 +146,65 @@ LogHost::~LogHost() {
 }
 
 Result<LogHost> LogHost::open(Runtime& runtime, LogHostOptions options) {
+  if (runtime.host().is_forked()) return runtime::forked_error();
   if (auto checked = check_options(options); !checked) return std::move(checked).error();
-  if (runtime.host().disks() != nullptr) {
-    return Error{Errc::unsupported,
-                 "a simulated node has no shared journal: open each of its logs by Log::open"};
-  }
-  auto store = open_store(runtime.host(), options);
+  auto journal = open_host_journal(runtime.host(), options);
+  if (!journal) return std::move(journal).error();
+  auto store = replog::SharedStore::open(*std::move(journal));
   if (!store) return std::move(store).error();
+  for (LogId log : (*store)->removed_logs()) {
+    auto cleaned =
+        replog::StoredReplica(runtime.host(), **store, options.directory, log).clean_up();
+    if (cleaned) continue;
+    runtime.host().logger().warning("cannot delete a removed log", "why",
+                                    cleaned.error().message());
+  }
   auto impl = std::make_shared<Impl>(runtime.host(), std::move(options), *std::move(store));
   if (auto started = impl->start(); !started) return std::move(started).error();
   return LogHost(std::move(impl));
 }
 
 Result<Log> LogHost::open_log(LogId log, LogOptions options) {
-  std::lock_guard lock(impl_->opening);
-  if (auto completed = impl_->complete(log, options); !completed) {
-    return std::move(completed).error();
-  }
-  if (auto is_free = impl_->check_not_open(log); !is_free) return std::move(is_free).error();
-  return replog::open_shared(impl_->host, {impl_->logs.get(), log, impl_->clients.get()},
-                             std::move(options), impl_->store->store_of(log), impl_);
+  return impl_->with_closed<Log>(log, [&](replog::StoredReplica& replica) -> Result<Log> {
+    auto ready = impl_->complete(replica, options);
+    if (ready) ready = replica.revive(options);
+    if (!ready) return std::move(ready).error();
+    return impl_->open(log, std::move(options));
+  });
+}
+
+Result<void> LogHost::remove_log(LogId log) {
+  return impl_->with_closed<void>(log,
+                                  [](replog::StoredReplica& replica) { return replica.remove(); });
+}
+
+Result<Log> LogHost::restore_log(LogId log, const std::string& path, LogOptions options) {
+  return impl_->with_closed<Log>(log, [&](replog::StoredReplica& replica) -> Result<Log> {
+    auto ready = impl_->complete(replica, options);
+    if (ready) ready = replica.restore(path, options, impl_->options.listen);
+    if (!ready) return std::move(ready).error();
+    options.members.clear();
+    options.join.clear();
+    auto opened = impl_->open(log, std::move(options));
+    if (!opened) static_cast<void>(replica.remove());  // So that the call can be repeated.
+    return opened;
+  });
+}
+
+Result<Log> LogHost::recover_log(LogId log, LogOptions options) {
+  return impl_->with_closed<Log>(log, [&](replog::StoredReplica& replica) -> Result<Log> {
+    auto ready = impl_->complete(replica, options);
+    if (ready) ready = replica.recover(options, impl_->options.listen);
+    if (!ready) return std::move(ready).error();
+    return impl_->open(log, std::move(options));
+  });
 }
 
 NodeId LogHost::self() const { return impl_->store->identity().member; }
 Endpoint LogHost::endpoint() const { return impl_->options.listen; }
-std::vector<LogId> LogHost::logs() const { return impl_->store->logs(); }
+std::vector<LogId> LogHost::logs() const {
+  return impl_->host.is_forked() ? std::vector<LogId>{} : impl_->store->logs();
+}
 
 Metrics LogHost::metrics() const {
   Metrics metrics;

@@ -30,6 +30,20 @@ class PortUser {
   virtual void on_disk_failed(const Error&) = 0;
 };
 
+// What a `LogHost` also asks of its replicas, to spread their leaders and to share its store.
+class HostedReplica : public PortUser {
+ public:
+  virtual bool leads() const = 0;  // Also true for a candidate.
+  virtual bool is_ready_to_lead() const = 0;
+  virtual bool can_yield_to(NodeId) const = 0;
+  virtual void yield_to(NodeId) = 0;
+
+  virtual bool compacts() const = 0;  // It has a state, and so truncates its entries itself.
+  // Starts to truncate the chosen entries. Returns false if there are none that it could drop.
+  virtual bool release_space() = 0;
+  virtual void on_space_freed() = 0;  // `Ports::open_bytes` has fallen without a write of this log.
+};
+
 class Ports {
  public:
   virtual ~Ports() = default;

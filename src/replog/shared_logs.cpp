@@ -1,12 +1,14 @@
 #include "replog/shared_logs.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace cluster::replog {
 namespace {
 
 constexpr std::size_t unknown_logs_max = 4096;  // Limits how many missing logs are remembered.
+constexpr std::size_t space_check_bytes = 256u << 10;
 
 }  // namespace
 
@@ -33,13 +35,18 @@ class SharedLogs::HostedLogPorts final : public Ports {
   }
 
   void submit(std::vector<Change> changes, std::vector<Action> then) override {
+    for (const Change& change : changes) logs_.note_submitted(bytes_of(change));
     std::vector<Submission> submitted;
     if (!changes.empty()) submitted.push_back({hosted_, std::move(changes)});
     std::vector<Due> due;
     if (!then.empty()) due.push_back({hosted_, std::move(then)});
     logs_.committer_.submit(std::move(submitted), std::move(due));
   }
-  std::size_t open_bytes() const override { return logs_.committer_.open_bytes(); }
+  std::size_t open_bytes() const override {
+    // The driver waits for space as it does for a slow disk.
+    const bool waits = logs_.is_throttled_ && hosted_->user->compacts();
+    return waits ? std::numeric_limits<std::size_t>::max() : logs_.committer_.open_bytes();
+  }
   Time writing_since() const override { return logs_.committer_.writing_since(); }
 
   Metrics metrics() const override { return {}; }  // `SharedLogs::metrics` lists what is shared.
@@ -101,17 +108,18 @@ SharedLogs::~SharedLogs() = default;
 Result<void> SharedLogs::write(const Write& write, const std::vector<Submission>& submissions) {
   std::vector<LogChanges> changes;
   for (const Submission& one : submissions) {
-    if (!one.hosted->is_closed) changes.push_back({one.hosted->log, &one.changes});
+    if (one.hosted && !one.hosted->is_closed) changes.push_back({one.hosted->log, &one.changes});
   }
-  return changes.empty() ? Result<void>{} : write(changes);
+  return changes.empty() && submissions.front().hosted ? Result<void>{} : write(changes);
 }
 
-std::unique_ptr<Ports> SharedLogs::open(LogId log, std::vector<Peer> members, PortUser& user) {
+std::unique_ptr<Ports> SharedLogs::open(LogId log, std::vector<Peer> members, HostedReplica& user) {
   CLUSTER_CHECK(log && !hosted_logs_.contains(log), "a log is opened once", log);
   auto hosted = std::make_shared<HostedLog>();
   hosted->log = log;
   hosted->user = &user;
   hosted_logs_.emplace(log, hosted);
+  balancer_.add(log, user);
   unknown_logs_.erase(log);
   set_members(*hosted, std::move(members));
   // Posted, because a port must not call its user inside a call.
@@ -133,6 +141,7 @@ void SharedLogs::close(const std::shared_ptr<HostedLog>& hosted) {
   hosted->user = nullptr;
   hosted->is_closed = !is_ending_;
   hosted_logs_.erase(hosted->log);
+  balancer_.remove(hosted->log);
   dial_members();
 }
 
@@ -167,6 +176,9 @@ void SharedLogs::dial_members() {
     std::set<NodeId> wanted;
     for (const auto& [log, hosted] : hosted_logs_) {
       for (const auto& [id, endpoint] : hosted->members) wanted.insert(id);
+    }
+    for (const auto& [id, peer] : peers_) {
+      if (!wanted.contains(id)) balancer_.on_lost(id);
     }
     std::erase_if(peers_, [&](const auto& one) { return !wanted.contains(one.first); });
     std::vector<Peer> peers;
@@ -223,6 +235,7 @@ void SharedLogs::on_beat(NodeId from, const HostBeat& beat) {
   std::uint64_t before = std::exchange(at->second.run, beat.life);
   if (before != 0 && before != beat.life) lose(from, "it was started again");
   note_heard(from);
+  if (options_.balance_leaders) balancer_.on_beat(host_.now(), from, beat);
 }
 
 void SharedLogs::note_heard(NodeId from) {
@@ -238,6 +251,7 @@ void SharedLogs::lose(NodeId peer, std::string_view why) {
   auto at = peers_.find(peer);
   bool was_reached = at != peers_.end() && std::exchange(at->second.is_reached, false);
   if (was_reached) log_.info("does not hear a host", "member", peer, "why", why);
+  balancer_.on_lost(peer);
   notify_all(&PortUser::on_lost, peer);
 }
 
@@ -252,13 +266,44 @@ void SharedLogs::notify_all(void (PortUser::*notice)(NodeId), NodeId peer) {
 
 void SharedLogs::on_wake() {
   Time now = host_.now();
+  relieve_store();
+  if (options_.balance_leaders) balancer_.on_time(now);
   std::vector<NodeId> silent;
   for (const auto& [id, peer] : peers_) {
-    send(id, LogId{}, HostBeat{run_});
+    HostBeat beat = options_.balance_leaders ? balancer_.take_beat(id) : HostBeat{};
+    beat.life = run_;
+    send(id, LogId{}, std::move(beat));
     if (peer.is_reached && peer.heard_at + options_.silence_max <= now) silent.push_back(id);
   }
   for (NodeId id : silent) lose(id, "it is silent");
   alarm_->set(now + options_.beat_interval);
+}
+
+// A fast disk can fill a small store between two beats.
+void SharedLogs::note_submitted(std::size_t bytes) {
+  unchecked_bytes_ += bytes;
+  if (unchecked_bytes_ < space_check_bytes || !options_.space_needs) return;
+  unchecked_bytes_ = 0;
+  host_.post(lifeline_.guard([this] { relieve_store(); }));
+}
+
+void SharedLogs::relieve_store() {
+  if (!options_.space_needs) return;
+  const SpaceNeeds needs = options_.space_needs();
+  bool is_freeing = needs.wants_commit;
+  for (LogId log : needs.holders) {
+    auto at = hosted_logs_.find(log);
+    if (at != hosted_logs_.end() && at->second->user->release_space()) is_freeing = true;
+  }
+  if (needs.wants_commit && committer_.is_idle()) committer_.submit({Submission{}}, {});
+  // The last truncation frees nothing until it is durable.
+  const bool throttles =
+      needs.is_nearly_full && (is_freeing || (is_throttled_ && !committer_.is_idle()));
+  if (std::exchange(is_throttled_, throttles) == throttles) return;
+  if (throttles) return log_.warning("the store is nearly full; writes wait for snapshots");
+  for (const auto& [log, hosted] : std::map(hosted_logs_)) {
+    if (hosted->user != nullptr) hosted->user->on_space_freed();
+  }
 }
 
 void SharedLogs::send(NodeId to, LogId log, Message message) {

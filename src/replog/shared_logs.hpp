@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "cluster/log_host.hpp"
+#include "replog/hosting/leader_balancer.hpp"
 #include "replog/ports.hpp"
 #include "runtime/committer.hpp"
 #include "runtime/peer_links.hpp"
@@ -24,6 +25,8 @@ struct SharedLogsOptions {
   Duration silence_max = std::chrono::milliseconds(600);
   Duration beat_interval = std::chrono::milliseconds(60);
   std::size_t group_bytes_max = 8u << 20;
+  bool balance_leaders = false;
+  std::function<SpaceNeeds()> space_needs{};  // Empty: the store has no limit.
 };
 
 class SharedLogs {
@@ -39,7 +42,7 @@ class SharedLogs {
 
   // Opens a log and returns its ports; the log stays open until they are destroyed. Each id can be
   // open only once.
-  std::unique_ptr<Ports> open(LogId, std::vector<Peer> members, PortUser&);
+  std::unique_ptr<Ports> open(LogId, std::vector<Peer> members, HostedReplica&);
   bool is_open(LogId log) const { return hosted_logs_.contains(log); }
 
   // Simulates the end of the process, as by a power cut: logs that are closed from now on tell
@@ -54,7 +57,7 @@ class SharedLogs {
   // One log that is open.
   struct HostedLog {
     LogId log;
-    PortUser* user;  // Null after the log was closed. Node thread.
+    HostedReplica* user;  // Null after the log was closed. Node thread.
     // Submitted changes that are not on their way to the disk yet must not be written after this is
     // set: the log may have been opened again.
     std::atomic<bool> is_closed = false;
@@ -64,7 +67,7 @@ class SharedLogs {
     std::set<NodeId> lacking;  // Hosts that have not opened this log.
   };
   struct Submission {
-    std::shared_ptr<HostedLog> hosted;
+    std::shared_ptr<HostedLog> hosted;  // Null: an empty commit that the store has asked for.
     std::vector<Change> changes;
   };
   struct Due {
@@ -87,6 +90,8 @@ class SharedLogs {
   void lose(NodeId, std::string_view why);
   void notify_all(void (PortUser::*notice)(NodeId), NodeId);
   void on_wake();
+  void note_submitted(std::size_t bytes);
+  void relieve_store();
   void set_members(HostedLog&, std::vector<Peer>);
   void dial_members();
   void close(const std::shared_ptr<HostedLog>&);
@@ -105,6 +110,9 @@ class SharedLogs {
   std::set<LogId> unknown_logs_;
   bool is_dialing_due_ = false;
   bool is_ending_ = false;
+  LeaderBalancer balancer_{options_.silence_max};
+  std::size_t unchecked_bytes_ = 0;  // Submitted since the last `relieve_store`.
+  bool is_throttled_ = false;        // Logs with a state take no entries until the store has space.
   runtime::Committer<Submission, Due> committer_;
   std::unique_ptr<runtime::Alarm> alarm_;
   runtime::Lifeline lifeline_;

@@ -5,10 +5,10 @@
 #include "cli.hpp"
 #include "client/backups/stored_backups.hpp"
 #include "client/masters/master_backup.hpp"
-#include "client/masters/stream_file.hpp"
 #include "masters/backup_output.hpp"
 #include "new_cluster_text.hpp"
 #include "replog/recovery/backup_restore.hpp"
+#include "replog/recovery/stream_file.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
@@ -23,7 +23,7 @@ struct RestoreOptions {
 };
 
 Result<replog::CheckedBackup> read_through(const std::string& path) {
-  auto reader = calls::StreamFileReader::open(path);
+  auto reader = replog::StreamFileReader::open(path);
   if (!reader) return std::move(reader).error();
   auto checked = replog::check_backup(**reader);
   if (checked) return checked;
@@ -62,7 +62,7 @@ int cmd_restore(const RestoreOptions& options) {
   if (listen->port == 0) {
     return fail(Error{Errc::invalid_argument, "--listen: a master's port cannot be 0"});
   }
-  auto reader = calls::StreamFileReader::open(options.file);
+  auto reader = replog::StreamFileReader::open(options.file);
   if (!reader) return fail(reader.error());
   auto restored =
       replog::restore_backup(**reader, {.directory = options.directory,

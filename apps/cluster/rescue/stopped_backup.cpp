@@ -2,13 +2,13 @@
 
 #include "client/backups/stored_backups.hpp"
 #include "client/masters/master_backup.hpp"
-#include "client/masters/stream_file.hpp"
+#include "replog/recovery/stream_file.hpp"
 #include "text.hpp"
 
 namespace cluster::app {
 
 Result<MasterBackup> back_up_stopped_master(const std::string& directory, const std::string& path) {
-  const auto file = calls::StreamFile::create(path);
+  const auto file = replog::StreamFile::create(path);
   if (!file) return file.error();
   const auto head = replog::back_up_directory(directory, wall_now(), **file);
   if (!head) return head.error();

@@ -3,12 +3,12 @@
 #include "agentlib/volumes/volume_names.hpp"
 #include "backups/store.hpp"
 #include "client/masters/master_backup.hpp"
-#include "client/masters/stream_file.hpp"
 #include "cluster/text.hpp"
 #include "operator/backup_schedule.hpp"
 #include "registry/key_entries.hpp"
 #include "registry/shared_snapshot.hpp"
 #include "registry/state/command_codec.hpp"
+#include "replog/recovery/stream_file.hpp"
 
 namespace cluster::calls {
 namespace {
@@ -126,7 +126,7 @@ Op<BackupSchedule> write_scheduled_backup(Call call, ScheduledBackup backup) {
 }
 
 std::optional<std::vector<std::string>> secrets_keys_in_backup(const std::string& path) {
-  const auto file = StreamFileReader::open(path);
+  const auto file = replog::StreamFileReader::open(path);
   if (!file) return std::nullopt;
   replog::BackupReader backup(**file);
   const auto head = backup.begin();

@@ -6,8 +6,8 @@
 
 #include "client/backups/stored_backups.hpp"
 #include "client/masters/reports.hpp"
-#include "client/masters/stream_file.hpp"
 #include "client/start.hpp"
+#include "replog/recovery/stream_file.hpp"
 #include "wire/file_messages.hpp"
 
 namespace cluster::calls {
@@ -83,7 +83,7 @@ Result<void> write_master_backup(const Call& call, const std::string& path, Mast
   Error last{Errc::unreachable, "no master is known"};
   for (const Endpoint& master : entry_points(call)) {
     for (int attempt = 0; attempt < master_backup_attempts_max; ++attempt) {
-      auto file = StreamFile::create(path);
+      auto file = replog::StreamFile::create(path);
       if (!file) return std::move(file).error();
       const auto head = LiveBackup(call, master).write(**file);
       if (head) {

@@ -108,7 +108,13 @@ void CommandCalls::transfer_leadership(NodeId to, Promise<Leadership> promise,
                                        const CallOptions& options) {
   if (auto refusal = runner_.refusal()) return promise.complete(*std::move(refusal));
   const Leadership& leadership = runner_.status().leadership;
-  if (leadership.leader == to) return promise.complete(leadership);
+  if (leadership.leader == to) {
+    promise.complete(leadership);
+    // The leader must know that it is wanted, or balancing may move the leadership.
+    if (runner_.log_id())
+      command(TransferLeadership{to}, Promise<CommandResponse>(), runner_.terms_of(options));
+    return;
+  }
   if (options.cancel.stop_requested()) {
     return promise.complete(runtime::cancelled_error(Outcome::not_applied));
   }

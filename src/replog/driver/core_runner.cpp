@@ -55,11 +55,18 @@ void CoreRunner::send(NodeId to, Message&& message) {
 // The same Accept goes to one peer after another, so it is encoded only once.
 Bytes CoreRunner::encoded(Message&& message) {
   auto encode_it = [&] {
-    return encode(Envelope{.cluster = identity_.cluster,
-                           .from = identity_.member,
-                           .incarnation = identity_.incarnation,
-                           .message = std::move(message),
-                           .log = log_id_});
+    Envelope envelope{.cluster = identity_.cluster,
+                      .from = identity_.member,
+                      .incarnation = identity_.incarnation,
+                      .message = std::move(message),
+                      .log = log_id_};
+    if (log_id_) {
+      const Configuration& members = core_.configuration();
+      envelope.members_since = members.since();
+      envelope.incarnations.reserve(members.all().size());
+      for (const Member& one : members.all()) envelope.incarnations.push_back(one.incarnation);
+    }
+    return encode(envelope);
   };
   const auto* accept = std::get_if<Accept>(&message);
   if (accept == nullptr) return encode_it();

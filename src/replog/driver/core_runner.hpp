@@ -77,6 +77,7 @@ class CoreRunner {
   runtime::Host& host() const { return host_; }
   const LogOptions& options() const { return options_; }
   const Identity& identity() const { return identity_; }
+  LogId log_id() const { return log_id_; }
   const Logger& log() const { return log_; }
   Ports& ports() const { return *ports_; }
   Core& core() { return core_; }  // Inputs that have effects go through `step`.

@@ -1,5 +1,6 @@
 #include "replog/journal/shared_format.hpp"
 
+#include <algorithm>
 #include <limits>
 #include <string>
 #include <utility>
@@ -10,6 +11,7 @@ namespace cluster::replog {
 namespace {
 
 constexpr std::uint64_t shared_format = 1;
+constexpr std::uint64_t shared_format_with_marks = 2;
 constexpr std::uint64_t summary_round = std::numeric_limits<std::uint64_t>::max();
 
 void put(ByteWriter& to, const std::vector<PositionRange>& ranges) {
@@ -33,7 +35,8 @@ std::vector<PositionRange> read_ranges(ByteReader& from) {
 std::optional<CommitRecord> decode_commit(ByteView bytes) {
   ByteReader from(bytes);
   CommitRecord record;
-  if (from.number() != shared_format) return std::nullopt;
+  const std::uint64_t format = from.number();
+  if (format != shared_format && format != shared_format_with_marks) return std::nullopt;
   record.start = from.number();
   for (std::uint64_t left = from.number(); left > 0 && from.is_sound(); --left) {
     LogRecord one;
@@ -47,6 +50,11 @@ std::optional<CommitRecord> decode_commit(ByteView bytes) {
     state.chosen_term = from.number();
     state.kept_term = from.number();
     state.configuration_since = Position(from.number());
+    if (format == shared_format_with_marks) {
+      state.mark.generation = from.number();
+      state.mark.incarnation = from.number();
+      state.mark.is_removed = from.number() != 0;
+    }
     if (from.number() != 0) one.configuration = Bytes(from.text());
     one.damaged = read_ranges(from);
     one.runs = read_ranges(from);
@@ -68,7 +76,10 @@ std::uint64_t CommitRecord::entries() const {
 
 Bytes encode(const CommitRecord& record) {
   ByteWriter to;
-  to.number(shared_format);
+  const bool has_marks =
+      std::any_of(record.logs.begin(), record.logs.end(),
+                  [](const LogRecord& one) { return one.state.mark != ReplicaMark{}; });
+  to.number(has_marks ? shared_format_with_marks : shared_format);
   to.number(record.start);
   to.number(record.logs.size());
   for (const LogRecord& one : record.logs) {
@@ -79,6 +90,11 @@ Bytes encode(const CommitRecord& record) {
           state.kept_from.value(), state.entries_end.value(), state.chosen_term, state.kept_term,
           state.configuration_since.value()}) {
       to.number(number);
+    }
+    if (has_marks) {
+      to.number(state.mark.generation);
+      to.number(state.mark.incarnation);
+      to.number(state.mark.is_removed ? 1 : 0);
     }
     to.number(one.configuration ? 1 : 0);
     if (one.configuration) to.text(one.configuration->view());

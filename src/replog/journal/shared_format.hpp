@@ -16,6 +16,14 @@
 
 namespace cluster::replog {
 
+// Tells apart the replicas that one log id has had on this host. All fields are 0 for the first.
+struct ReplicaMark {
+  std::uint64_t generation = 0;   // Entries and members of other generations are deleted.
+  std::uint64_t incarnation = 0;  // 0: that of the host's directory.
+  bool is_removed = false;        // Its files and entries, if any, are garbage.
+  friend bool operator==(const ReplicaMark&, const ReplicaMark&) = default;
+};
+
 // The sum of all changes of a log so far, except its entries and its members.
 struct LogState {
   Ballot promised;
@@ -25,6 +33,7 @@ struct LogState {
   std::uint64_t kept_term = 0;
   Position entries_end{1};       // Follows the highest position ever written.
   Position configuration_since;  // The entry that set the members.
+  ReplicaMark mark{};
   friend bool operator==(const LogState&, const LogState&) = default;
 };
 

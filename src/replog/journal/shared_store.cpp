@@ -31,9 +31,13 @@ void take(LogState& state, std::optional<Bytes>& configuration, const Change& ch
 class SharedStore::LogStore final : public Store {
  public:
   LogStore(std::shared_ptr<SharedStore> shared, LogId log)
-      : shared_(std::move(shared)), log_(log) {}
+      : shared_(std::move(shared)), log_(log), identity_(shared_->identity()) {
+    const auto state = shared_->state_of(log);
+    identity_.is_successor = state && state->mark.incarnation != 0;
+    if (identity_.is_successor) identity_.incarnation = state->mark.incarnation;
+  }
 
-  const Identity& identity() const override { return shared_->identity(); }
+  const Identity& identity() const override { return identity_; }
   Result<void> commit(const std::vector<Change>& changes) override {
     return shared_->commit({{log_, &changes}});
   }
@@ -51,6 +55,7 @@ class SharedStore::LogStore final : public Store {
  private:
   std::shared_ptr<SharedStore> shared_;
   LogId log_;
+  Identity identity_;
 };
 
 std::shared_ptr<Store> SharedStore::store_of(LogId log) {
@@ -60,8 +65,26 @@ std::shared_ptr<Store> SharedStore::store_of(LogId log) {
 std::vector<LogId> SharedStore::logs() const {
   std::shared_lock lock(mutex_);
   std::vector<LogId> found;
-  for (const auto& [log, kept] : logs_) found.push_back(log);
+  for (const auto& [log, kept] : logs_) {
+    if (kept.state.mark.is_removed) continue;
+    if (kept.state.mark == ReplicaMark{} || !kept.configuration.empty()) found.push_back(log);
+  }
   return found;
+}
+
+std::vector<LogId> SharedStore::removed_logs() const {
+  std::shared_lock lock(mutex_);
+  std::vector<LogId> found;
+  for (const auto& [log, kept] : logs_) {
+    if (kept.state.mark.is_removed) found.push_back(log);
+  }
+  return found;
+}
+
+std::optional<LogState> SharedStore::state_of(LogId log) const {
+  std::shared_lock lock(mutex_);
+  auto at = logs_.find(log);
+  return at == logs_.end() ? std::nullopt : std::optional(at->second.state);
 }
 
 // The content of a commit until it is written.
@@ -73,6 +96,7 @@ struct SharedStore::Draft {
   };
   const std::map<LogId, Kept>& logs;
   std::map<LogId, One> of;
+  bool truncates = false;
 
   One& at(LogId log) {
     auto [found, is_new] = of.try_emplace(log);
@@ -115,6 +139,7 @@ void SharedStore::make_draft(const std::vector<LogChanges>& all, Draft& draft) {
     for (const Change& change : *one.changes) {
       auto add = [&](const LogEntry& entry) { Draft::add(drafted, entry.position, entry); };
       if (!for_each_entry(change, add)) {
+        draft.truncates = draft.truncates || std::holds_alternative<TruncatePrefix>(change);
         take(drafted.record.state, drafted.record.configuration, change);
       }
     }
@@ -122,11 +147,33 @@ void SharedStore::make_draft(const std::vector<LogChanges>& all, Draft& draft) {
 }
 
 Result<void> SharedStore::commit(const std::vector<LogChanges>& all) {
+  std::lock_guard committing(commit_mutex_);
+  Draft draft{.logs = logs_, .of = {}};
+  return write(draft, all);
+}
+
+Result<void> SharedStore::commit_mark(LogId log, const ReplicaMark& mark,
+                                      const std::vector<Change>& changes) {
+  std::lock_guard committing(commit_mutex_);
+  Draft draft{.logs = logs_, .of = {}};
+  std::shared_lock lock(mutex_);
+  LogRecord& record = draft.at(log).record;
+  lock.unlock();
+  if (mark.generation != record.state.mark.generation) {
+    std::erase_if(moves_, [&](const Move& move) { return move.log == log; });
+    record.state = LogState{.promised = record.state.promised};
+    record.damaged.clear();
+    is_reclaiming_ = true;
+  }
+  record.state.mark = mark;
+  return write(draft, {{log, &changes}});
+}
+
+Result<void> SharedStore::write(Draft& draft, const std::vector<LogChanges>& all) {
   if (failure_) {
     return Error{failure_->code,
                  "the logs have stopped since an earlier write failed: " + failure_->context};
   }
-  Draft draft{.logs = logs_, .of = {}};
   make_draft(all, draft);
   CommitRecord record{.start = next_, .logs = {}};
   std::vector<Change> changes(1);
@@ -156,7 +203,8 @@ Result<void> SharedStore::commit(const std::vector<LogChanges>& all) {
   next_ = record.end();
   previous_ = std::move(present);
   apply(record, run_bytes);
-  look_after_space(written + 2 * summary.size() + 256);
+  const bool is_urgent = all.empty() || is_reclaiming_ || (is_filling_ && draft.truncates);
+  look_after_space(written + 2 * summary.size() + 256, is_urgent);
   return {};
 }
 
@@ -166,6 +214,7 @@ void SharedStore::apply(const CommitRecord& record, const std::vector<std::uint6
   std::size_t run_index = 0;
   for (const LogRecord& one : record.logs) {
     Kept& kept = logs_[one.log];
+    if (one.state.mark.generation != kept.state.mark.generation) kept = Kept{};
     kept.state = one.state;
     kept.state_start = record.start;
     if (one.configuration) {
@@ -182,59 +231,6 @@ void SharedStore::apply(const CommitRecord& record, const std::vector<std::uint6
       at += count;
     }
     kept.index.drop_before(kept.state.kept_from);
-  }
-}
-
-std::uint64_t SharedStore::oldest_needed() const {
-  std::uint64_t oldest = next_;
-  for (const auto& [log, kept] : logs_) {
-    oldest = std::min(oldest, kept.index.oldest_start(kept.state_start));
-    oldest = std::min(oldest, kept.state_start);
-    if (kept.configuration_start != 0) oldest = std::min(oldest, kept.configuration_start);
-  }
-  return oldest;
-}
-
-void SharedStore::look_after_space(std::uint64_t written) {
-  written_ += written;
-  if (written_ < options_.step_bytes) return;
-  written_ = 0;
-  // Keep the journal's beginning, so that every restart finds the gap again. Without it, the logs
-  // that must stop because of the gap would look as if they had never been here.
-  if (unknown_end_ != 0) return;
-  std::shared_lock lock(mutex_);
-  const std::uint64_t oldest = oldest_needed();
-  new_base_ = std::max(base_, oldest);
-  std::uint64_t live = 0;
-  for (const auto& [log, kept] : logs_) live += kept.index.bytes();
-  const std::uint64_t used = journal_->usage().bytes;
-  if (used > options_.move_above_bytes && used > options_.move_above_factor * live) {
-    choose_moves(oldest);
-  }
-}
-
-// Chooses up to one step of live data from the oldest quarter. Unreadable entries stay, and keep
-// everything after them, until they are repaired.
-void SharedStore::choose_moves(std::uint64_t oldest) {
-  const std::uint64_t limit = oldest + (next_ - oldest + 3) / 4;
-  std::uint64_t bytes = 0;
-  for (const auto& [log, kept] : logs_) {
-    if (bytes >= options_.step_bytes) return;
-    Move move{.log = log, .has_configuration = false, .entries = {}};
-    move.has_configuration = kept.configuration_start != 0 && kept.configuration_start < limit;
-    for (const Run& run : kept.index.runs()) {
-      if (run.start >= limit) continue;
-      if (bytes >= options_.step_bytes) break;
-      auto read = journal_->read(Position(run.at), Position(run.at + run.count), run.bytes + 1);
-      if (!read) continue;
-      for (LogEntry& entry : read->entries) {
-        bytes += entry.value.cost();
-        Position position(run.first + (entry.position.value() - run.at));
-        move.entries.emplace_back(position, std::move(entry));
-      }
-    }
-    bool is_needed = !move.entries.empty() || move.has_configuration || kept.state_start < limit;
-    if (is_needed) moves_.push_back(std::move(move));
   }
 }
 

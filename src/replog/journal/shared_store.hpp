@@ -5,11 +5,12 @@
 // entry. If most of the journal is garbage, the live part of its oldest section is therefore
 // written again with the next commits. See docs/journal.md, "Many logs in one journal".
 //
-// Threads: `commit` as in `Store`, one at a time; everything else on any.
+// Threads: any. Commits wait for each other.
 #pragma once
 
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <shared_mutex>
 #include <vector>
@@ -38,9 +39,16 @@ class SharedStore : public std::enable_shared_from_this<SharedStore> {
 
   const Identity& identity() const { return journal_->identity(); }
   Result<void> commit(const std::vector<LogChanges>&);
+  // Sets the mark of a closed log, atomically with `changes`. A new generation keeps nothing of the
+  // log except its promise, so that this host never uses a ballot twice.
+  Result<void> commit_mark(LogId, const ReplicaMark&, const std::vector<Change>& changes = {});
+  std::optional<LogState> state_of(LogId) const;
+  SpaceNeeds space_needs() const;
+  bool has_room_for(std::uint64_t bytes);  // They would not make the store nearly full.
   // Returns one log's view of this store. An unknown log is empty.
   std::shared_ptr<Store> store_of(LogId);
   std::vector<LogId> logs() const;
+  std::vector<LogId> removed_logs() const;
   StoreUsage usage() const { return journal_->usage(); }
 
  private:
@@ -79,19 +87,27 @@ class SharedStore : public std::enable_shared_from_this<SharedStore> {
   void apply(const CommitRecord&, const std::vector<std::uint64_t>& bytes);
   void make_draft(const std::vector<LogChanges>&, Draft&);
   void draft_moves(Draft&);
-  void look_after_space(std::uint64_t written);
+  Result<void> write(Draft&, const std::vector<LogChanges>&);
+
+  // Frees space (shared_space.cpp).
+  void look_after_space(std::uint64_t written, bool is_urgent);
+  SpaceNeeds plan_space();
+  std::uint64_t space_from(std::uint64_t first) const;
   void choose_moves(std::uint64_t oldest);
   std::uint64_t oldest_needed() const;
 
   const std::unique_ptr<Store> journal_;
   const SharedStoreOptions options_;
 
-  // Used only by the thread that commits.
+  std::mutex commit_mutex_;  // Guards the fields up to `mutex_`, and is taken before it.
   std::optional<Error> failure_;
   std::uint64_t next_ = 1;      // The next position in the journal.
   std::uint64_t base_ = 1;      // The first position that the journal keeps.
   std::uint64_t new_base_ = 1;  // The value of `base_` after the next commit.
   std::uint64_t written_ = 0;   // Bytes written since the last check of the space.
+  std::uint64_t commits_ = 0;   // Commits since then.
+  bool is_filling_ = false;
+  bool is_reclaiming_ = false;  // The space of a removed log is not free yet.
   Bytes previous_;
   std::vector<Move> moves_;
   // Set while loading if a commit before this position is lost without a trace.
@@ -99,6 +115,7 @@ class SharedStore : public std::enable_shared_from_this<SharedStore> {
 
   mutable std::shared_mutex mutex_;
   std::map<LogId, Kept> logs_;  // Guarded. After loading, only commits change it.
+  SpaceNeeds needs_;            // Guarded.
 };
 
 }  // namespace cluster::replog

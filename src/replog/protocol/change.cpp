@@ -1,5 +1,7 @@
 #include "replog/protocol/change.hpp"
 
+#include <algorithm>
+
 #include "replog/protocol/types.hpp"
 
 namespace cluster::replog {
@@ -7,8 +9,12 @@ namespace {
 
 class Editor {
  public:
-  Editor(const Configuration& present, Random& secrets)
-      : members_(present.all()), ids_end_(present.ids_end()), secrets_(secrets) {}
+  Editor(const Configuration& present, Random& secrets, bool is_hosted)
+      : present_(present),
+        members_(present.all()),
+        ids_end_(present.ids_end()),
+        secrets_(secrets),
+        is_hosted_(is_hosted) {}
 
   Result<void> operator()(const AddMember& edit) {
     if (edit.role == MemberRole::voter) {
@@ -17,14 +23,17 @@ class Editor {
     if (edit.endpoint.host.empty() || edit.endpoint.port == 0) {
       return wrong("a newcomer needs an endpoint, HOST:PORT");
     }
-    if (ids_end_.value() > member_id_max) return wrong("the ids have run out");
+    const NodeId id = edit.host ? edit.host : ids_end_;
+    if (const Member* known = find(id)) return check_repetition(*known, edit);
+    if (auto usable = check_host(edit.host); !usable) return usable;
+    if (id.value() > member_id_max) return wrong("the ids have run out");
     if (auto taken = check_endpoint(NodeId{}, edit.endpoint); !taken) return taken;
-    members_.push_back(Member{.id = ids_end_,
+    members_.push_back(Member{.id = id,
                               .incarnation = 0,
                               .role = edit.role,
                               .join_secret = secrets_.next() | 1,
                               .endpoint = edit.endpoint});
-    ids_end_ = NodeId(ids_end_.value() + 1);
+    ids_end_ = std::max(ids_end_, NodeId(id.value() + 1));
     return {};
   }
 
@@ -76,6 +85,26 @@ class Editor {
     }
     return nullptr;
   }
+  static Result<void> check_repetition(const Member& known, const AddMember& edit) {
+    if (known.incarnation == 0 && known.endpoint == edit.endpoint && known.role == edit.role)
+      return {};
+    return Error{Errc::already_exists, "host " + to_field(known.id) + " is a " +
+                                           std::string(to_string(known.role)) + " at " +
+                                           to_string(known.endpoint) +
+                                           " already; remove it before adding it again"};
+  }
+  Result<void> check_host(NodeId host) const {
+    if (!host) return {};
+    if (host.value() > member_id_max) {
+      return wrong("AddMember::host is not in 1.." + std::to_string(member_id_max));
+    }
+    if (!is_hosted_ && host != ids_end_) {
+      return wrong("AddMember::host is for the logs of a LogHost; leave it 0 to get the next id");
+    }
+    // The leader would credit the newcomer with the progress of the old replica.
+    if (present_.has(host)) return wrong("remove host " + to_field(host) + " in an earlier change");
+    return {};
+  }
   Result<void> check_endpoint(NodeId but, const Endpoint& endpoint) const {
     for (const Member& member : members_) {
       if (member.id != but && member.endpoint == endpoint) {
@@ -85,17 +114,19 @@ class Editor {
     return {};
   }
 
+  const Configuration& present_;
   std::vector<Member> members_;
   NodeId ids_end_;
   Random& secrets_;
+  bool is_hosted_;
 };
 
 }  // namespace
 
 Result<Configuration> changed(const Configuration& present, const std::vector<MemberEdit>& edits,
-                              Random& secrets) {
+                              Random& secrets, bool is_hosted) {
   if (edits.empty()) return Error{Errc::invalid_argument, "nothing is to be changed"};
-  Editor editor(present, secrets);
+  Editor editor(present, secrets, is_hosted);
   for (const MemberEdit& edit : edits) {
     if (auto done = std::visit(editor, edit); !done) return std::move(done).error();
   }

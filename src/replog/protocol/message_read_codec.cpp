@@ -26,6 +26,9 @@ class EnvelopeReader {
     if (!envelope.from || envelope.from.value() > member_id_max) {
       fail("a member's id is out of range");
     }
+    envelope.members_since = Position(from.getMembersSince());
+    envelope.incarnations.reserve(from.getIncarnations().size());
+    for (std::uint64_t one : from.getIncarnations()) envelope.incarnations.push_back(one);
     return envelope;
   }
 
@@ -193,7 +196,8 @@ class EnvelopeReader {
       case EnvelopeWire::COMMAND: return command(from.getCommand());
       case EnvelopeWire::COMMANDED: return commanded(from.getCommanded());
       case EnvelopeWire::CAMPAIGN_NOW:
-        return CampaignNow{ballot(from.getCampaignNow().getBallot())};
+        return CampaignNow{ballot(from.getCampaignNow().getBallot()),
+                           from.getCampaignNow().getMovable()};
       case EnvelopeWire::RANGE_SUM: {
         auto m = from.getRangeSum();
         auto positions = range(m.getFirst(), m.getEnd());
@@ -215,7 +219,7 @@ class EnvelopeReader {
         return Form{configuration(m.getConfiguration(), m.getSince())};
       }
       case EnvelopeWire::RESTING: return Resting{ballot(from.getResting().getBallot())};
-      case EnvelopeWire::HOST_BEAT: return HostBeat{from.getHostBeat().getLife()};
+      case EnvelopeWire::HOST_BEAT: return host_beat(from.getHostBeat());
       case EnvelopeWire::NO_SUCH_LOG: return NoSuchLog{};
     }
     fail("a message of a kind that this version does not know");
@@ -259,7 +263,7 @@ class EnvelopeReader {
   MemberEdit member_edit(schema::LogCommand::MemberEdit::Reader m) {
     using Edited = schema::LogCommand::MemberEdit::Kind;
     switch (m.getKind()) {
-      case Edited::ADD: return AddMember{endpoint(m), role(m.getRole())};
+      case Edited::ADD: return AddMember{endpoint(m), role(m.getRole()), NodeId(m.getId())};
       case Edited::SET_ROLE: return SetMemberRole{member(m.getId()), role(m.getRole())};
       case Edited::SET_ENDPOINT: return SetMemberEndpoint{member(m.getId()), endpoint(m)};
       case Edited::REMOVE: return RemoveMember{member(m.getId())};
@@ -295,6 +299,13 @@ class EnvelopeReader {
     return response;
   }
 
+  static HostBeat host_beat(schema::HostBeat::Reader m) {
+    HostBeat beat{.life = m.getLife(), .balances = m.getBalances(), .leaders = m.getLeaders()};
+    for (std::uint64_t log : m.getOffered()) beat.offered.emplace_back(log);
+    for (std::uint64_t log : m.getAccepted()) beat.accepted.emplace_back(log);
+    return beat;
+  }
+
   Accept accept(schema::Accept::Reader m) {
     Accept accept{.ballot = ballot(m.getBallot()),
                   .first = position(m.getFirst()),
@@ -312,6 +323,17 @@ class EnvelopeReader {
 };
 
 }  // namespace
+
+Sender sender_of(const Envelope& envelope, std::uint64_t receiver_incarnation) {
+  Sender sender{.id = envelope.from,
+                .incarnation = envelope.incarnation,
+                .members_since = envelope.members_since};
+  if (!envelope.incarnations.empty()) sender.recognition = Sender::Recognition::no;
+  for (std::uint64_t incarnation : envelope.incarnations) {
+    if (incarnation == receiver_incarnation) sender.recognition = Sender::Recognition::yes;
+  }
+  return sender;
+}
 
 Result<Envelope> decode_envelope(const Bytes& bytes) {
   return wire::decode_as<EnvelopeWire>(bytes.view(), Errc::protocol, "log message",

@@ -160,6 +160,7 @@ void put_endpoint(Edit::Builder to, const Endpoint& endpoint) {
 }
 void put(Edit::Builder to, const AddMember& edit) {
   to.setKind(Edit::Kind::ADD);
+  to.setId(edit.host.value());
   put_endpoint(to, edit.endpoint);
   to.setRole(static_cast<std::uint8_t>(edit.role));
 }
@@ -205,7 +206,9 @@ void put(EnvelopeWire::Builder to, const CommandResponse& m) {
   put(b.initBallot(), m.ballot);
 }
 void put(EnvelopeWire::Builder to, const CampaignNow& m) {
-  put(to.initCampaignNow().initBallot(), m.ballot);
+  auto b = to.initCampaignNow();
+  put(b.initBallot(), m.ballot);
+  b.setMovable(m.is_movable);
 }
 void put(EnvelopeWire::Builder to, const RangeChecksum& m) {
   auto b = to.initRangeSum();
@@ -239,7 +242,17 @@ void put(EnvelopeWire::Builder to, const Form& m) {
 void put(EnvelopeWire::Builder to, const Resting& m) {
   put(to.initResting().initBallot(), m.ballot);
 }
-void put(EnvelopeWire::Builder to, const HostBeat& m) { to.initHostBeat().setLife(m.life); }
+void put_log_ids(capnp::List<std::uint64_t>::Builder to, const std::vector<LogId>& logs) {
+  for (unsigned i = 0; i < to.size(); ++i) to.set(i, logs[i].value());
+}
+void put(EnvelopeWire::Builder to, const HostBeat& m) {
+  auto b = to.initHostBeat();
+  b.setLife(m.life);
+  b.setBalances(m.balances);
+  b.setLeaders(m.leaders);
+  put_log_ids(b.initOffered(wire::list_size(m.offered)), m.offered);
+  put_log_ids(b.initAccepted(wire::list_size(m.accepted)), m.accepted);
+}
 void put(EnvelopeWire::Builder to, const NoSuchLog&) { to.initNoSuchLog(); }
 
 // Builds a message in its final buffer: a header, then one segment. If the estimated size is too
@@ -311,6 +324,10 @@ Bytes encode(const Envelope& envelope) {
   root.setFrom(envelope.from.value());
   root.setIncarnation(envelope.incarnation);
   root.setLog(envelope.log.value());
+  root.setMembersSince(envelope.members_since.value());
+  if (const auto& all = envelope.incarnations; !all.empty()) {
+    root.setIncarnations(kj::arrayPtr(all.data(), all.size()));
+  }
   std::visit([&](const auto& m) { put(root, m); }, envelope.message);
   return builder.take();
 }

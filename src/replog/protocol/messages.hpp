@@ -210,6 +210,7 @@ struct CommandResponse {
 // Sent by the leader of `ballot` to the member that leads next: start an election at once.
 struct CampaignNow {
   Ballot ballot;
+  bool is_movable = false;  // No caller named the receiver, so hosts may balance its leadership.
   friend bool operator==(const CampaignNow&, const CampaignNow&) = default;
 };
 
@@ -260,6 +261,10 @@ struct Resting {
 // has another `life`.
 struct HostBeat {
   std::uint64_t life = 0;
+  bool balances = false;          // The sender balances leaders, with the fields below.
+  std::uint32_t leaders = 0;      // Number of logs that it leads.
+  std::vector<LogId> offered{};   // The receiver may take the leadership of these logs.
+  std::vector<LogId> accepted{};  // The sender is ready to lead these logs of the receiver's offer.
   friend bool operator==(const HostBeat&, const HostBeat&) = default;
 };
 // Answers a message to a log that is not open on this host.
@@ -276,10 +281,14 @@ using Message =
 
 std::string_view name_of(const Message&);
 
-// The sender of a message. A member is identified by both fields.
+// The sender of a message. A member is identified by its id and incarnation.
 struct Sender {
   NodeId id;
   std::uint64_t incarnation = 0;
+  // Whether the sender's configuration has the receiver's incarnation. Only hosted logs say so.
+  enum class Recognition : std::uint8_t { unstated, no, yes };
+  Recognition recognition = Recognition::unstated;
+  Position members_since{};  // Position of that configuration.
   friend auto operator<=>(const Sender&, const Sender&) = default;
 };
 
@@ -291,8 +300,13 @@ struct Envelope {
   std::uint64_t incarnation = 0;  // Incarnation of the sender's directory.
   Message message;
   LogId log = {};  // The log that it belongs to; none: the only one of its directory.
+  // Only with `log`: the position and the incarnations of the sender's configuration.
+  Position members_since{};
+  std::vector<std::uint64_t> incarnations{};
   friend bool operator==(const Envelope&, const Envelope&) = default;
 };
+
+Sender sender_of(const Envelope&, std::uint64_t receiver_incarnation);
 
 Bytes encode(const Envelope&);
 // Checks everything that needs no state: kinds, ids, order and range of positions.

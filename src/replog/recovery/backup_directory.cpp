@@ -33,6 +33,12 @@ Result<void> put_snapshot(const std::string& directory, const SnapshotOffered& a
 }
 
 Result<void> put_data(std::vector<LogEntry> entries, BackupWriter& out) {
+  for (const LogEntry& entry : entries) {
+    if (entry.value.kind != Kind::proposal) continue;
+    return Error{Errc::unsupported,
+                 "log entry " + to_field(entry.position) +
+                     " is a proposal, which only its state can apply; use Log::backup"};
+  }
   auto data = only_data(std::move(entries));
   return data ? out.put_entries(*data) : std::move(data).error();
 }

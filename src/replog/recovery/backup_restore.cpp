@@ -1,5 +1,6 @@
 #include "replog/recovery/backup_restore.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace cluster::replog {
@@ -92,23 +93,29 @@ Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterO
   to.content = head->content;
   auto made = NewCluster::begin(to, head->cluster);
   if (!made) return std::move(made).error();
-  const Ballot ballot = ballot_beyond(ballot_of(head->term).round, options.member);
-  const NodeId ids_end(options.member.value() + 1);
-  if (auto set = made->set_base(head->first, head->term); !set) return std::move(set).error();
+  return restore_parts(in, *head, *made, Ballot{}, options.seed);
+}
+
+Result<RestoredCluster> restore_parts(BackupReader& in, const BackupHead& head, NewCluster& made,
+                                      const Ballot& promised, std::uint64_t seed) {
+  const NodeId member = made.identity().member;
+  const Ballot ballot = ballot_beyond(std::max(ballot_of(head.term), promised).round, member);
+  const NodeId ids_end(member.value() + 1);
+  if (auto set = made.set_base(head.first, head.term); !set) return std::move(set).error();
 
   BackupPart part = std::vector<Entry>{};
-  if (head->snapshot) {
-    SnapshotOffered about{.end = head->first,
-                          .term = head->term,
-                          .configuration = Configuration(Position{}, {made->self()}, ids_end),
-                          .id = options.seed | 1,
-                          .size = head->snapshot->size,
-                          .checksum = head->snapshot->checksum};
-    SnapshotPart bytes(in, head->snapshot->size, part);
-    if (auto put = made->put_snapshot(about, bytes); !put) return std::move(put).error();
+  if (head.snapshot) {
+    SnapshotOffered about{.end = head.first,
+                          .term = head.term,
+                          .configuration = Configuration(Position{}, {made.self()}, ids_end),
+                          .id = seed | 1,
+                          .size = head.snapshot->size,
+                          .checksum = head.snapshot->checksum};
+    SnapshotPart bytes(in, head.snapshot->size, part);
+    if (auto put = made.put_snapshot(about, bytes); !put) return std::move(put).error();
   }
-  Filler filler(*made, ballot, head->term, head->first);
-  RestoredCluster restored{.identity = made->identity(), .from = *head};
+  Filler filler(made, ballot, head.term, head.first);
+  RestoredCluster restored{.identity = made.identity(), .from = head};
   while (!std::holds_alternative<BackupEnd>(part)) {
     auto& entries = std::get<std::vector<Entry>>(part);
     restored.entries += entries.size();
@@ -118,13 +125,13 @@ Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterO
     part = *std::move(more);
   }
   // The first entry of the new cluster sets its only member.
-  auto put = filler.fill(head->end);
-  const Configuration members(head->end, {made->self()}, ids_end);
+  auto put = filler.fill(head.end);
+  const Configuration members(head.end, {made.self()}, ids_end);
   const std::uint64_t term = term_of(ballot);
   if (put) put = filler.add(Value{.kind = Kind::config, .data = encode(members), .term = term});
   if (put) put = filler.flush();
-  restored.end = head->end.next();
-  if (put) put = made->finish(ballot, head->end, {made->self()}, ids_end, restored.end, term);
+  restored.end = head.end.next();
+  if (put) put = made.finish(ballot, head.end, {made.self()}, ids_end, restored.end, term);
   if (!put) return std::move(put).error();
   return restored;
 }

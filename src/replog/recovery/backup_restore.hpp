@@ -18,4 +18,8 @@ struct RestoredCluster {
 // cannot be used, so check the backup with `check_backup` first. Other errors: see `NewCluster`.
 Result<RestoredCluster> restore_backup(SnapshotReader& backup, const NewClusterOptions& options);
 
+// Restores what follows the head, with a ballot beyond `promised`.
+Result<RestoredCluster> restore_parts(BackupReader&, const BackupHead&, NewCluster&,
+                                      const Ballot& promised, std::uint64_t seed);
+
 }  // namespace cluster::replog

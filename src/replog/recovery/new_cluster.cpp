@@ -149,6 +149,16 @@ Result<NewCluster> NewCluster::begin(const NewClusterOptions& options, ClusterUi
   return NewCluster(options, identity, *std::move(store));
 }
 
+NewCluster NewCluster::in_store(std::shared_ptr<Store> store, std::shared_ptr<SnapshotFiles> files,
+                                const Endpoint& endpoint,
+                                std::function<Result<void>(std::uint64_t)> check_space) {
+  const Identity identity = store->identity();
+  NewCluster made({.endpoint = endpoint}, identity, std::move(store));
+  made.files_ = std::move(files);
+  made.check_space_ = std::move(check_space);
+  return made;
+}
+
 Member NewCluster::self() const {
   return Member{
       .id = identity_.member, .incarnation = identity_.incarnation, .endpoint = options_.endpoint};
@@ -160,6 +170,9 @@ Result<void> NewCluster::set_base(Position first, std::uint64_t term) {
 }
 
 Result<void> NewCluster::put(std::vector<LogEntry> entries) {
+  std::uint64_t bytes = 0;
+  for (const LogEntry& entry : entries) bytes += entry.value.cost();
+  if (auto fits = check_space_ ? check_space_(bytes) : Result<void>{}; !fits) return fits;
   std::vector<Change> changes;
   changes.reserve(entries.size());
   for (LogEntry& entry : entries) changes.push_back(PutEntry{std::move(entry)});
@@ -167,9 +180,12 @@ Result<void> NewCluster::put(std::vector<LogEntry> entries) {
 }
 
 Result<void> NewCluster::put_snapshot(const SnapshotOffered& about, SnapshotReader& from) {
-  auto files = open_snapshot_files(options_.directory + "/snapshots");
-  if (!files) return std::move(files).error();
-  auto sink = (*files)->create(about);
+  if (!files_) {
+    auto files = open_snapshot_files(options_.directory + "/snapshots");
+    if (!files) return std::move(files).error();
+    files_ = *std::move(files);
+  }
+  auto sink = files_->create(about);
   if (!sink) return std::move(sink).error();
   for (;;) {
     auto part = from.read(read_at_once);

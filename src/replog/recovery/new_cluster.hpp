@@ -71,6 +71,11 @@ class NewCluster {
   // Fails with `already_exists` if the directory is a member's, and with `invalid_argument` if the
   // cluster id is missing or the old one.
   static Result<NewCluster> begin(const NewClusterOptions&, ClusterUid old);
+  // Fills an open, empty store instead of a directory. `files` may be null if no snapshot is put.
+  // `check_space` is called with the size of each group of entries.
+  static NewCluster in_store(std::shared_ptr<Store>, std::shared_ptr<SnapshotFiles> files,
+                             const Endpoint&,
+                             std::function<Result<void>(std::uint64_t)> check_space);
 
   const Identity& identity() const { return identity_; }
   Member self() const;
@@ -89,12 +94,14 @@ class NewCluster {
                       Position end, std::uint64_t term);
 
  private:
-  NewCluster(const NewClusterOptions& options, Identity identity, std::unique_ptr<Store> store)
+  NewCluster(const NewClusterOptions& options, Identity identity, std::shared_ptr<Store> store)
       : options_(options), identity_(identity), store_(std::move(store)) {}
 
   NewClusterOptions options_;
   Identity identity_;
-  std::unique_ptr<Store> store_;
+  std::shared_ptr<Store> store_;
+  std::shared_ptr<SnapshotFiles> files_;  // Null: those of the directory, not opened yet.
+  std::function<Result<void>(std::uint64_t)> check_space_;
 };
 
 }  // namespace cluster::replog

@@ -190,13 +190,8 @@ Result<void> write_identity(const std::string& directory, StoredIdentity stored)
   return {};
 }
 
-// Creates a directory and syncs its parent, without which it may be lost.
-Result<void> make_directory(const std::string& path) {
+Result<void> sync_parent_of(const std::string& path) {
   std::error_code code;
-  std::filesystem::create_directories(path, code);
-  if (code) {
-    return Error{Errc::storage, "cannot make the directory " + path + ": " + code.message()};
-  }
   std::filesystem::path parent = std::filesystem::absolute(path, code).parent_path();
   Descriptor folder(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   // If the parent cannot be opened, it existed before.
@@ -204,6 +199,16 @@ Result<void> make_directory(const std::string& path) {
     return disk_error("sync the directory " + parent.string(), errno);
   }
   return {};
+}
+
+// Creates a directory and syncs its parent, without which it may be lost.
+Result<void> make_directory(const std::string& path) {
+  std::error_code code;
+  std::filesystem::create_directories(path, code);
+  if (code) {
+    return Error{Errc::storage, "cannot make the directory " + path + ": " + code.message()};
+  }
+  return sync_parent_of(path);
 }
 
 constexpr int tries_max = 1000;
@@ -320,9 +325,18 @@ Result<void> check_content(const std::string& what, LogContent is, LogContent wa
 
 Result<void> check_one_log(const std::string& path, StoreKind kind) {
   if (kind != shared_journal) return {};
-  return Error{Errc::unsupported, path +
-                                      " holds the logs of a LogHost; only directories of a single "
-                                      "log can be looked at, backed up or recovered"};
+  return Error{Errc::unsupported,
+               path +
+                   " holds the logs of a LogHost; only directories of a single "
+                   "log can be looked at, backed up or recovered offline: use Log::backup or "
+                   "LogHost::recover_log"};
+}
+
+Result<void> remove_directory(const std::string& path) {
+  std::error_code code;
+  const auto removed = std::filesystem::remove_all(path, code);
+  if (code) return disk_error("remove " + path, code.value());
+  return removed == 0 ? Result<void>{} : sync_parent_of(path);
 }
 
 bool is_directory_in_use(const std::string& path) {

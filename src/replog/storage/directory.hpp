@@ -80,6 +80,9 @@ Result<void> check_content(const std::string& what, LogContent is, LogContent wa
 // one.
 Result<void> check_one_log(const std::string& path, StoreKind);
 
+// Removes a directory with all its content, durably. A missing one is no error.
+Result<void> remove_directory(const std::string& path);
+
 // Returns whether a process has the directory open. Changes nothing, and does not keep others from
 // opening it.
 bool is_directory_in_use(const std::string& path);

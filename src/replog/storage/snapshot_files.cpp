@@ -374,6 +374,8 @@ class DirectoryFiles final : public SnapshotFiles {
 Result<std::unique_ptr<SnapshotFiles>> open_snapshot_files(const std::string& directory,
                                                            std::uint64_t reserved_bytes) {
   std::error_code failure;
+  const fs::path parent = fs::absolute(fs::path(directory)).parent_path();
+  const bool is_parent_new = !fs::exists(parent, failure);
   bool is_new = fs::create_directories(directory, failure);
   if (failure) {
     return Error{Errc::storage,
@@ -381,8 +383,9 @@ Result<std::unique_ptr<SnapshotFiles>> open_snapshot_files(const std::string& di
   }
   // A log that begins after a snapshot also depends on the name of the snapshots' directory.
   if (is_new) {
-    std::string parent = fs::absolute(fs::path(directory)).parent_path().string();
-    if (auto synced = sync_directory(parent); !synced) return std::move(synced).error();
+    auto synced = sync_directory(parent.string());
+    if (synced && is_parent_new) synced = sync_directory(parent.parent_path().string());
+    if (!synced) return std::move(synced).error();
   }
   return std::unique_ptr<SnapshotFiles>(
       std::make_unique<DirectoryFiles>(directory, reserved_bytes));

@@ -21,6 +21,8 @@ struct Identity {
   NodeId member;
   std::uint64_t incarnation = 0;  // A random number, generated with the directory.
   LogContent content = LogContent::unknown;
+  // The replica follows a removal, restore or recovery of a hosted log, whose old members may live.
+  bool is_successor = false;
   friend bool operator==(const Identity&, const Identity&) = default;
 };
 
@@ -77,6 +79,13 @@ class Store {
   // Returns the disk space of the entries in [first, end) if it is more than their data, as in a
   // journal, where each commit takes whole blocks. 0: about as much as their data.
   virtual std::uint64_t space(Position /*first*/, Position /*end*/) const { return 0; }
+};
+
+// What a store of several logs needs to stay within its limit.
+struct SpaceNeeds {
+  std::vector<LogId> holders;  // The store is filling, and these logs keep its oldest part.
+  bool is_nearly_full = false;
+  bool wants_commit = false;  // Any commit, also an empty one, helps to free space.
 };
 
 // The changes of one of several logs, to be made durable together with the others'.

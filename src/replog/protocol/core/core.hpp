@@ -58,6 +58,8 @@ struct CoreOptions {
   // election timeout.
   bool lease_reads = false;
   std::uint32_t clock_drift_permille_max = 10;
+  bool is_hosted = false;     // The members' ids are those of `LogHost`s, and may be used again.
+  bool is_successor = false;  // See `Identity`.
 };
 
 enum class Role : std::uint8_t { follower, pre_candidate, candidate, leader };
@@ -90,6 +92,11 @@ class Core {
   // Starts an election at once, whoever leads, to make this member the leader of a new term. Does
   // nothing if it may not lead.
   void on_campaign(Time now, Effects&);
+  // Hands the leadership to another host, if `is_movable_to` it.
+  void on_balance(Time now, NodeId to, Effects&);
+  bool is_movable_to(NodeId) const;
+  // A caller wants this member to lead `term`, so balancing must not end it.
+  void pin_term(std::uint64_t term) { pinned_term_ = std::max(pinned_term_, term); }
   // The disk has not finished a sync for too long, or has finished one again.
   void on_disk_stall(Time now, bool is_stalled, Effects&);
   // Reports whether too many bytes wait for the disk.
@@ -255,6 +262,7 @@ class Core {
   void on_unformed(Time, Sender, const Message&, Effects&);
   void on_formed(Time, std::optional<Configuration>, Effects&);
   bool is_heeded(Sender, const Message&, Effects&);
+  bool is_heeded_by_id(Sender, const Message&, Effects&);
   void on_introduce(Sender, Effects&);
   void on_join(Sender, const Join&, Effects&);
   void adopt(Time, Configuration, Effects&);
@@ -358,6 +366,7 @@ class Core {
     Time ask_again_at = Time::min();
   };
   std::optional<HandOver> hand_over_;
+  std::uint64_t pinned_term_ = 0;
   Position own_lead_at_;
   Time heartbeat_at_ = time_never;
   Time check_at_ = time_never;  // When to check the quorum and send lost messages again.

@@ -84,7 +84,7 @@ void Core::refuse(Origin origin, Error why, Effects& effects) {
 void Core::answer_command(Origin origin, CommandResponse response, Effects& effects) {
   if (origin.member == options_.self) {
     effects.now.push_back(CommandEnded{std::move(response)});
-  } else {
+  } else if (origin.member) {
     response.ballot = ballot_;
     effects.now.push_back(Send{origin.member, std::move(response)});
   }

@@ -211,6 +211,7 @@ void Core::on(Time now, NodeId from, const CampaignNow& request, Effects& effect
   if (role_ == Role::candidate || !can_stand()) return;
   log_.info("is handed the lead", "by", from);
   start_prepare(now, effects);
+  if (!request.is_movable) pin_term(term_of(ballot_));
 }
 
 void Core::on_prepared(Time now, Effects& effects) {

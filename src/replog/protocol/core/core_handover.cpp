@@ -17,6 +17,7 @@ constexpr std::uint64_t lag_max = 4096;
 void Core::execute_one(Time now, Origin origin, const TransferLeadership& request,
                        Effects& effects) {
   if (request.to == options_.self) {
+    pin_term(term_of(ballot_));
     return answer_command(origin, CommandResponse{.tag = origin.tag, .position = lead_at_},
                           effects);
   }
@@ -45,6 +46,24 @@ void Core::execute_one(Time now, Origin origin, const TransferLeadership& reques
   go_on_handing_over(now, effects);
 }
 
+bool Core::is_movable_to(NodeId to) const {
+  if (role_ != Role::leader || !lead_at_ || is_changing()) return false;
+  if (pinned_term_ == term_of(ballot_)) return false;
+  const Member* member = configuration_.find(to);
+  return member != nullptr && member->role == MemberRole::voter && quiescence_.is_in_reach(to) &&
+         pipeline_->chosen_end_of(to) > lead_at_;
+}
+
+void Core::on_balance(Time now, NodeId to, Effects& effects) {
+  if (!is_movable_to(to)) return;
+  wake(now);
+  log_.info("hands over", "to", to, "why", "that host leads fewer logs");
+  hand_over_ = HandOver{.to = to, .origin = Origin{}, .until = now + options_.election_timeout};
+  pipeline_->hold();
+  go_on_handing_over(now, effects);
+  finish(effects);
+}
+
 // Called after every event that may allow the next step.
 void Core::go_on_handing_over(Time now, Effects& effects) {
   if (!hand_over_->to) return leave_the_lead(now, effects);
@@ -62,7 +81,7 @@ void Core::go_on_handing_over(Time now, Effects& effects) {
   if (!pipeline_->has_all(hand_over_->to) || now < hand_over_->ask_again_at) return;
   hand_over_->ask_again_at = now + options_.heartbeat_interval;
   give_lease_up(now, effects);
-  effects.now.push_back(Send{hand_over_->to, CampaignNow{ballot_}});
+  effects.now.push_back(Send{hand_over_->to, CampaignNow{ballot_, !hand_over_->origin.member}});
 }
 
 // This member leads but does not vote any more. Before it leaves, a quorum of the remaining voters
@@ -86,7 +105,7 @@ void Core::leave_the_lead(Time now, Effects& effects) {
     chosen_change_ = change;
   }
   give_lease_up(now, effects);
-  if (furthest) effects.now.push_back(Send{furthest, CampaignNow{ballot_}});
+  if (furthest) effects.now.push_back(Send{furthest, CampaignNow{ballot_, options_.is_hosted}});
   stop_leading(now, "it votes no more", effects);
 }
 

@@ -58,13 +58,34 @@ void Core::on_formed(Time now, std::optional<Configuration> formed, Effects& eff
   }
 }
 
-// Returns whether a message is handled. A sender with another incarnation than the member's is not
+// Returns whether a message is handled. The ids of hosted logs are used again, so their senders say
+// which incarnations they know: docs/PROTOCOL.md, "Reused ids".
+bool Core::is_heeded(Sender from, const Message& message, Effects& effects) {
+  if (from.incarnation == 0) return false;
+  const Member* member = configuration_.find(from.id);
+  if (member != nullptr && member->incarnation == from.incarnation) {
+    // It may answer an earlier replica on this host, which led with the same ballot.
+    const bool is_for_leader = std::holds_alternative<Accepted>(message) ||
+                               std::holds_alternative<HeartbeatResponse>(message);
+    return !is_for_leader || from.recognition != Sender::Recognition::no;
+  }
+  if (from.recognition == Sender::Recognition::yes) {
+    const bool is_newer = from.members_since > configuration_.since();
+    if (is_newer) return !is_superseded_ && !is_vote(message);
+    return is_heeded_by_id(from, message, effects);
+  }
+  // Neither knows the other, so the sender may belong to another log with the same id.
+  if (options_.is_successor) return false;
+  const bool is_plausible = is_heeded_by_id(from, message, effects);
+  return is_plausible && from.recognition == Sender::Recognition::unstated;
+}
+
+// A sender with another incarnation than the member's is not
 // that member, and is ignored. An unknown sender may be a newer member: it is answered, but its
 // votes do not count.
-bool Core::is_heeded(Sender from, const Message& message, Effects& effects) {
+bool Core::is_heeded_by_id(Sender from, const Message& message, Effects& effects) {
   const Member* member = configuration_.find(from.id);
   bool is_known = member != nullptr && member->incarnation != 0;
-  if (from.incarnation == 0) return false;
   // A removed leader finishes its entries and hands over. Afterwards it may only learn.
   const bool is_removed = member == nullptr && from.id < configuration_.ids_end();
   const bool is_leaving = std::max(leader_ballot_, acceptor_.promised()).member == from.id;
@@ -73,8 +94,7 @@ bool Core::is_heeded(Sender from, const Message& message, Effects& effects) {
     if (from.id >= configuration_.ids_end() && is_alone()) note_other_log(from.id, effects);
     return !is_vote(message) && !is_superseded_;
   }
-  if (member->incarnation == from.incarnation) return true;
-  if (refused_.size() < refused_max && refused_.insert(from).second) {
+  if (refused_.size() < refused_max && refused_.insert({from.id, from.incarnation}).second) {
     log_.warning("refused one that is not the member it claims to be", "member", from.id, "why",
                  "its directory is another than the member's: add it as a new member");
   }
@@ -179,8 +199,9 @@ Error Core::removal() const {
                  "this directory founded a log of its own beside the cluster's; remove it, and add "
                  "a new member with another empty directory and a join token"};
   }
+  const char* remedy = options_.is_hosted ? "; call remove_log before this host joins again" : "";
   return Error{Errc::closed, "this member was removed at position " +
-                                 std::to_string(configuration_.since().value())};
+                                 std::to_string(configuration_.since().value()) + remedy};
 }
 
 // A member may only stand if it has everything up to its configuration, because other members
@@ -221,7 +242,7 @@ void Core::execute_one(Time now, Origin origin, const ChangeMembers& request, Ef
     return refuse(origin, Error{Errc::overloaded, "another change of the members is under way"},
                   effects);
   }
-  auto next = changed(configuration_, request.edits, random_);
+  auto next = changed(configuration_, request.edits, random_, options_.is_hosted);
   if (!next) return refuse(origin, std::move(next).error(), effects);
   auto was_heard = [&](NodeId member) {
     return pipeline_->heard_at(member) > now - options_.election_timeout;

@@ -1,7 +1,7 @@
-#include "client/masters/stream_file.hpp"
+#include "replog/recovery/stream_file.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -9,11 +9,12 @@
 #include <filesystem>
 #include <utility>
 
-namespace cluster::calls {
+namespace cluster::replog {
 namespace {
 
 Error stream_file_error(const std::string& what, const std::string& path) {
-  return Error{Errc::storage, fmt::format("cannot {} {}: {}", what, path, std::strerror(errno))};
+  const char* why = std::strerror(errno);
+  return Error{Errc::storage, "cannot " + what + " " + path + ": " + why};
 }
 
 }  // namespace
@@ -24,9 +25,15 @@ Result<std::unique_ptr<StreamFile>> StreamFile::create(const std::string& path) 
     return Error{Errc::already_exists, path + " is there already; name another file"};
   }
   const std::string writing = path + ".writing";
-  const int fd = ::open(writing.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  const int fd = ::open(writing.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) return stream_file_error("create", writing);
-  return std::make_unique<StreamFile>(path, fd);
+  if (::flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    ::close(fd);
+    return Error{Errc::already_exists, path + " is being written; name another file"};
+  }
+  auto file = std::make_unique<StreamFile>(path, fd);
+  if (::ftruncate(fd, 0) != 0) return stream_file_error("truncate", writing);
+  return file;
 }
 
 StreamFile::StreamFile(std::string path, int fd)
@@ -51,8 +58,8 @@ Result<void> StreamFile::write(ByteView bytes) {
 
 Result<void> StreamFile::finish() {
   if (::fsync(fd_) != 0) return stream_file_error("sync", writing_);
-  ::close(std::exchange(fd_, -1));
   if (::rename(writing_.c_str(), path_.c_str()) != 0) return stream_file_error("rename", writing_);
+  ::close(std::exchange(fd_, -1));
   const std::string folder =
       std::filesystem::absolute(std::filesystem::path(path_)).parent_path().string();
   const int names = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -76,4 +83,4 @@ Result<Bytes> StreamFileReader::read(std::size_t bytes_max) {
   return Bytes(std::move(bytes));
 }
 
-}  // namespace cluster::calls
+}  // namespace cluster::replog

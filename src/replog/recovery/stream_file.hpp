@@ -8,7 +8,7 @@
 
 #include "cluster/state_machine.hpp"
 
-namespace cluster::calls {
+namespace cluster::replog {
 
 // A file that is created completely or not at all. It is written under a temporary name and renamed
 // by `finish` once it is durable. Without `finish`, the destructor removes it.
@@ -43,4 +43,4 @@ class StreamFileReader final : public SnapshotReader {
   std::ifstream file_;
 };
 
-}  // namespace cluster::calls
+}  // namespace cluster::replog

@@ -1,0 +1,35 @@
+// The driver's answers to the `LogHost` that it runs on.
+#include "replog/driver.hpp"
+
+namespace cluster::replog {
+
+bool Driver::leads() const {
+  return !has_failed() && (core().role() == Role::leader || core().role() == Role::candidate);
+}
+
+bool Driver::is_ready_to_lead() const {
+  return health_.health().is_ready && !core().is_disk_behind();
+}
+
+// Proposals survive a change of leader, but open appends may fail.
+bool Driver::can_yield_to(NodeId to) const {
+  const bool is_harmless = options_.state != nullptr || core().is_resting();
+  return is_harmless && !has_failed() && core().is_movable_to(to);
+}
+
+void Driver::yield_to(NodeId to) {
+  runner_.step(
+      [&](Core& core, Effects& effects) { core.on_balance(runner_.host().now(), to, effects); });
+}
+
+bool Driver::compacts() const {
+  return applier() != nullptr && !has_failed() && !core().acceptor().is_witness();
+}
+
+bool Driver::release_space() {
+  if (!compacts() || core().kept_from() >= core().chosen_end()) return false;
+  take_snapshot(Promise<Position>());
+  return true;
+}
+
+}  // namespace cluster::replog
