@@ -29,7 +29,8 @@ CoreOptions core_options(const LogOptions& options, const Identity& identity,
   core.pipeline = limits.pipeline;
   core.lease_reads = options.lease_reads;
   core.clock_drift_permille_max = options.clock_drift_permille_max;
-  core.has_state_machine = options.state_machine != nullptr;
+  core.has_state_machine = has_state(options);
+  core.has_durable_state = durable_state(options) != nullptr;
   core.snapshot_chunk_bytes = limits.snapshot_chunk_bytes;
   core.may_rest = is_hosted;
   core.is_hosted = is_hosted;
@@ -94,11 +95,28 @@ Driver::Driver(runtime::Host& host, runtime::ListenerId listener, std::shared_pt
   scrubber_ = std::make_unique<Scrubber>(
       runner_, store_,
       scrubber_options(host, options_, limits_.scrubber, static_cast<bool>(place.log)));
-  snapshots_.start(std::move(snapshots), *store_);
+  snapshots_.start(std::move(snapshots), *store_, limits_.sessions, [this] { update_health(); });
+  if (options_.state != nullptr) {
+    snapshots_.applier()->observe_proposals(
+        [this](std::span<const ProposalOutcome> outcomes) { proposals_.on_outcomes(outcomes); },
+        [this] { proposals_.on_restored(); });
+  }
+  check_state_ahead();
   on_step_end();
 }
 
 Driver::~Driver() = default;
+
+// A state on disk is often ahead of the journal, whose end of the chosen entries is only a hint.
+// But one that is ahead of the leader is left from another log, and would skip this log's entries.
+void Driver::check_state_ahead() {
+  if (applier() == nullptr || applier()->applied_end() <= core().chosen_end()) return;
+  Promise<LogRange> reached;
+  reached.op().then(lifeline_.guard([this](Result<LogRange> range) {
+    if (range) snapshots_.applier()->check_resumed_within(range->end);
+  }));
+  start_catch_up(std::move(reached), {});
+}
 
 // --- Calls.
 
@@ -138,7 +156,7 @@ void Driver::read_barrier(Promise<Position> promise, const CallOptions& options)
 
 void Driver::follow(Position from, std::function<void(const std::vector<Entry>&)> observer,
                     OnTruncation on_truncation) {
-  if (options_.state_machine != nullptr) {
+  if (has_state(options_)) {
     return runner_.log().error("a log with a state machine is followed by it alone");
   }
   entry_observers_.add(from, std::move(observer), on_truncation);
@@ -161,6 +179,11 @@ void Driver::watch_health(std::function<void(const Health&)> observer) {
 void Driver::take_snapshot(Promise<Position> promise, const CallOptions& options) {
   snapshots_.take(std::move(promise), options);
   on_step_end();
+}
+
+void Driver::compact(bool is_urgent) {
+  if (applier() == nullptr) return;
+  snapshots_.applier()->compact(is_urgent ? Compaction::urgent : Compaction::tight);
 }
 
 void Driver::start_writer(Promise<std::uint64_t> promise, const CallOptions& options) {
@@ -207,7 +230,7 @@ void Driver::on_envelope(runtime::SessionId session, Envelope envelope) {
 }
 
 void Driver::on_lost(NodeId member) {
-  const bool lacks_state = !health_.has_state(snapshots_.applied_end());
+  const bool lacks_state = !health_.has_state(applier());
   runner_.step([&](Core& core, Effects& effects) {
     core.on_lost(runner_.host().now(), member, effects, lacks_state);
   });
@@ -229,6 +252,7 @@ void Driver::on_wake() {
   const Time now = runner_.host().now();
   appends_.expire(now);
   runner_.calls().expire(now);
+  snapshots_.drop_damage();
   disk_.check();
   runner_.step([&](Core& core, Effects& effects) {
     if (core.deadline() <= now) core.on_time(now, effects);
@@ -243,7 +267,8 @@ void Driver::on_step_end() {
 }
 
 void Driver::update_health() {
-  if (!health_.update(snapshots_.applied_end())) return;
+  runner_.core().set_state_behind(health_.is_state_behind(applier()));
+  if (!health_.update(applier())) return;
   const Health& health = health_.health();
   runner_.update_status(
       [&](LogStatus& status) { status.health = std::make_shared<const Health>(health); });
@@ -260,6 +285,7 @@ void Driver::on(Send&& send) { runner_.send(send.to, std::move(send.message)); }
 
 void Driver::on(SendStored&& send) {
   const NodeId to = send.to;
+  snapshots_.on_catch_up(to, send.first);
   auto message = reader_.complete(std::move(send));
   if (!message) return fail(message.error());
   if (*message) runner_.send(to, **std::move(message));
@@ -359,6 +385,7 @@ void Driver::on(MembersChanged&& changed) {
 void Driver::on(WriteSnapshot&& piece) { snapshots_.write(std::move(piece)); }
 void Driver::on(SendSnapshot&& wanted) { snapshots_.send(std::move(wanted)); }
 void Driver::on(RestoreState&& restore) { snapshots_.restore(restore); }
+void Driver::on(MakeSnapshot&& wanted) { snapshots_.make(wanted); }
 void Driver::on(ScrubRange&& chosen) { scrubber_->check(chosen.range); }
 void Driver::on(SumRange&& request) { scrubber_->answer(request.to, request.range); }
 void Driver::on(RangeCompared&& compared) { scrubber_->on(compared.from, compared.told); }
@@ -421,6 +448,10 @@ Metrics Driver::metrics() const {
       counter("cluster_log_snapshots_total", "Snapshots taken.", applier->snapshots()));
   metrics.push_back(
       counter("cluster_log_restores_total", "Times the state was restored.", applier->restores()));
+  const StateCalls& state = applier->threads().calls();
+  metrics.push_back(gauge("cluster_log_sessions", "Sessions of proposers.", state.sessions()));
+  metrics.push_back(gauge("cluster_log_session_bytes", "Results that are kept for retries.",
+                          state.result_bytes()));
   return metrics;
 }
 

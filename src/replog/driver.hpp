@@ -42,6 +42,7 @@ struct DriverLimits {
   std::size_t group_bytes_max = 8u << 20;
   ScrubberOptions scrubber;                       // The rate comes from LogOptions.
   Duration rest_probe = std::chrono::minutes(5);  // See `Core::probe`.
+  SessionLimits sessions;
 };
 
 class ClientRouter;
@@ -97,6 +98,9 @@ class Driver final : private HostedReplica, private ActionHandler {
                      std::function<void(Result<Bytes>)> done) {
     snapshots_.read(id, offset, bytes_max, std::move(done));
   }
+  // Saves the state now and truncates the log up to it. Entries that a member needs after the
+  // snapshot that it fetches are kept, unless `is_urgent`. Does nothing without a state.
+  void compact(bool is_urgent = false);
   // Stops this replica for good, as if its disk had failed. For the users of a replica that find
   // its data wrong.
   void stop(const Error& why) { fail(why); }
@@ -107,8 +111,8 @@ class Driver final : private HostedReplica, private ActionHandler {
   Members members() const { return core().members(runner_.host().now()); }
   const Identity& identity() const { return runner_.identity(); }
   const Applier* applier() const { return snapshots_.applier(); }  // Null without a state machine.
-  // True if the background thread may be reading the store or making a snapshot.
-  bool uses_background() const { return applier() != nullptr || scrubber_->is_reading(); }
+  // True if the background thread may be reading the store.
+  bool uses_background() const { return scrubber_->is_reading(); }
   bool has_failed() const { return runner_.has_failed(); }
   bool is_connected(NodeId peer) const { return ports_->is_connected(peer); }
   Metrics metrics() const;
@@ -151,11 +155,13 @@ class Driver final : private HostedReplica, private ActionHandler {
   void on(WriteSnapshot&&);
   void on(SendSnapshot&&);
   void on(RestoreState&&);
+  void on(MakeSnapshot&&);
   void on(ScrubRange&&);
   void on(SumRange&&);
   void on(RangeCompared&&);
 
   void start_catch_up(Promise<LogRange>, const runtime::CallTerms&);
+  void check_state_ahead();
   void continue_reading();
   void update_health();
   void forget_as_witness();

@@ -37,11 +37,15 @@ Log::~Log() {
   }
   const auto threads = std::move(impl_->hold.threads);
   bool uses_background = false;
-  runtime::run_on_node(impl_->host, [&uses_background, impl = impl_.get()] {
+  std::function<void()> close_state;
+  runtime::run_on_node(impl_->host, [&, impl = impl_.get()] {
     for (Callback& dependent : impl->on_close) dependent();
     impl->service.reset();
     if (impl->driver) impl->driver->proposals().close();
     uses_background = impl->driver && impl->driver->uses_background();
+    if (impl->driver && impl->driver->applier()) {
+      close_state = impl->driver->applier()->threads().closer();
+    }
     impl->driver.reset();
     if (impl->own_listener) impl->host.transport().stop_listening(impl->own_listener);
     // A group may still be on its way to the disk. The directory can be opened again only after
@@ -50,6 +54,7 @@ Log::~Log() {
   });
   impl_->proposals.take();
   // A snapshot that was being written is abandoned.
+  if (close_state) close_state();
   if (uses_background) impl_->host.finish_background();
   std::vector<replog::AppendCall> dropped;
   std::lock_guard lock(impl_->mutex);
@@ -236,7 +241,7 @@ Log make_log(runtime::Host& host, runtime::ListenerId listener, LogOptions optio
 
 Result<Log> open_shared(runtime::Host& host, SharedPlace place, LogOptions options,
                         std::shared_ptr<Store> store, std::shared_ptr<void> keeps) {
-  auto opened = recover_log(host, std::move(store), options, shared_window_bytes);
+  auto opened = recover_log(host, std::move(store), options, shared_window_bytes, place.log);
   if (!opened) return std::move(opened).error();
   DriverLimits limits;
   limits.window_bytes = shared_window_bytes;

@@ -16,6 +16,15 @@ constexpr std::uint64_t reserve_to_snapshot_ratio = 16;
 Result<void> complete_options(LogOptions& options) {
   if (auto checked = complete_founding(options); !checked) return checked;
   auto wrong = [](std::string what) { return Error{Errc::invalid_argument, std::move(what)}; };
+  if (options.state != nullptr && options.state_machine != nullptr) {
+    return wrong(
+        "LogOptions has both state and state_machine; set one of them, and neither for a Registry "
+        "or Node");
+  }
+  if (options.apply_on && options.state == nullptr) {
+    return wrong(
+        "apply_on needs LogOptions::state; a state_machine runs where the runtime delivers");
+  }
   if (options.heartbeat_interval * 3 > options.election_timeout) {
     return wrong("election_timeout must be at least three heartbeat_intervals");
   }
@@ -36,9 +45,9 @@ Result<void> complete_options(LogOptions& options) {
 }
 
 Result<DriverSnapshots> recover_snapshots(runtime::Host& host, const LogOptions& options,
-                                          NodeId self, const Recovered& recovered) {
-  DriverSnapshots snapshots;
-  if (options.state_machine == nullptr) return snapshots;
+                                          const Identity& identity, LogId log,
+                                          const Recovered& recovered) {
+  if (!has_state(options)) return DriverSnapshots{};
   const std::string directory = options.directory + "/snapshots";
   Disks* disks = host.disks();
   auto files =
@@ -46,20 +55,7 @@ Result<DriverSnapshots> recover_snapshots(runtime::Host& host, const LogOptions&
           ? disks->open_snapshots(directory)
           : open_snapshot_files(directory, options.reserved_bytes / reserve_to_snapshot_ratio);
   if (!files) return std::move(files).error();
-  snapshots.files = *std::move(files);
-  if (recovered.configuration.is_witness(self)) return snapshots;  // It has no state to restore.
-  auto sound = snapshots.files->recover();
-  if (!sound) return std::move(sound).error();
-  Position reached = sound->empty() ? Position(1) : sound->front().end;
-  if (reached < recovered.kept_from) {
-    return Error{Errc::corrupt,
-                 options.directory + ": the log is kept from position " +
-                     to_field(recovered.kept_from) + " on, and the newest sound snapshot in " +
-                     directory + " reaches only to " + to_field(reached) +
-                     "; remove this member and add a new one with an empty directory"};
-  }
-  snapshots.sound = *std::move(sound);
-  return snapshots;
+  return recover_state(options, identity, log, recovered, *std::move(files));
 }
 
 Result<std::unique_ptr<Store>> open_store_of(runtime::Host& host, const LogOptions& options) {
@@ -77,12 +73,12 @@ Result<std::unique_ptr<Store>> open_store_of(runtime::Host& host, const LogOptio
 }
 
 Result<OpenedLog> recover(runtime::Host& host, std::shared_ptr<Store> store,
-                          const LogOptions& options, std::size_t window_bytes) {
+                          const LogOptions& options, std::size_t window_bytes, LogId log) {
   auto recovered = store->recover(window_bytes);
   if (!recovered) return std::move(recovered).error();
   auto checked = check_membership(options, store->identity(), recovered->configuration);
   if (!checked) return std::move(checked).error();
-  auto snapshots = recover_snapshots(host, options, store->identity().member, *recovered);
+  auto snapshots = recover_snapshots(host, options, store->identity(), log, *recovered);
   if (!snapshots) return std::move(snapshots).error();
   return OpenedLog{std::move(store), *std::move(recovered), *std::move(snapshots)};
 }
@@ -93,16 +89,16 @@ Result<OpenedLog> open_directory(runtime::Host& host, LogOptions& options) {
   if (auto checked = complete_options(options); !checked) return std::move(checked).error();
   auto store = open_store_of(host, options);
   if (!store) return std::move(store).error();
-  return recover(host, *std::move(store), options, recover_window_bytes);
+  return recover(host, *std::move(store), options, recover_window_bytes, LogId{});
 }
 
 Result<OpenedLog> recover_log(runtime::Host& host, std::shared_ptr<Store> store,
-                              LogOptions& options, std::size_t window_bytes) {
+                              LogOptions& options, std::size_t window_bytes, LogId log) {
   if (auto checked = complete_options(options); !checked) return std::move(checked).error();
   if (options.reserved_bytes != 0) {
     return Error{Errc::invalid_argument, "reserved_bytes needs a log with a directory of its own"};
   }
-  return recover(host, std::move(store), options, window_bytes);
+  return recover(host, std::move(store), options, window_bytes, log);
 }
 
 }  // namespace cluster::replog

@@ -26,6 +26,6 @@ inline constexpr std::size_t shared_window_bytes = 256u << 10;
 // make no sense, and otherwise like `Log::open`.
 Result<OpenedLog> open_directory(runtime::Host&, LogOptions&);
 Result<OpenedLog> recover_log(runtime::Host&, std::shared_ptr<Store>, LogOptions&,
-                              std::size_t window_bytes = recover_window_bytes);
+                              std::size_t window_bytes = recover_window_bytes, LogId log = {});
 
 }  // namespace cluster::replog

@@ -28,8 +28,8 @@ void SnapshotTransfer::write(WriteSnapshot piece, std::function<void(bool, Resul
   bool is_last = piece.offset + piece.data.size() == piece.offered.size;
   auto go_on = lifeline_.guard(
       [is_last, done = std::move(done)](Result<void> result) { done(is_last, std::move(result)); });
-  host_.post_background([&host = host_, shelf = shelf_, writing = writing_,
-                         piece = std::move(piece), is_last, go_on = std::move(go_on)]() mutable {
+  background_->post([&host = host_, shelf = shelf_, writing = writing_, piece = std::move(piece),
+                     is_last, go_on = std::move(go_on)]() mutable {
     auto result = write_piece(*shelf, host.now(), writing->sink, piece, is_last);
     if (!result || is_last) writing->sink.reset();
     host.post([result = std::move(result), go_on = std::move(go_on)]() mutable {
@@ -54,7 +54,7 @@ void SnapshotTransfer::read(const SendSnapshot& wanted, std::function<void(Resul
           go_on(std::move(bytes));
         });
       });
-  host_.post_background([shelf = shelf_] { shelf->do_short_work(); });
+  background_->post([shelf = shelf_] { shelf->do_short_work(); });
 }
 
 }  // namespace cluster::replog

@@ -16,8 +16,9 @@ namespace cluster::replog {
 
 class SnapshotTransfer {
  public:
-  SnapshotTransfer(runtime::Host& host, std::shared_ptr<SnapshotShelf> shelf)
-      : host_(host), shelf_(std::move(shelf)) {}
+  SnapshotTransfer(runtime::Host& host, std::shared_ptr<SnapshotShelf> shelf,
+                   std::shared_ptr<runtime::WorkQueue> background)
+      : host_(host), shelf_(std::move(shelf)), background_(std::move(background)) {}
 
   // Calls `done(is_last, result)` when the piece is written. After the last piece, the snapshot is
   // durable.
@@ -29,6 +30,7 @@ class SnapshotTransfer {
  private:
   runtime::Host& host_;
   std::shared_ptr<SnapshotShelf> shelf_;
+  std::shared_ptr<runtime::WorkQueue> background_;
   // Member, snapshot id, offset.
   std::set<std::tuple<NodeId, std::uint64_t, std::uint64_t>> reading_;
   struct Writing {

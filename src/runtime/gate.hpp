@@ -16,14 +16,16 @@ class Gate {
     f();
     return true;
   }
-  // Waits for a running call. Must not be called from inside `enter`.
+  // Only inside `enter`: returns whether the running call has closed the gate.
+  bool is_closed() const { return is_closed_; }
+  // Waits for a call that runs on another thread.
   void close() {
     std::lock_guard lock(mutex_);
     is_closed_ = true;
   }
 
  private:
-  std::mutex mutex_;
+  std::recursive_mutex mutex_;
   bool is_closed_ = false;
 };
 

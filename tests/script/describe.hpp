@@ -193,6 +193,9 @@ inline std::string text(const Action& action) {
       return "send snapshot id=" + to_field(a.id) + " offset=" + to_field(a.offset) + " to " +
              to_field(a.to);
     }
+    std::string operator()(const MakeSnapshot& a) {
+      return "make a snapshot to " + to_field(a.end);
+    }
     std::string operator()(const RestoreState& a) {
       return "restore to " + to_field(a.snapshot.end);
     }

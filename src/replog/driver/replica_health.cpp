@@ -1,5 +1,7 @@
 #include "replog/driver/replica_health.hpp"
 
+#include "replog/applier.hpp"
+
 namespace cluster::replog {
 namespace {
 
@@ -8,19 +10,30 @@ constexpr std::uint64_t ready_lag_max = 4096;
 
 }  // namespace
 
-bool ReplicaHealth::has_state(std::optional<Position> applied_end) const {
+bool ReplicaHealth::has_state(const Applier* applier) const {
   const Core& core = runner_.core();
-  bool applies = applied_end && !core.acceptor().is_witness();
-  return !applies || applied_end->plus(ready_lag_max) >= core.chosen_end();
+  if (applier == nullptr || core.acceptor().is_witness()) return true;
+  return applier->applied_end().plus(ready_lag_max) >= core.chosen_end();
 }
 
-ReplicaHealth::Condition ReplicaHealth::condition(std::optional<Position> applied_end) const {
+bool ReplicaHealth::is_state_behind(const Applier* applier) const {
+  const Core& core = runner_.core();
+  if (runner_.options().state == nullptr || core.acceptor().is_witness()) return false;
+  if (applier->restoring_end() || core.is_state_lost()) return true;
+  if (core.is_fetching_snapshot() && core.chosen_end() < core.known_chosen_end()) return true;
+  return (core.is_state_behind() || !condition_) && !has_state(applier);
+}
+
+ReplicaHealth::Condition ReplicaHealth::condition(const Applier* applier) const {
   const Core& core = runner_.core();
   if (runner_.has_failed()) return Condition::failed;
   if (core.is_forming()) return Condition::forming;
   if (core.is_removed()) return Condition::removed;
   if (core.is_disk_stalled()) return Condition::stalled;
   if (!core.damage().empty()) return Condition::damaged;
+  if (core.is_state_lost()) return Condition::stateless;
+  const bool applies = applier != nullptr && !core.acceptor().is_witness();
+  if (applies && applier->restoring_end()) return Condition::restoring;
   const Leadership& leadership = runner_.status().leadership;
   if (!leadership.leader) return Condition::leaderless;
   bool is_elected = leadership.leader == runner_.identity().member;
@@ -28,7 +41,7 @@ ReplicaHealth::Condition ReplicaHealth::condition(std::optional<Position> applie
   Position end = core.chosen_end();
   bool was_ready = condition_ == Condition::ready;
   bool is_near = end.plus(was_ready ? ready_lag_max : 0) >= core.known_chosen_end();
-  return is_near && has_state(applied_end) ? Condition::ready : Condition::lagging;
+  return is_near && has_state(applier) ? Condition::ready : Condition::lagging;
 }
 
 std::string ReplicaHealth::reason(Condition condition) const {
@@ -43,6 +56,10 @@ std::string ReplicaHealth::reason(Condition condition) const {
       return "it knows no leader: a majority of the voters must be up and reachable";
     case Condition::settling:
       return "it was elected, and what earlier leaders left is not settled yet";
+    case Condition::restoring: return "it is restoring its state from a snapshot";
+    case Condition::stateless:
+      return "its state is older than its log's first entry: it needs a snapshot from a member "
+             "whose state is complete";
     case Condition::lagging: return "it is catching up with what others have chosen";
     case Condition::stalled: return "its disk finishes no sync";
     case Condition::damaged:
@@ -51,8 +68,8 @@ std::string ReplicaHealth::reason(Condition condition) const {
   return "";
 }
 
-bool ReplicaHealth::update(std::optional<Position> applied_end) {
-  Condition now = condition(applied_end);
+bool ReplicaHealth::update(const Applier* applier) {
+  Condition now = condition(applier);
   if (now == condition_) return false;
   condition_ = now;
   health_ = Health{.is_live = now != Condition::failed,

@@ -9,17 +9,21 @@
 
 namespace cluster::replog {
 
+class Applier;
+
 class ReplicaHealth {
  public:
   explicit ReplicaHealth(const CoreRunner& runner) : runner_(runner) {}
 
-  // `applied_end`: the state machine has applied everything before; none without one. Returns true
-  // if `health()` has changed.
-  bool update(std::optional<Position> applied_end);
+  // The applier is null without a state. Returns true if `health()` has changed.
+  bool update(const Applier*);
   const Health& health() const { return health_; }
 
   // Returns whether the state machine has applied nearly all that is chosen here.
-  bool has_state(std::optional<Position> applied_end) const;
+  bool has_state(const Applier*) const;
+  // True from the start or a restore until a `ReplicatedState` has caught up. A slow `apply` alone
+  // does not count: under load it is slow everywhere, and leaders would change for nothing.
+  bool is_state_behind(const Applier*) const;
 
  private:
   enum class Condition : std::uint8_t {
@@ -29,12 +33,14 @@ class ReplicaHealth {
     removed,
     leaderless,
     settling,
+    restoring,
+    stateless,
     lagging,
     stalled,
     damaged
   };
 
-  Condition condition(std::optional<Position> applied_end) const;
+  Condition condition(const Applier*) const;
   std::string reason(Condition) const;
 
   const CoreRunner& runner_;

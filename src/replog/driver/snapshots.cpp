@@ -1,17 +1,32 @@
 #include "replog/driver/snapshots.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace cluster::replog {
 
-void Snapshots::start(DriverSnapshots snapshots, const Store& store) {
-  StateMachine* machine = runner_.options().state_machine;
-  if (machine == nullptr) return;
+void Snapshots::start(DriverSnapshots snapshots, const Store& store, SessionLimits limits,
+                      std::function<void()> on_progress) {
+  if (!has_state(runner_.options())) return;
   auto shelf = std::make_shared<SnapshotShelf>(std::move(snapshots.files));
-  transfer_ = std::make_unique<SnapshotTransfer>(runner_.host(), shelf);
-  applier_ = std::make_unique<Applier>(runner_, reader_, store, *machine, std::move(shelf));
-  const Core& core = runner_.core();
+  applier_ =
+      std::make_unique<Applier>(runner_, reader_, store, shelf, limits, std::move(on_progress));
+  transfer_ =
+      std::make_unique<SnapshotTransfer>(runner_.host(), shelf, applier_->threads().background());
+  Core& core = runner_.core();
+  if (snapshots.checkpoint) applier_->resume(*snapshots.checkpoint);
   on_members(core.configuration());
+  if (transient() != nullptr && !reader_.refusal()) {
+    const Position applied_end = applier_->applied_end();
+    // A member may still be fetching a snapshot that was made here.
+    for (const auto& one : snapshots.sound) transient()->add(one, one.end <= applied_end);
+    transient()->remove_other_files();
+    if (snapshots.sound.empty() && applied_end < core.kept_from()) {
+      runner_.log().warning("the state is older than the log; asks for a snapshot", "applied",
+                            applied_end, "first", core.kept_from());
+      core.on_state_lost(runner_.host().now());
+    }
+  }
   if (snapshots.sound.empty()) return applier_->advance(core.chosen_end());
   const SnapshotOffered& newest = snapshots.sound.front();
   // Either the snapshot was fetched and the process crashed before the log recorded it, or the
@@ -21,7 +36,7 @@ void Snapshots::start(DriverSnapshots snapshots, const Store& store) {
       to.on_installed(runner_.host().now(), newest, true, effects);
     });
   }
-  applier_->restore(newest);
+  if (!snapshots.checkpoint || newest.end > applier_->applied_end()) applier_->restore(newest);
   applier_->advance(core.chosen_end());
   runner_.step([&](Core& to, Effects& effects) { to.on_snapshot(newest, effects); });
 }
@@ -37,13 +52,39 @@ void Snapshots::on_chosen(Position end) {
   if (applier_) applier_->advance(end);
 }
 
+void Snapshots::on_catch_up(NodeId member, Position from) {
+  if (transient() != nullptr) transient()->on_catch_up(member, from);
+}
+
+void Snapshots::drop_damage() {
+  if (transient() == nullptr) return;
+  const Core& core = runner_.core();
+  if (!core.damage().first_before(std::min(applier_->applied_end(), core.chosen_end()))) {
+    drop_damage_at_ = time_never;
+    return;
+  }
+  const Time now = runner_.host().now();
+  drop_damage_at_ = std::min(drop_damage_at_, now + runner_.options().election_timeout);
+  if (now < drop_damage_at_) return;
+  drop_damage_at_ = time_never;
+  applier_->compact(Compaction::urgent);
+}
+
 void Snapshots::fail(const Error& why) {
   if (applier_) applier_->stop(why);
 }
 
 void Snapshots::write(WriteSnapshot&& piece) {
   SnapshotOffered offered = piece.offered;
+  if (transient() != nullptr && piece.offset == 0) {
+    transient()->drop(std::exchange(fetched_id_, offered.id));
+    transient()->reserve(offered.id);
+  }
   transfer_->write(std::move(piece), [this, offered](bool is_last, Result<void> written) {
+    if (transient() != nullptr && is_last && written) {
+      fetched_id_ = 0;
+      transient()->add(offered, false);
+    }
     if (!written) {
       runner_.log().warning("could not keep a snapshot", "why", written.error().message());
     }
@@ -62,10 +103,13 @@ void Snapshots::send(SendSnapshot&& wanted) {
   SnapshotChunk chunk{.id = wanted.id, .offset = wanted.offset, .data = {}};
   // Without a state machine there are no snapshots. An empty piece tells the peer so.
   if (!transfer_) return runner_.send(wanted.to, std::move(chunk));
+  if (transient() != nullptr) transient()->on_read(wanted.id);
   transfer_->read(wanted, [this, to = wanted.to, chunk](Result<Bytes> bytes) mutable {
     if (runner_.has_failed()) return;
     if (bytes) chunk.data = *std::move(bytes);
     bool is_damaged = !bytes && bytes.error().code != Errc::not_found;
+    // The member's next request then causes another snapshot.
+    if (!bytes && transient() != nullptr) runner_.core().forget_snapshot(chunk.id);
     if (is_damaged) {
       runner_.log().warning("cannot send a snapshot; makes another", "why",
                             bytes.error().message());
@@ -77,8 +121,13 @@ void Snapshots::send(SendSnapshot&& wanted) {
 
 void Snapshots::restore(const RestoreState& action) {
   // A snapshot that replaces a damaged entry may be older than the state.
-  bool is_ahead = applier_ && applier_->applied_end() >= action.snapshot.end;
-  if (applier_ && !is_ahead) applier_->restore(action.snapshot, true);
+  if (!applier_) return;
+  const Position reached = std::max(applier_->applied_end(), applier_->restoring_end());
+  if (reached < action.snapshot.end) applier_->restore(action.snapshot, true);
+}
+
+void Snapshots::make(const MakeSnapshot& wanted) {
+  if (applier_->applied_end() >= wanted.end) applier_->take_snapshot_for_member();
 }
 
 std::optional<Error> Snapshots::refusal() const {
@@ -102,6 +151,7 @@ void Snapshots::wait(Position end, Promise<Position> promise, const runtime::Cal
 void Snapshots::read(std::uint64_t id, std::uint64_t offset, std::size_t bytes_max,
                      std::function<void(Result<Bytes>)> done) {
   if (auto refused = refusal()) return done(*std::move(refused));
+  if (transient() != nullptr) transient()->on_read(id);
   // A member that asks twice is answered once. Each of these requests gets an id of its own, so
   // that each is answered.
   const NodeId nobody(member_id_max + ++reads_);

@@ -11,28 +11,28 @@
 #include "replog/applier.hpp"
 #include "replog/driver/log_reader.hpp"
 #include "replog/snapshot_transfer.hpp"
+#include "replog/state/state_recovery.hpp"
 
 namespace cluster::replog {
-
-// Snapshots of a log with a state machine: their files, and the sound ones, newest first.
-struct DriverSnapshots {
-  std::shared_ptr<SnapshotFiles> files;
-  std::vector<SnapshotOffered> sound;
-};
 
 class Snapshots {
  public:
   Snapshots(CoreRunner& runner, LogReader& reader) : runner_(runner), reader_(reader) {}
 
-  void start(DriverSnapshots, const Store&);
+  // Calls `on_progress` after each call of the state.
+  void start(DriverSnapshots, const Store&, SessionLimits, std::function<void()> on_progress);
 
   // The core's actions.
   void write(WriteSnapshot&&);
   void send(SendSnapshot&&);
   void restore(const RestoreState&);
+  void make(const MakeSnapshot&);
 
   void on_chosen(Position end);
   void on_members(const Configuration&);
+  void on_catch_up(NodeId member, Position from);  // The member is sent stored entries.
+  // Truncates damaged entries that a `DurableState` has applied, if no member gives them back.
+  void drop_damage();
   void fail(const Error&);
 
   void take(Promise<Position>, const CallOptions&);
@@ -43,17 +43,19 @@ class Snapshots {
             std::function<void(Result<Bytes>)> done);
 
   const Applier* applier() const { return applier_.get(); }
-  std::optional<Position> applied_end() const {
-    return applier_ ? std::optional(applier_->applied_end()) : std::nullopt;
-  }
+  Applier* applier() { return applier_.get(); }
   // Returns why there is no state to use; none if there is a state machine.
   std::optional<Error> refusal() const;
 
  private:
+  TransientSnapshots* transient() const { return applier_ ? applier_->transient() : nullptr; }
+
   CoreRunner& runner_;
   LogReader& reader_;
   std::unique_ptr<Applier> applier_;  // Null without a state machine, like `transfer_`.
   std::unique_ptr<SnapshotTransfer> transfer_;
+  std::uint64_t fetched_id_ = 0;  // The snapshot that is being fetched.
+  Time drop_damage_at_ = time_never;
   std::uint64_t reads_ = 0;  // Number of reads by callers that are not members.
 };
 

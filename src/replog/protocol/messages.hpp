@@ -127,6 +127,7 @@ struct SnapshotOffered {
   std::uint32_t checksum = 0;  // crc32c of the whole file.
   friend bool operator==(const SnapshotOffered&, const SnapshotOffered&) = default;
 };
+// With `id` 0, asks for the offer of a snapshot that reaches at least to the position `offset`.
 struct SnapshotFetch {
   std::uint64_t id = 0;
   std::uint64_t offset = 0;

@@ -6,6 +6,11 @@
 
 namespace cluster::replog {
 
+Result<Bytes> appended_data(Value value) {
+  if (value.kind == Kind::packed) return decompress(value.data.view(), entry_size_limit);
+  return std::move(value.data);
+}
+
 Result<std::vector<Entry>> only_data(std::vector<LogEntry> entries) {
   std::vector<Entry> shown;
   shown.reserve(entries.size());
@@ -13,12 +18,9 @@ Result<std::vector<Entry>> only_data(std::vector<LogEntry> entries) {
     Value& value = entry.value;
     if (!is_data(value.kind) || value.is_payload_omitted) continue;
     if (value.kind == Kind::proposal) continue;  // It may be a duplicate.
-    if (value.kind == Kind::packed) {
-      auto whole = decompress(value.data.view(), entry_size_limit);
-      if (!whole) return std::move(whole).error();
-      value.data = *std::move(whole);
-    }
-    shown.push_back(Entry{entry.position, std::move(value.data)});
+    auto data = appended_data(std::move(value));
+    if (!data) return std::move(data).error();
+    shown.push_back(Entry{entry.position, *std::move(data)});
   }
   return shown;
 }

@@ -8,7 +8,8 @@
 
 namespace cluster::replog {
 
-// Fails with `corrupt` if compressed data is damaged.
+// Both fail with `corrupt` if compressed data is damaged.
+Result<Bytes> appended_data(Value);
 Result<std::vector<Entry>> only_data(std::vector<LogEntry> entries);
 
 }  // namespace cluster::replog

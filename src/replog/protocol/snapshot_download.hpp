@@ -16,6 +16,9 @@ class SnapshotDownload {
   bool is_under_way() const { return now_.has_value(); }
   // Returns whether every piece was received. They are durable when the driver says so.
   bool is_whole() const { return now_ && now_->is_whole; }
+  bool is_progressing(Time now, Duration silence_max) const {
+    return now_ && (now_->is_whole || now - now_->heard_at < silence_max);
+  }
   const SnapshotOffered& offered() const { return now_->offered; }
   // Returns whether a download may begin. One that is under way continues as long as its sender
   // answers, because a newer snapshot would start from the beginning. `silence_max`: how long a

@@ -140,7 +140,7 @@ Result<Bytes> read_payload(const File& file, const std::string& path, const Cont
                            std::uint64_t offset, std::size_t bytes_max) {
   std::uint64_t size = contents.about.size;
   if (offset >= size) return Bytes{};
-  std::uint64_t end = std::min<std::uint64_t>(size, offset + bytes_max);
+  std::uint64_t end = offset + std::min<std::uint64_t>(size - offset, bytes_max);
   std::uint64_t first_block = offset / block_size;
   std::uint64_t begin = first_block * block_size;
   std::uint64_t blocks_end = (end + block_size - 1) / block_size;
@@ -271,8 +271,17 @@ class FileReader final : public SnapshotReader {
     return {};
   }
   Result<Bytes> read(std::size_t bytes_max) override {
-    auto bytes = read_payload(file_, path_, contents_, offset_, bytes_max);
-    if (bytes) offset_ += bytes->size();
+    // Each read of the file verifies whole blocks, so small reads share one.
+    const std::size_t size = std::min<std::uint64_t>(bytes_max, contents_.about.size - offset_);
+    if (ahead_.size() < size) {
+      const std::size_t padding = (block_size - (offset_ + size) % block_size) % block_size;
+      auto blocks = read_payload(file_, path_, contents_, offset_, size + padding);
+      if (!blocks) return blocks;
+      ahead_ = *std::move(blocks);
+    }
+    Bytes bytes = ahead_.slice(0, size);
+    ahead_ = ahead_.slice(size, ahead_.size() - size);
+    offset_ += size;
     return bytes;
   }
   const SnapshotOffered& about() const { return contents_.about; }
@@ -282,6 +291,7 @@ class FileReader final : public SnapshotReader {
   File file_;
   Contents contents_;
   std::uint64_t offset_ = 0;
+  Bytes ahead_;  // Verified bytes from `offset_` on.
 };
 
 class DirectoryFiles final : public SnapshotFiles {
@@ -290,15 +300,24 @@ class DirectoryFiles final : public SnapshotFiles {
       : directory_(std::move(directory)), reserve_(directory_, reserved_bytes) {}
 
   Result<std::vector<SnapshotOffered>> recover() override {
+    remove_unfinished();
+    return list();
+  }
+
+  Result<std::vector<SnapshotOffered>> recover_unread() override {
+    remove_unfinished();
+    return list(false);
+  }
+
+  void remove_unfinished() {
     std::error_code ignored;
     for (const auto& entry : fs::directory_iterator(directory_, ignored)) {
       if (entry.path().extension() != ".snapshot") reserve_.give_back(entry.path().string());
     }
     reserve_.fill();
-    return list();
   }
 
-  std::vector<SnapshotOffered> list() const {
+  std::vector<SnapshotOffered> list(bool verifies = true) const {
     std::vector<SnapshotOffered> found;
     std::error_code ignored;
     for (const auto& entry : fs::directory_iterator(directory_, ignored)) {
@@ -307,7 +326,7 @@ class DirectoryFiles final : public SnapshotFiles {
       // snapshot.
       FileReader reader(entry.path().string());
       if (!reader.open()) continue;
-      Result<Bytes> part = reader.read(block_size);
+      Result<Bytes> part = verifies ? reader.read(block_size) : Bytes{};
       while (part && !part->empty()) part = reader.read(block_size);
       if (part && path_of(reader.about().id) == entry.path().string()) {
         found.push_back(reader.about());

@@ -32,6 +32,8 @@ class SnapshotFiles {
 
   // Returns the sound snapshots, newest first, and removes unfinished ones. Reads them completely.
   virtual Result<std::vector<SnapshotOffered>> recover() = 0;
+  // Does the same, but need not read more than their descriptions.
+  virtual Result<std::vector<SnapshotOffered>> recover_unread() { return recover(); }
   // If `size` and `checksum` are 0, any content is accepted. Replaces a snapshot with the same id.
   virtual Result<std::unique_ptr<SnapshotSink>> create(const SnapshotOffered&) = 0;
   virtual Result<std::unique_ptr<SnapshotReader>> open(std::uint64_t id) const = 0;

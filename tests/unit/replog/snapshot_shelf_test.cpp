@@ -51,7 +51,7 @@ TEST_CASE("a piece that is asked for again before it was read is read once", "[r
   Shelf at;
   at.put(7);
   HandHost host;
-  SnapshotTransfer transfer(host, at.shelf);
+  SnapshotTransfer transfer(host, at.shelf, host.make_queue(runtime::WorkKind::background));
   int answers = 0;
   auto count = [&](Result<Bytes> bytes) {
     CHECK((bytes && *bytes == Bytes(ByteView("state 7"))));
@@ -76,7 +76,7 @@ TEST_CASE("whoever fetches a snapshot does not wait for another that is being ma
   Shelf at;
   at.put(7);
   HandHost host;
-  SnapshotTransfer transfer(host, at.shelf);
+  SnapshotTransfer transfer(host, at.shelf, host.make_queue(runtime::WorkKind::background));
   bool is_made = false;
   host.post_background([&] {  // Simulates long work of the applier.
     at.shelf->do_short_work();

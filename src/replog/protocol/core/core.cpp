@@ -113,6 +113,7 @@ void Core::on_time(Time now, Effects& effects) {
         if (asked_change_) consider_change(now, effects);
         if (hand_over_) go_on_handing_over(now, effects);
         if (role_ != Role::leader) break;
+        if (now >= yield_at_) yield_leadership(now, effects);
         if (options_.may_rest) consider_rest(now);
       }
       if (now >= heartbeat_at_ || now >= tell_at_) send_heartbeats(now, effects);
@@ -128,6 +129,7 @@ void Core::on_time(Time now, Effects& effects) {
     }
   }
   if (lacks_entries() && now >= learn_again_at_) ask_to_learn(now, effects);
+  if (now >= ask_for_state_at_) ask_for_state(now, effects);
   if (now >= download_.deadline()) download_.request(now, effects);
   if (now >= catch_up_queue_.deadline()) serve_waiting(now, effects);
   ask_leader(now, effects);
@@ -167,6 +169,7 @@ void Core::on_campaign(Time now, Effects& effects) {
   if (formation_) wants_to_lead_ = true;  // It campaigns as soon as it may.
   if (!can_stand()) return;
   wake(now);
+  yield_at_ = time_never;
   become_follower(now, "a new writer starts here", effects);
   if (!is_disk_stalled_ && !repair_.is_needed()) start_prepare(now, effects);
   finish(effects);
@@ -192,7 +195,7 @@ Time Core::deadline() const {
   if (lacks_entries()) at = std::min(at, learn_again_at_);
   at = std::min({at, download_.deadline(), catch_up_queue_.deadline(), local_appends_.deadline()});
   if (leader_ && leader_ != options_.self) at = std::min(at, own_reads_.deadline());
-  at = std::min(at, repair_.deadline());
+  at = std::min({at, repair_.deadline(), ask_for_state_at_});
   return at;
 }
 

@@ -46,6 +46,9 @@ struct CoreOptions {
   std::size_t window_bytes = 4u << 20;
   std::size_t answer_bytes_max = 1u << 20;  // Limit of one Promised or LearnResponse.
   bool has_state_machine = false;           // True: entries are only truncated after snapshots.
+  bool has_durable_state = false;  // True: after syncs instead; snapshots are made on demand.
+  // Size of the entries that a member accepts while it lacks earlier ones.
+  std::size_t backlog_bytes_max = 32u << 20;
   std::size_t snapshot_chunk_bytes = 512u << 10;
   // Limit for all members that are behind together; 0: no limit.
   std::size_t catch_up_bytes_per_second = 64u << 20;
@@ -89,6 +92,11 @@ class Core {
   // snapshot reaches further than the log.
   void on_snapshot_written(Time now, std::uint64_t id, Effects&);
   void on_installed(Time now, const SnapshotOffered&, bool is_sound, Effects&);
+  void forget_snapshot(std::uint64_t id);  // Its file is deleted.
+  // The state ends before `kept_from()`, so this member asks the others for a snapshot.
+  void on_state_lost(Time now) { ask_for_state_at_ = now + options_.heartbeat_interval * 2; }
+  // While its state is behind, a member avoids leading, and a learner is not promoted.
+  void set_state_behind(bool is_behind) { is_state_behind_ = is_behind; }
   // Starts an election at once, whoever leads, to make this member the leader of a new term. Does
   // nothing if it may not lead.
   void on_campaign(Time now, Effects&);
@@ -132,6 +140,9 @@ class Core {
   bool is_resting() const { return quiescence_.is_resting(); }
   bool is_disk_stalled() const { return is_disk_stalled_; }
   bool is_disk_behind() const { return is_disk_behind_; }
+  bool is_state_behind() const { return is_state_behind_; }
+  bool is_state_lost() const { return ask_for_state_at_ != time_never; }
+  bool is_fetching_snapshot() const { return download_.is_under_way(); }
   const DamagedRanges& damage() const { return repair_.damage(); }
   // The newest durable snapshot here.
   const std::optional<SnapshotOffered>& snapshot() const { return snapshot_; }
@@ -245,6 +256,16 @@ class Core {
   void on(Time, NodeId, const SnapshotChunk&, Effects&);
   void on(Time, NodeId, const SnapshotFetch&, Effects&);
   void serve_waiting(Time, Effects&);
+  void offer_snapshot(NodeId to, Position end_min, Effects&);
+
+  // A state that is behind (core_state.cpp).
+  void ask_for_state(Time, Effects&);
+  void restore_state(const SnapshotOffered&, Effects&);
+  bool defers_election(Time);
+  void yield_leadership(Time, Effects&);
+  Position reported_end() const;
+  void prefer_source(Time, NodeId);
+  bool has_room_for(const Accept&) const;
 
   // Operators' commands (core_commands.cpp).
   void on(Time, NodeId, const Command&, Effects&);
@@ -402,7 +423,14 @@ class Core {
 
   Quiescence quiescence_;
 
+  bool is_state_behind_ = false;
+  Time yield_at_ = time_never;  // Set if this member stood for election although it was behind.
+  Time ask_for_state_at_ = time_never;
+  std::uint64_t state_requests_ = 0;
+
   // --- Learning.
+  NodeId source_;  // Sent a snapshot, and is asked for entries until `source_until_`.
+  Time source_until_ = Time::min();
   NodeId teller_;
   Position known_chosen_end_;  // Some member has everything before it.
   Time learn_again_at_ = Time::min();

@@ -32,6 +32,7 @@ void Core::note_truncate(const LogEntry& entry) {
 // Offers a later beginning to a member that lacks entries which are not kept here.
 void Core::offer(NodeId to, Effects& effects) {
   if (to == options_.self) return;
+  if (options_.has_durable_state) return offer_snapshot(to, kept_from_, effects);
   if (options_.has_state_machine) {
     if (snapshot_ && uses_snapshots()) effects.now.push_back(Send{to, *snapshot_});
     return;
@@ -51,6 +52,7 @@ void Core::offer(NodeId to, Effects& effects) {
 
 void Core::on(Time now, NodeId from, const SnapshotOffered& offered, Effects& effects) {
   if (from == options_.self) return;
+  if (is_state_lost() && offered.end >= kept_from_) return consider(now, from, offered, effects);
   if (offered.end <= chosen_end_) return consider_for_damage(now, from, offered, effects);
   // A leader has everything that was chosen before its term, or learns it from a newer leader. But
   // one that asks new members for promises is like a candidate: they may be far ahead of it.

@@ -63,6 +63,7 @@ void Core::start_pre_vote(Time now, Effects& effects) {
   // it what is chosen; another leader can get entries chosen again that members hold without
   // knowing that they are chosen.
   if (is_disk_stalled_ || !repair_.can_vouch(Position(1), "itself")) return postpone_election(now);
+  if (defers_election(now)) return postpone_election(now);
   role_ = Role::pre_candidate;
   counters_.elections += 1;
   postpone_election(now);
@@ -206,6 +207,7 @@ void Core::on(Time now, NodeId from, const CampaignNow& request, Effects& effect
   // The message is from an earlier term, whose leader has been replaced.
   if (request.ballot.member != from || request.ballot != leader_ballot_) return;
   if (is_disk_stalled_ || repair_.is_needed()) return;
+  if (is_state_behind_ && !is_only_voter()) return;
   // The leader repeats this message until somebody takes over. A candidate that started again each
   // time would never win.
   if (role_ == Role::candidate || !can_stand()) return;

@@ -21,6 +21,7 @@ void Core::on(Time now, NodeId from, const Accept& accept, Effects& effects) {
   } else {
     counters_.refused += 1;
   }
+  if (!has_room_for(accept)) return;
   acceptor_.on(from, accept, chosen_end_, effects);
   if (accept.ballot == acceptor_.promised()) {
     Position end = accept.first.plus(accept.values.size());
@@ -58,7 +59,7 @@ void Core::on(Time now, NodeId from, const Heartbeat& beat, Effects& effects) {
                                               .granted = granted,
                                               .promised = lowest,
                                               .sequence = beat.sequence,
-                                              .chosen_end = held_end(),
+                                              .chosen_end = reported_end(),
                                               .grants_lease = grants_lease,
                                               .rests = rests}});
 }
@@ -86,6 +87,8 @@ void Core::ask_to_learn(Time now, Effects& effects) {
   learn_again_at_ = now + options_.heartbeat_interval * 4;
   // Prefer the leader, because the member that reported the entries may be gone.
   NodeId to = leader_ && leader_ != options_.self ? leader_ : teller_;
+  if (source_ && now < source_until_) to = source_;
+  if (options_.has_durable_state && download_.is_whole()) return;
   // While the disk is behind, the answer would be dropped.
   if (!to || to == options_.self || is_disk_behind_) return;
   effects.now.push_back(Send{to, Learn{chosen_end_}});
@@ -139,6 +142,10 @@ void Core::on(Time now, NodeId from, const LearnResponse& response, Effects& eff
     end = end.next();
   }
   bool has_moved = end > chosen_end_;
+  if (from == source_ && has_moved) {
+    prefer_source(now, from);
+    if (end >= response.chosen_end) source_ = NodeId{};
+  }
   advance(now, end, effects);
   // The member that told of these entries first may be gone. A witness cannot teach them.
   const bool can_teach = response.chosen_end > chosen_end_ && !configuration_.is_witness(from);

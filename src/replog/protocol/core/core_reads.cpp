@@ -134,7 +134,7 @@ void Core::on_disk_failure(Time now, Effects& effects) {
   wake(now);
   give_lease_up(now, effects);
   hand_over(effects);
-  stop_leading(now, "its disk failed", effects);
+  stop_leading(now, "its disk or its state failed", effects);
 }
 
 }  // namespace cluster::replog

@@ -106,7 +106,7 @@ void Core::consider_for_damage(Time now, NodeId from, const SnapshotOffered& off
 
 // Truncates the log to a durable snapshot that covers the damage, but not all chosen entries.
 void Core::begin_after_damage(const SnapshotOffered& snapshot, Effects& effects) {
-  effects.now.push_back(RestoreState{snapshot});
+  restore_state(snapshot, effects);
   on_base(snapshot.end, snapshot.term, effects);
 }
 

@@ -12,6 +12,18 @@ void Core::on_snapshot(SnapshotOffered made, Effects& effects) {
   finish(effects);
 }
 
+void Core::forget_snapshot(std::uint64_t id) {
+  if (snapshot_ && snapshot_->id == id) snapshot_.reset();
+}
+
+// A snapshot is useless without the entries after it.
+void Core::offer_snapshot(NodeId to, Position end_min, Effects& effects) {
+  if (to == options_.self || !uses_snapshots()) return;
+  end_min = std::max(end_min, kept_from_);
+  if (snapshot_ && snapshot_->end >= end_min) return effects.now.push_back(Send{to, *snapshot_});
+  effects.now.push_back(MakeSnapshot{end_min});
+}
+
 // Decides whether to fetch an offered snapshot. Only for logs with a state machine.
 void Core::consider(Time now, NodeId from, const SnapshotOffered& offered, Effects& effects) {
   if (offered.id == 0) {
@@ -21,10 +33,12 @@ void Core::consider(Time now, NodeId from, const SnapshotOffered& offered, Effec
   if (!download_.may_begin(now, from, options_.election_timeout)) return;
   become_follower(now, "entries that it lacks are not kept any more", effects);
   log_.info("fetches a snapshot", "from", from, "end", offered.end, "bytes", offered.size);
+  prefer_source(now, from);
   download_.begin(now, from, offered, effects);
 }
 
 void Core::on(Time now, NodeId from, const SnapshotChunk& chunk, Effects& effects) {
+  if (from == source_ && !chunk.data.empty()) prefer_source(now, from);
   if (download_.on(now, from, chunk, effects)) return;
   log_.info("a snapshot is gone before it was whole", "from", from);
   learn_again_at_ = now;
@@ -49,21 +63,25 @@ void Core::on_installed(Time now, const SnapshotOffered& offered, bool is_sound,
     learn_again_at_ = now;
     if (known_chosen_end_ > chosen_end_) ask_to_learn(now, effects);
   } else {
+    if (source_) prefer_source(now, source_);
     if (!snapshot_ || offered.end > snapshot_->end) snapshot_ = offered;
     // Comes before `begin_at`, so that nothing is applied in between.
     if (offered.end > chosen_end_) {
       if (role_ == Role::leader) stop_leading(now, "a later snapshot is here", effects);
-      effects.now.push_back(RestoreState{offered});
+      restore_state(offered, effects);
       begin_at(now, offered, effects);
       if (is_reconfigured_) follow_configuration(now, effects);
     } else if (damage().first_before(offered.end)) {
       begin_after_damage(offered, effects);
+    } else if (is_state_lost() && offered.end >= kept_from_) {
+      restore_state(offered, effects);
     }
   }
   finish(effects);
 }
 
 void Core::on(Time now, NodeId from, const SnapshotFetch& request, Effects& effects) {
+  if (request.id == 0) return offer_snapshot(from, Position(request.offset), effects);
   if (from == options_.self || !catch_up_queue_.admit(now, from, request)) return;
   catch_up_queue_.charge(options_.snapshot_chunk_bytes);
   effects.now.push_back(

@@ -48,6 +48,12 @@ struct SendSnapshot {
   std::size_t bytes_max = 0;
   friend bool operator==(const SendSnapshot&, const SendSnapshot&) = default;
 };
+// Another member needs a snapshot that reaches at least to `end`, and there is none. The driver
+// makes one and calls `Core::on_snapshot`.
+struct MakeSnapshot {
+  Position end;
+  friend bool operator==(const MakeSnapshot&, const MakeSnapshot&) = default;
+};
 // Replaces the state machine's state by this snapshot, whatever it has applied.
 struct RestoreState {
   SnapshotOffered snapshot;
@@ -142,10 +148,10 @@ struct RangeCompared {
   friend bool operator==(const RangeCompared&, const RangeCompared&) = default;
 };
 
-using Action =
-    std::variant<Send, SendStored, WriteSnapshot, SendSnapshot, RestoreState, Chosen, LogBegins,
-                 ForgetBefore, Appended, AppendFailed, CaughtUp, CommandEnded, LeadershipChanged,
-                 Release, MembersChanged, Repaired, ScrubRange, SumRange, RangeCompared>;
+using Action = std::variant<Send, SendStored, WriteSnapshot, SendSnapshot, RestoreState, Chosen,
+                            LogBegins, ForgetBefore, Appended, AppendFailed, CaughtUp, CommandEnded,
+                            LeadershipChanged, Release, MembersChanged, Repaired, ScrubRange,
+                            SumRange, RangeCompared, MakeSnapshot>;
 
 struct SetPromise {
   Ballot ballot;

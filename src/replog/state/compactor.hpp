@@ -1,0 +1,77 @@
+// Saves a log's state and truncates the log behind it: a state in memory by a snapshot, a
+// `DurableState` by a sync. Also takes the snapshots that callers and members ask for. Node thread
+// only.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "replog/driver/core_runner.hpp"
+#include "replog/state/compaction_policy.hpp"
+#include "replog/state/state_threads.hpp"
+#include "replog/state/transient_snapshots.hpp"
+
+namespace cluster::replog {
+
+// How much of the covered entries a compaction drops.
+enum class Compaction : std::uint8_t {
+  usual,   // As the `SnapshotPolicy` says.
+  tight,   // All but those that a member needs after a snapshot that it fetches.
+  urgent,  // All.
+};
+
+// Returns the error of a call that stops waiting for the state; `why` is timed_out or cancelled.
+Error state_call_given_up(Errc why, Outcome);
+
+class Compactor {
+ public:
+  Compactor(CoreRunner&, const Store&, StateThreads&, std::shared_ptr<SnapshotShelf>);
+
+  void pass(const LogEntry& entry) { policy_.pass(entry); }
+  void on_restored(const SnapshotOffered&);
+  void on_resumed(const StatePlace&);
+
+  // Requests, which `begin_due` carries out.
+  void request(Compaction);
+  void request_snapshot(Promise<Position>, const runtime::CallTerms&);
+  void request_snapshot_for_member();
+  // Begins the work that is due for the state, which is idle at `place`.
+  void begin_due(const StatePlace& place);
+
+  TransientSnapshots* transient() const { return transient_.get(); }  // Null for a state in memory.
+  std::uint64_t snapshots() const { return snapshots_; }
+  void stop(const Error& why) { snapshot_calls_.fail(why); }
+
+ private:
+  using Mark = CompactionPolicy::Mark;
+
+  void sync(const StatePlace&, bool then_snapshot);
+  void begin_snapshot(const StatePlace&);
+  void write_snapshot(const StatePlace&, const Mark&);
+  void end_snapshot(const Mark&, const Result<SnapshotOffered>&);
+  void note_offered(const SnapshotOffered& made);
+  std::optional<CompactionPolicy::Demand> demand() const;
+  Mark cut(const Mark& saved);
+  void truncate(const Mark& saved);
+
+  CoreRunner& runner_;
+  StateThreads& threads_;
+  const std::shared_ptr<SnapshotShelf> shelf_;
+  CompactionPolicy policy_;
+  std::unique_ptr<TransientSnapshots> transient_;
+
+  std::optional<Compaction> requested_;
+  bool is_wanted_by_member_ = false;
+  Time retry_at_ = Time::min();  // Members' requests are ignored until then, after a failure.
+  bool is_writing_ = false;      // A snapshot is being made.
+  // For a state in memory: the newest snapshot, after older ones that other members still fetch.
+  std::vector<SnapshotOffered> offered_;
+  std::uint64_t attempts_ = 0;  // Number of snapshots that were begun.
+  std::uint64_t snapshots_ = 0;
+  // Callers that wait for a snapshot, with the attempt that will answer them.
+  runtime::CallList<Position, std::uint64_t> snapshot_calls_;
+};
+
+}  // namespace cluster::replog

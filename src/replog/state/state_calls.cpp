@@ -1,0 +1,184 @@
+#include "replog/state/state_calls.hpp"
+
+#include <utility>
+
+#include "replog/protocol/only_data.hpp"
+#include "replog/state/guarded_call.hpp"
+
+namespace cluster::replog {
+namespace {
+
+Error was_closed() { return {Errc::closed, "the log was closed"}; }
+
+Error needs_replicated_state(const std::string& what) {
+  return {Errc::unsupported,
+          what + " is for a ReplicatedState: set LogOptions::state instead of state_machine"};
+}
+
+}  // namespace
+
+StateCalls::StateCalls(const LogOptions& options, StateOwner owner, SessionLimits limits,
+                       std::shared_ptr<SnapshotShelf> shelf)
+    : machine_(options.state_machine),
+      state_(options.state),
+      durable_(durable_state(options)),
+      owner_(owner),
+      limits_(limits),
+      shelf_(std::move(shelf)),
+      sessions_(limits) {}
+
+Result<std::vector<ProposalOutcome>> StateCalls::apply(std::vector<LogEntry> batch,
+                                                       const StatePlace& place) {
+  std::vector<ProposalOutcome> outcomes;
+  if (machine_ != nullptr) {
+    const Position first = batch.front().position;
+    auto applied = guarded_call([&] { return apply_to_machine(std::move(batch)); });
+    if (applied) return outcomes;
+    return state_error("apply the entries from " + to_field(first), applied.error());
+  }
+  outcomes.reserve(batch.size());
+  for (LogEntry& entry : batch) {
+    const Position at = entry.position;
+    auto applied = guarded_call([&] { return apply_to_state(std::move(entry), outcomes); });
+    if (!applied) return state_error("apply entry " + to_field(at), applied.error());
+    if (is_closed()) return was_closed();
+  }
+  count_sessions();
+  if (auto committed = commit(place); !committed) return std::move(committed).error();
+  return outcomes;
+}
+
+Result<void> StateCalls::apply_to_machine(std::vector<LogEntry> batch) {
+  for (const LogEntry& entry : batch) {
+    if (entry.value.kind != Kind::proposal) continue;
+    return needs_replicated_state("the proposal at " + to_field(entry.position));
+  }
+  auto shown = only_data(std::move(batch));
+  if (!shown) return std::move(shown).error();
+  machine_->apply(*shown);
+  return {};
+}
+
+Result<void> StateCalls::apply_to_state(LogEntry entry, std::vector<ProposalOutcome>& outcomes) {
+  if (entry.value.kind == Kind::proposal) {
+    auto outcome = sessions_.apply(Entry{entry.position, std::move(entry.value.data)}, *state_);
+    if (!outcome) return std::move(outcome).error();
+    outcomes.push_back(*std::move(outcome));
+    return {};
+  }
+  auto data = appended_data(std::move(entry.value));
+  if (!data) return std::move(data).error();
+  auto result = state_->apply(Entry{entry.position, *std::move(data)});
+  return result ? Result<void>{} : std::move(result).error();
+}
+
+Result<void> StateCalls::commit(const StatePlace& place) {
+  if (durable_ == nullptr || committed_.applied_end == place.end) return {};
+  committed_ = encode_checkpoint({owner_, place, sessions_.encode()});
+  auto done = guarded_call([&] { return durable_->commit(committed_); });
+  if (!done) return state_error("commit at position " + to_field(place.end), done.error());
+  return {};
+}
+
+Result<void> StateCalls::sync(const StatePlace& place) {
+  if (durable_ == nullptr) return {};
+  if (auto committed = commit(place); !committed) return committed;
+  if (is_closed()) return was_closed();
+  auto synced = guarded_call([&] { return durable_->sync(); });
+  if (!synced) return state_error("sync", synced.error());
+  return {};
+}
+
+Result<void> StateCalls::begin_snapshot() {
+  auto job = guarded_call(
+      [&] { return machine_ != nullptr ? machine_->begin_snapshot() : state_->begin_snapshot(); });
+  if (!job) return std::move(job).error();
+  if (is_closed()) return was_closed();
+  if (!*job) return Error{Errc::invalid_argument, "begin_snapshot returned an empty job"};
+  job_ = *std::move(job);
+  if (durable_ != nullptr) {
+    head_ = {SnapshotHead::Content::checkpoint, committed_.log_state};
+    return {};
+  }
+  // Until the first proposal, members that still have a `StateMachine` can use the snapshot.
+  head_.body = sessions_.encode();
+  head_.content =
+      head_.body.empty() ? SnapshotHead::Content::none : SnapshotHead::Content::sessions;
+  return {};
+}
+
+Result<SnapshotOffered> StateCalls::write_snapshot(const SnapshotOffered& about, Time now) {
+  SnapshotJob job = std::exchange(job_, nullptr);
+  if (is_cancelled_) return was_closed();
+  const SnapshotHead head = std::exchange(head_, {});
+  auto made = write_state_snapshot({*shelf_, is_cancelled_}, about, head, std::move(job));
+  if (made) shelf_->clear_up(now);
+  return made;
+}
+
+Result<void> StateCalls::restore(const SnapshotOffered& snapshot) {
+  auto use = [&](const SnapshotHead& head, SnapshotReader& reader) -> Result<void> {
+    if (state_ != nullptr) return restore_state(snapshot.end, head, reader);
+    if (head.content != SnapshotHead::Content::none) return needs_replicated_state("it");
+    return machine_->restore(reader);
+  };
+  auto restored =
+      read_state_snapshot({*shelf_, is_cancelled_, state_ != nullptr}, snapshot.id, use);
+  if (!restored) {
+    return state_error("restore the snapshot to " + to_field(snapshot.end), restored.error());
+  }
+  if (is_closed()) return was_closed();
+  // The snapshot may be another log's backup, or have no checkpoint, so the state gets a new one.
+  committed_ = {};
+  return sync({snapshot.end, snapshot.term, snapshot.configuration});
+}
+
+Result<void> StateCalls::restore_state(Position end, const SnapshotHead& head,
+                                       SnapshotReader& reader) {
+  const bool has_checkpoint = head.content == SnapshotHead::Content::checkpoint;
+  const StateCheckpoint expected{end, head.body};
+  Bytes sessions = head.body;
+  if (has_checkpoint) {
+    auto checkpoint = decode_checkpoint(expected);
+    if (!checkpoint) return std::move(checkpoint).error();
+    sessions = checkpoint->sessions;
+  }
+  if (auto loaded = load_sessions(sessions.view()); !loaded) return loaded;
+  if (auto restored = state_->restore(reader); !restored) return restored;
+  if (durable_ == nullptr || is_closed()) return {};
+  auto found = durable_->checkpoint();
+  if (!found) return std::move(found).error();
+  if (!has_checkpoint || *found == expected) return {};
+  return Error{Errc::corrupt, "afterwards it has another checkpoint, of position " +
+                                  to_field(found->applied_end) +
+                                  "; a snapshot must hold the data and the checkpoint as they were "
+                                  "when begin_snapshot was called"};
+}
+
+Result<Callback> StateCalls::read_snapshot(std::uint64_t id,
+                                           const runtime::BackgroundRestore::Job& job) {
+  Result<Callback> install = was_closed();
+  auto use = [&](const SnapshotHead& head, SnapshotReader& reader) -> Result<void> {
+    if (head.content != SnapshotHead::Content::none) return needs_replicated_state("the snapshot");
+    install = job(reader);
+    return install ? Result<void>{} : install.error();
+  };
+  auto read = read_state_snapshot({*shelf_, is_cancelled_}, id, use);
+  if (!read) return std::move(read).error();
+  return install;
+}
+
+Result<void> StateCalls::load_sessions(ByteView bytes) {
+  auto table = SessionTable::decode(bytes, limits_);
+  if (!table) return std::move(table).error();
+  sessions_ = *std::move(table);
+  count_sessions();
+  return {};
+}
+
+void StateCalls::count_sessions() {
+  session_count_.store(sessions_.sessions(), std::memory_order_relaxed);
+  result_bytes_.store(sessions_.result_bytes(), std::memory_order_relaxed);
+}
+
+}  // namespace cluster::replog

@@ -1,0 +1,86 @@
+// Makes all calls of an application's `StateMachine`, `ReplicatedState` or `DurableState`, and
+// keeps the sessions that belong to that state. Exceptions become errors.
+//
+// Threads: any, inside `enter` unless stated otherwise.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <vector>
+
+#include "cluster/log.hpp"
+#include "replog/protocol/types.hpp"
+#include "replog/sessions/session_table.hpp"
+#include "replog/state/snapshot_streams.hpp"
+#include "runtime/background_restore.hpp"
+#include "runtime/gate.hpp"
+
+namespace cluster::replog {
+
+inline DurableState* durable_state(const LogOptions& options) {
+  return dynamic_cast<DurableState*>(options.state);
+}
+
+class StateCalls {
+ public:
+  StateCalls(const LogOptions&, StateOwner, SessionLimits, std::shared_ptr<SnapshotShelf>);
+
+  // Runs `f`, unless the log is being closed.
+  template <class F>
+  void enter(F f) {
+    if (!is_abandoned_) gate_.enter(std::move(f));
+  }
+  // The state itself may close the log, during any call.
+  bool is_closed() const { return gate_.is_closed(); }
+
+  // Applies a batch that ends at `place`. Returns the outcomes of its proposals.
+  Result<std::vector<ProposalOutcome>> apply(std::vector<LogEntry>, const StatePlace& place);
+  // Makes a `DurableState` durable up to `place`; does nothing for others.
+  Result<void> sync(const StatePlace& place);
+  // Takes the view that `write_snapshot` writes. Must follow `sync`.
+  Result<void> begin_snapshot();
+  Result<void> restore(const SnapshotOffered&);
+  Result<void> load_sessions(ByteView);
+
+  // Background thread, outside `enter`.
+  Result<SnapshotOffered> write_snapshot(const SnapshotOffered& about, Time now);
+  Result<Callback> read_snapshot(std::uint64_t id, const runtime::BackgroundRestore::Job&);
+
+  // The rest may be called at any time.
+  std::size_t sessions() const { return session_count_; }
+  std::size_t result_bytes() const { return result_bytes_; }
+  void cancel_streams() { is_cancelled_ = true; }
+  void abandon() { is_abandoned_ = true; }  // Starts no more calls.
+  void close() { gate_.close(); }           // Waits for a call that runs on another thread.
+  // Releases a view that was not written. Must follow `close` and the end of background work.
+  void drop_snapshot() { job_ = nullptr; }
+
+ private:
+  Result<void> apply_to_machine(std::vector<LogEntry>);
+  Result<void> apply_to_state(LogEntry, std::vector<ProposalOutcome>&);
+  Result<void> commit(const StatePlace&);
+  Result<void> restore_state(Position end, const SnapshotHead&, SnapshotReader&);
+  void count_sessions();
+
+  StateMachine* const machine_;  // Either this or `state_` is null.
+  ReplicatedState* const state_;
+  DurableState* const durable_;
+  const StateOwner owner_;
+  const SessionLimits limits_;
+  const std::shared_ptr<SnapshotShelf> shelf_;
+
+  SessionTable sessions_;
+  StateCheckpoint committed_;
+  // The snapshot that was begun. It stays here because it may refer to the state, and so must not
+  // outlive the log in some queue.
+  SnapshotJob job_;
+  SnapshotHead head_;
+
+  runtime::Gate gate_;
+  std::atomic<bool> is_cancelled_ = false;
+  std::atomic<bool> is_abandoned_ = false;
+  std::atomic<std::size_t> session_count_ = 0;
+  std::atomic<std::size_t> result_bytes_ = 0;
+};
+
+}  // namespace cluster::replog

@@ -1,0 +1,26 @@
+// Finds where a log's state continues after a start: at a snapshot, or at its own checkpoint.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "cluster/log.hpp"
+#include "replog/state/checkpoint.hpp"
+#include "replog/storage/snapshot_files.hpp"
+#include "replog/storage/store.hpp"
+
+namespace cluster::replog {
+
+struct DriverSnapshots {
+  std::shared_ptr<SnapshotFiles> files;
+  std::vector<SnapshotOffered> sound;    // Newest first.
+  std::optional<Checkpoint> checkpoint;  // Set for a `DurableState` that is not new.
+};
+
+// Fails with `wrong_cluster` if the state belongs to another log, and with `corrupt` if it is
+// damaged or cannot be brought up to the log's first entry.
+Result<DriverSnapshots> recover_state(const LogOptions&, const Identity&, LogId, const Recovered&,
+                                      std::shared_ptr<SnapshotFiles>);
+
+}  // namespace cluster::replog
