@@ -34,7 +34,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.AgentInfo, "drain_agent", timeout, {
@@ -66,7 +67,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.AgentInfo, "deactivate_agent", timeout, {
@@ -90,7 +92,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.AgentInfo, "activate_agent", timeout, {
@@ -116,7 +119,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.AgentInfo, "label_agent", timeout, {
@@ -142,7 +146,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.AgentInfo, "schedule_maintenance", timeout, {
@@ -167,7 +172,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.AgentInfo, "cancel_maintenance", timeout, {
@@ -192,7 +198,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.AgentInfo, "remove_agent", timeout, {
@@ -231,7 +238,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.AgentInfo, "reserve_resources", timeout, {
@@ -257,7 +265,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.AgentInfo, "unreserve_resources", timeout, {
@@ -286,7 +295,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         self._call(object, "remove_framework", timeout, {
@@ -327,7 +337,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.RoleInfo, "set_weight", timeout, {
@@ -354,7 +365,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.RoleInfo, "set_quota", timeout, {
@@ -379,7 +391,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         self._call(object, "remove_quota", timeout, {
@@ -403,7 +416,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         self._call(object, "remove_role", timeout, {
@@ -440,7 +454,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.AgentReservation, "reserve_agents", timeout, {
@@ -464,7 +479,8 @@ class AgentsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         self._call(object, "remove_reservation", timeout, {

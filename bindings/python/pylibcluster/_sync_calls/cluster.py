@@ -21,6 +21,7 @@ class ClusterCalls(SyncCaller):
         addresses: Sequence[str] | None = None,
         role: str = "",
         project: str = "",
+        idempotency_key: str = "",
         timeout: Seconds | None = None,
     ) -> api.NewJoinToken:
         """Creates a token with which machines join or a user logs in. One for agents needs the
@@ -33,6 +34,8 @@ class ClusterCalls(SyncCaller):
         `addresses`: Where newcomers reach masters. Default: the members'.
         `role`: Limits the rights to this role and its subroles.
         `project`: Limits the rights to this project. Default: the client's project.
+        `idempotency_key`: A repetition with this key creates no token, and fails with
+        `already_exists` and the id.
         """
         return self._call(api.NewJoinToken, "create_join_token", timeout, {
             "kind": kind,
@@ -43,6 +46,7 @@ class ClusterCalls(SyncCaller):
             "addresses": addresses,
             "role": role,
             "project": project,
+            "idempotency_key": idempotency_key,
         })
 
     def join_tokens(self, *, timeout: Seconds | None = None) -> list[api.JoinTokenInfo]:
@@ -63,7 +67,8 @@ class ClusterCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         self._call(object, "remove_join_token", timeout, {
@@ -107,7 +112,8 @@ class ClusterCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.AuthorityInfo, "configure_authority", timeout, {
@@ -134,7 +140,8 @@ class ClusterCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.AuthorityInfo, "rotate_authority", timeout, {
@@ -164,7 +171,8 @@ class ClusterCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.AuthorityInfo, "import_authority", timeout, {

@@ -24,7 +24,8 @@ class JobsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.JobHandle, "submit", timeout, {
@@ -130,7 +131,8 @@ class JobsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.JobHandle, "stop_job", timeout, {
@@ -157,7 +159,8 @@ class JobsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.JobHandle, "retry_job", timeout, {
@@ -219,7 +222,8 @@ class JobsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.ScheduleInfo, "set_schedule", timeout, {
@@ -251,7 +255,8 @@ class JobsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.ScheduleInfo, "pause_schedule", timeout, {
@@ -275,7 +280,8 @@ class JobsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.ScheduleInfo, "resume_schedule", timeout, {
@@ -300,7 +306,8 @@ class JobsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.JobHandle, "run_schedule", timeout, {
@@ -324,7 +331,8 @@ class JobsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         self._call(object, "remove_schedule", timeout, {

@@ -23,7 +23,8 @@ class NodeCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.PoolInfo, "set_pool", timeout, {
@@ -55,7 +56,8 @@ class NodeCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.PoolInfo, "pause_pool", timeout, {
@@ -79,7 +81,8 @@ class NodeCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.PoolInfo, "resume_pool", timeout, {
@@ -104,7 +107,8 @@ class NodeCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         self._call(object, "remove_pool", timeout, {
@@ -130,7 +134,8 @@ class NodeCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         self._call(object, "remove_pool_machine", timeout, {
@@ -153,6 +158,7 @@ class NodeCalls(SyncCaller):
         *,
         keep_volumes: bool = False,
         force: bool = False,
+        idempotency_key: str = "",
         timeout: Seconds | None = None,
     ) -> list[api.AgentInfo]:
         """Begins to drain all agents with an attribute ("cloud=a"), and keeps pools from adding
@@ -162,11 +168,13 @@ class NodeCalls(SyncCaller):
         `keep_volumes`: Drains each agent as `drain_agent` does, for machines that will return with
         their data.
         `force`: Leaves all volumes behind except those of ordered instances.
+        `idempotency_key`: As in `ChangeOptions`.
         """
         return self._call(list[api.AgentInfo], "drain_agents", timeout, {
             "attribute": attribute,
             "keep_volumes": keep_volumes,
             "force": force,
+            "idempotency_key": idempotency_key,
         })
 
     def activate_agents(

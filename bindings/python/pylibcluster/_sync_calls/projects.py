@@ -35,7 +35,8 @@ class ProjectsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.ProjectInfo, "create_project", timeout, {
@@ -111,7 +112,8 @@ class ProjectsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.ProjectInfo, "change_project", timeout, {
@@ -139,7 +141,8 @@ class ProjectsCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         self._call(object, "remove_project", timeout, {

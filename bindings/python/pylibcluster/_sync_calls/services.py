@@ -25,7 +25,8 @@ class ServicesCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.Deployment, "deploy", timeout, {
@@ -133,7 +134,8 @@ class ServicesCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.Deployment, "scale", timeout, {
@@ -160,7 +162,8 @@ class ServicesCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.Deployment, "rollback", timeout, {
@@ -185,7 +188,8 @@ class ServicesCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.Deployment, "restart", timeout, {
@@ -209,7 +213,8 @@ class ServicesCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.Deployment, "promote", timeout, {
@@ -233,7 +238,8 @@ class ServicesCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.Deployment, "pause_deployment", timeout, {
@@ -257,7 +263,8 @@ class ServicesCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.Deployment, "resume_deployment", timeout, {
@@ -281,7 +288,8 @@ class ServicesCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.Deployment, "cancel_deployment", timeout, {
@@ -305,7 +313,8 @@ class ServicesCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.Deployment, "remove_service", timeout, {

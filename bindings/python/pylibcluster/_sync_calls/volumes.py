@@ -10,27 +10,40 @@ from pylibcluster._records import Seconds
 
 class VolumesCalls(SyncCaller):
 
-    def volumes(self, *, agent: str = "", timeout: Seconds | None = None) -> api.VolumeList:
+    def volumes(
+        self,
+        *,
+        agent: str = "",
+        idempotency_key: str = "",
+        timeout: Seconds | None = None,
+    ) -> api.VolumeList:
         """Lists persistent volumes. Fails instead of returning an empty list if no agent responds.
 
         `agent`: Considers only this agent. Several may have volumes of the same name.
+        `idempotency_key`: As in `ChangeOptions`, for the calls that change a volume.
         """
-        return self._call(api.VolumeList, "volumes", timeout, {"agent": agent})
+        return self._call(api.VolumeList, "volumes", timeout, {
+            "agent": agent,
+            "idempotency_key": idempotency_key,
+        })
 
     def remove_volume(
         self,
         volume: str,
         *,
         agent: str = "",
+        idempotency_key: str = "",
         timeout: Seconds | None = None,
     ) -> list[api.VolumeRef]:
         """Deletes a volume with its data. Fails while a task uses it or an instance needs it.
 
         `agent`: Considers only this agent. Several may have volumes of the same name.
+        `idempotency_key`: As in `ChangeOptions`, for the calls that change a volume.
         """
         return self._call(list[api.VolumeRef], "remove_volume", timeout, {
             "volume": volume,
             "agent": agent,
+            "idempotency_key": idempotency_key,
         })
 
     def assign_volume(
@@ -39,16 +52,19 @@ class VolumesCalls(SyncCaller):
         role: str,
         *,
         agent: str = "",
+        idempotency_key: str = "",
         timeout: Seconds | None = None,
     ) -> list[api.VolumeRef]:
         """Lets only tasks of this role mount the volume. Running tasks keep their mounts.
 
         `agent`: Considers only this agent. Several may have volumes of the same name.
+        `idempotency_key`: As in `ChangeOptions`, for the calls that change a volume.
         """
         return self._call(list[api.VolumeRef], "assign_volume", timeout, {
             "volume": volume,
             "role": role,
             "agent": agent,
+            "idempotency_key": idempotency_key,
         })
 
     def share_volume(
@@ -56,15 +72,18 @@ class VolumesCalls(SyncCaller):
         volume: str,
         *,
         agent: str = "",
+        idempotency_key: str = "",
         timeout: Seconds | None = None,
     ) -> list[api.VolumeRef]:
         """Lets tasks of all roles mount the volume.
 
         `agent`: Considers only this agent. Several may have volumes of the same name.
+        `idempotency_key`: As in `ChangeOptions`, for the calls that change a volume.
         """
         return self._call(list[api.VolumeRef], "share_volume", timeout, {
             "volume": volume,
             "agent": agent,
+            "idempotency_key": idempotency_key,
         })
 
     def use_volume(
@@ -87,7 +106,8 @@ class VolumesCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.VolumeRef, "use_volume", timeout, {
@@ -118,7 +138,8 @@ class VolumesCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.Deployment, "grow_volume", timeout, {
@@ -146,7 +167,8 @@ class VolumesCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         return self._call(api.VolumeMoveInfo, "move_volume", timeout, {
@@ -171,7 +193,8 @@ class VolumesCalls(SyncCaller):
         `expected_revision`: The change fails with `conflict` unless the service, schedule, job,
         secret, role or agent has this `revision`. 0: it must not exist.
         `idempotency_key`: A change that is repeated with the same key takes effect once, and yields
-        its first result. Default: a random key, which covers the client's own retries.
+        its first result. A key lasts for 24 hours. Default: a random one, which covers the client's
+        own retries.
         `force`: Overrides the safety check that the call describes.
         """
         self._call(object, "cancel_volume_move", timeout, {
@@ -205,17 +228,20 @@ class VolumesCalls(SyncCaller):
         *,
         name: str = "",
         agent: str = "",
+        idempotency_key: str = "",
         timeout: Seconds | None = None,
     ) -> api.VolumeResult:
         """Copies a volume, or all of a service or instance, as they are at one moment. The
         snapshots are volumes on the same agents.
 
         `name`: Is appended to each volume's name, after a dot. Default: "snapshot-TIME".
+        `idempotency_key`: As in `ChangeOptions`.
         """
         return self._call(api.VolumeResult, "snapshot_volumes", timeout, {
             "source": source,
             "name": name,
             "agent": agent,
+            "idempotency_key": idempotency_key,
         })
 
     def copy_volume(
@@ -226,12 +252,14 @@ class VolumesCalls(SyncCaller):
         to: str = "",
         force: bool = False,
         agent: str = "",
+        idempotency_key: str = "",
         timeout: Seconds | None = None,
     ) -> api.VolumeResult:
         """Copies a volume to another name or agent. A plain name means the volume's own project.
 
         `to`: The agent that gets the copy. Default: the same.
         `force`: Replaces a volume of that name, and ends the tasks that use it.
+        `idempotency_key`: As in `ChangeOptions`.
         """
         return self._call(api.VolumeResult, "copy_volume", timeout, {
             "volume": volume,
@@ -239,6 +267,7 @@ class VolumesCalls(SyncCaller):
             "to": to,
             "force": force,
             "agent": agent,
+            "idempotency_key": idempotency_key,
         })
 
     def back_up_volumes(
@@ -251,6 +280,7 @@ class VolumesCalls(SyncCaller):
         force: bool = False,
         keep: int = 0,
         agent: str = "",
+        idempotency_key: str = "",
         timeout: Seconds | None = None,
     ) -> api.VolumeResult:
         """Backs up a volume, or all of a service or instance. `place` is a new file or a directory
@@ -262,6 +292,7 @@ class VolumesCalls(SyncCaller):
         `snapshot`: Saves all volumes at one moment, and only pauses their tasks.
         `force`: Replaces `snapshot`: ends the tasks. Services start them again.
         `keep`: Then removes all but this many backups from the directory. 0: none.
+        `idempotency_key`: As in `ChangeOptions`.
         """
         return self._call(api.VolumeResult, "back_up_volumes", timeout, {
             "name": name,
@@ -271,6 +302,7 @@ class VolumesCalls(SyncCaller):
             "force": force,
             "keep": keep,
             "agent": agent,
+            "idempotency_key": idempotency_key,
         })
 
     def volume_backups(
@@ -305,6 +337,7 @@ class VolumesCalls(SyncCaller):
         at: str = "",
         force: bool = False,
         agent: str = "",
+        idempotency_key: str = "",
         timeout: Seconds | None = None,
     ) -> api.VolumeResult:
         """Restores a backup of `back_up_volumes`; "-" is the standard input. All files are verified
@@ -314,6 +347,7 @@ class VolumesCalls(SyncCaller):
         replaced.
         `at`: The time in the names of the files. Default: the latest complete backup.
         `force`: Ends the tasks that use the volumes. Services start them again.
+        `idempotency_key`: As in `ChangeOptions`.
         """
         return self._call(api.VolumeResult, "restore_volumes", timeout, {
             "name": name,
@@ -322,6 +356,7 @@ class VolumesCalls(SyncCaller):
             "at": at,
             "force": force,
             "agent": agent,
+            "idempotency_key": idempotency_key,
         })
 
     def back_up_volumes_with_progress(
@@ -334,6 +369,7 @@ class VolumesCalls(SyncCaller):
         force: bool = False,
         keep: int = 0,
         agent: str = "",
+        idempotency_key: str = "",
         timeout: Seconds | None = None,
     ) -> SyncStream[api.VolumeResult]:
         """Runs `back_up_volumes` while the stream is read, and yields its result in parts.
@@ -343,6 +379,7 @@ class VolumesCalls(SyncCaller):
         `snapshot`: Saves all volumes at one moment, and only pauses their tasks.
         `force`: Replaces `snapshot`: ends the tasks. Services start them again.
         `keep`: Then removes all but this many backups from the directory. 0: none.
+        `idempotency_key`: As in `ChangeOptions`.
         """
         return self._stream(api.VolumeResult, "back_up_volumes_with_progress", timeout, {
             "name": name,
@@ -352,6 +389,7 @@ class VolumesCalls(SyncCaller):
             "force": force,
             "keep": keep,
             "agent": agent,
+            "idempotency_key": idempotency_key,
         })
 
     def restore_volumes_with_progress(
@@ -363,6 +401,7 @@ class VolumesCalls(SyncCaller):
         at: str = "",
         force: bool = False,
         agent: str = "",
+        idempotency_key: str = "",
         timeout: Seconds | None = None,
     ) -> SyncStream[api.VolumeResult]:
         """Runs `restore_volumes` while the stream is read, and yields its result in parts.
@@ -371,6 +410,7 @@ class VolumesCalls(SyncCaller):
         replaced.
         `at`: The time in the names of the files. Default: the latest complete backup.
         `force`: Ends the tasks that use the volumes. Services start them again.
+        `idempotency_key`: As in `ChangeOptions`.
         """
         return self._stream(api.VolumeResult, "restore_volumes_with_progress", timeout, {
             "name": name,
@@ -379,4 +419,5 @@ class VolumesCalls(SyncCaller):
             "at": at,
             "force": force,
             "agent": agent,
+            "idempotency_key": idempotency_key,
         })
