@@ -21,7 +21,7 @@ environment = {**os.environ, "CLUSTER_LIBRARY": os.path.abspath(library), "PYTHO
 subprocess.run([sys.executable, "native_build.py"], cwd=staged, env=environment, check=True)
 if subprocess.run([sys.executable, "-m", "mypy", "--version"], capture_output=True).returncode == 0:
     subprocess.run([sys.executable, "-m", "mypy", "--cache-dir=/dev/null", "pylibcluster", "cluster.py",
-                    *sorted(staged.glob("examples/*.py"))], cwd=staged, env=environment, check=True)
+                    "tests/wrong_types.py", *sorted(staged.glob("examples/*.py"))], cwd=staged, env=environment, check=True)
 else:
     print("skipped: type hints: mypy is not installed", flush=True)
 subprocess.run([sys.executable, "-m", "pylibcluster.demo"], cwd=staged, env=environment, check=True)

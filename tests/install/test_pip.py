@@ -62,6 +62,10 @@ class Pip(unittest.TestCase):
             raise unittest.SkipTest("pip reaches no package index, from which it takes setuptools and cffi")
         run(cls.python, "-m", "pip", "install", cls.url, env={**os.environ, "CMAKE_ARGS": options}, timeout=1500)
 
+    def test_the_pure_client_installs_beside_it_and_loads_no_library(self):
+        run(self.python, "-m", "pip", "install", self.url + "-client")
+        self.assertIn("False", run(self.python, "-c", "import sys, pylibcluster_client; print('pylibcluster' in sys.modules)"))
+
     def test_the_demo_runs_by_both_names(self):
         for name in ("pylibcluster.demo", "cluster.demo"):
             self.assertIn("together they count to 2", run(self.python, "-m", name))

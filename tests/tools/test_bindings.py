@@ -36,6 +36,8 @@ class Bindings(unittest.TestCase):
         root = self.tree_with("Duration drying = std::chrono::minutes(2);  // For each coat; see {x}.")
         self.assertEqual(0, generate(root).returncode)
         for name, wanted in (("python/pylibcluster/_calls/walls.py", r"from_: str,.*drying: Seconds = 120,.*each coat"),
+                             ("python/pylibcluster/_sync_calls/walls.py", r"  def paint\("),
+                             ("../src/client/json/generated/http_methods.inc", r'"paint", \.refusal'),
                              ("go/client_walls.go", r"// Paint paints a wall.*options \.\.\.PaintOptions\) error"),
                              ("go/records_client.go", r"see \{x\}\. Nil: 120 s\.\s+Drying \*time.Duration")):
             self.assertRegex((root / "bindings" / name).read_text(), "(?s)" + wanted)
@@ -43,6 +45,12 @@ class Bindings(unittest.TestCase):
         done = generate(root, "--check")
         self.assertEqual(1, done.returncode)
         self.assertRegex(done.stderr, r"(?s)client_walls.go.*all.inc")
+
+    def test_each_method_is_offered_over_http_or_listed_in_the_manual(self):
+        table = (ROOT / "src/client/json/generated/http_methods.inc").read_text()
+        manual = (ROOT / "docs/http-clients.md").read_text()
+        missing = [name for name in re.findall(r'"(\w+)", \.refusal', table) if f"`{name}`" not in manual]
+        self.assertEqual([], missing, "see tools/bindings.d/http_methods.py")
 
     def test_what_a_binding_cannot_express_is_refused(self):
         for members, problem in (("std::set<int> colors{};", "PaintOptions uses std::set<int>"),

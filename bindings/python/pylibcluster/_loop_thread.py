@@ -4,9 +4,12 @@ from __future__ import annotations
 import asyncio
 import concurrent.futures
 import inspect
+import math
 import os
+import queue
 import threading
-from collections.abc import AsyncIterable, Awaitable, Callable, Iterator
+import time
+from collections.abc import AsyncIterable, Awaitable, Callable, Coroutine, Iterator
 from typing import Any, ParamSpec, Self, TypeVar, overload
 
 from pylibcluster._errors import Closed, ClusterError
@@ -14,6 +17,7 @@ from pylibcluster._errors import Closed, ClusterError
 _Value = TypeVar("_Value")
 _Given = ParamSpec("_Given")
 CLEANUP_MAX = 5  # Seconds that a cancelled task gets to end.
+SIGNAL_INTERVAL = 0.2  # A signal that another thread receives does not interrupt a wait.
 WOULD_DEADLOCK = 19
 
 
@@ -26,6 +30,31 @@ class _Executor(concurrent.futures.ThreadPoolExecutor):
         done: concurrent.futures.Future[_Value] = concurrent.futures.Future()
         done.set_result(function(*arguments, **named))
         return done
+
+
+class _BlockingCall:
+    """A task for which another thread waits. An exception may interrupt that thread at any point."""
+
+    def __init__(self) -> None:
+        self.task: asyncio.Task[Any] | None = None
+        self._ends: queue.SimpleQueue[object] = queue.SimpleQueue()
+
+    def start(self, function: Callable[[], Coroutine[Any, Any, Any]]) -> None:
+        self.task = asyncio.create_task(function())
+        self.task.add_done_callback(self._ends.put)
+
+    def cancel(self) -> None:
+        if self.task is None or not self.task.cancel():
+            self._ends.put(None)
+
+    def wait(self, timeout: float = math.inf) -> None:
+        deadline = time.monotonic() + timeout
+        while time.monotonic() < deadline:
+            try:
+                self._ends.get(timeout=SIGNAL_INTERVAL)
+                return
+            except queue.Empty:
+                continue
 
 
 def _serve(loop: asyncio.AbstractEventLoop) -> None:
@@ -57,31 +86,27 @@ class LoopThread:
     def __call__(self, function: Callable[_Given, _Value], *arguments: _Given.args, **named: _Given.kwargs) -> _Value: ...
 
     def __call__(self, function: Callable[..., Any], *arguments: Any, **named: Any) -> Any:
-        ended = threading.Event()
-
         async def in_loop() -> Any:
-            try:
-                result = function(*arguments, **named)
-                if inspect.isawaitable(result):
-                    result = await result
-                self._adopt(result)
-                return result
-            finally:
-                ended.set()
+            result = function(*arguments, **named)
+            if inspect.isawaitable(result):
+                result = await result
+            self._adopt(result)
+            return result
 
         self._check_caller()
-        with self._stopping:
-            if self._is_stopped:
-                raise Closed("its event loop was closed", name="closed")
-            future = asyncio.run_coroutine_threadsafe(in_loop(), self._loop)
+        call = _BlockingCall()
         try:
-            return future.result()
-        except BaseException:
-            if future.cancelled() and self._is_stopped:
-                raise Closed("its event loop was closed", name="closed", may_have_been_applied=True) from None
-            if future.cancel():  # A signal handler has raised, as for Ctrl-C.
-                ended.wait(CLEANUP_MAX)
+            if self._post(call.start, in_loop):
+                call.wait()
+        except BaseException:  # A signal handler has raised, as for Ctrl-C.
+            if self._post(call.cancel):
+                call.wait(CLEANUP_MAX)
             raise
+        if call.task is None or call.task.cancelled() and self._is_stopped:
+            raise Closed("its event loop was closed", name="closed", may_have_been_applied=call.task is not None)
+        if call.task.cancelled():
+            raise concurrent.futures.CancelledError
+        return call.task.result()
 
     def each(self, items: AsyncIterable[_Value]) -> Iterator[_Value]:
         """Yields the items that `async for` would yield."""
@@ -123,6 +148,12 @@ class LoopThread:
         if threading.current_thread() is self._thread:
             raise ClusterError("a blocking call was made in its own event loop; use `await` there",
                                code=WOULD_DEADLOCK, name="would deadlock")
+
+    def _post(self, function: Callable[..., object], *arguments: object) -> bool:
+        with self._stopping:
+            if not self._is_stopped:
+                self._loop.call_soon_threadsafe(function, *arguments)
+            return not self._is_stopped
 
     def _stop(self) -> None:
         with self._stopping:

@@ -4,6 +4,7 @@
 #include <set>
 #include "cluster/gateway.hpp"
 #include "gateway/web/calls/arguments.hpp"
+#include "gateway/web/calls/by_name.hpp"
 #include "http/target.hpp"
 #include "tests/catch.hpp"
 #include "wire/admin_messages.hpp"
@@ -20,7 +21,11 @@ std::string arguments_for(const char* method, const char* target, const char* bo
   call.path = http::parts_of_path(target);
   const auto route = find_route(call);
   if (!route) return route.error().context;
-  const auto arguments = arguments_of(**route, call);
+  const bool is_by_name = (*route)->handler == WebHandler::by_name;
+  const auto chosen = is_by_name ? route_of_named_method(**route, call) : Result<WebRoute>(**route);
+  if (!chosen) return chosen.error().context;
+  const auto arguments =
+      is_by_name ? arguments_of_named_method(*chosen, call) : arguments_of(*chosen, call);
   return arguments ? *arguments : arguments.error().context;
 }
 
@@ -90,6 +95,23 @@ TEST_CASE("no route lets a caller name a file of the master", "[gateway][routes]
   }
   CHECK_THAT(arguments_for("GET", "doctor?directories=data"), Catch::Contains("no parameter"));
   CHECK(arguments_for("GET", "doctor", R"({"directories": ["data"]})") == "{}");
+}
+
+TEST_CASE("no method that is called by name uses a file of the master", "[gateway][routes]") {
+  using Catch::Contains;
+  CHECK_THAT(arguments_for("POST", "calls/back_up_masters"), Contains("not available over HTTP"));
+  CHECK_THAT(arguments_for("POST", "calls/paint"), Contains("no method"));
+  CHECK_THAT(arguments_for("POST", "calls/diagnose", R"({"directories": ["a"]})"),
+             Contains("names files"));
+  CHECK_THAT(arguments_for("POST", "calls/export_project", R"({"directory": "a"})"),
+             Contains("names files"));
+  CHECK(arguments_for("POST", "calls/export_project", R"({"directory": ""})") ==
+        R"({"directory":""})");
+  const char* spec = R"({"spec": {"stages": [{"settings": {"uploads": [{"source": "a"}]}}]}})";
+  for (const char* target : {"calls/submit", "calls/deploy", "calls/plan", "calls/set_schedule"})
+    CHECK_THAT(arguments_for("POST", target, spec), Contains("needs a digest"));
+  CHECK(arguments_for("POST", "calls/exec", R"({"output_size_max": 99999999})") ==
+        R"({"output_size_max":8388608})");
 }
 
 TEST_CASE("path, query, body and headers become the arguments of a method", "[gateway][routes]") {

@@ -1,0 +1,17 @@
+"""mypy must reject each marked line, because it reports a mark that is not needed."""
+import pylibcluster as cluster
+
+
+def misuse(run: cluster.Blocking, client: cluster.Client, blocking: cluster.SyncHttpClient) -> None:
+    run(client.scale, "web", "five")  # type: ignore
+    run(client.scale, "web", 5, idempotancy_key="a")  # type: ignore
+    run(client.scale, "web", 5).nothing  # type: ignore[attr-defined]
+    blocking.scale("web", "five")  # type: ignore[arg-type]
+    blocking.wait(blocking.scale("web", 5)).nothing  # type: ignore[attr-defined]
+    next(blocking.with_project("shop").logs("web")).nothing  # type: ignore[attr-defined]
+
+
+def use(run: cluster.Blocking) -> cluster.api.Deployment:
+    client = run(cluster.Client.connect, run(cluster.Runtime, insecure=True), "127.0.0.1:7001")
+    cluster.SyncClient(run, client).scale("web", 5)
+    return run(client.scale, "web", 5, idempotency_key="a")
