@@ -82,6 +82,7 @@ nav:
   - Reference:
       - Command line: cli.md
       - Job files: jobfile.md
+      - Pure Python and Go clients: http-clients.md
       - HTTP API: http-api.md
       - HTTP reference: http-reference.md
       - Metrics: metrics.md

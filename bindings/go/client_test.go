@@ -122,6 +122,9 @@ func TestClientCallsAndStreamsEndWithTheirContextOrClient(t *testing.T) {
 	for first.Next() {
 	}
 	expectErrors(t, first.Err(), context.Canceled)
+	if MayHaveBeenApplied(err) || MayHaveBeenApplied(first.Err()) {
+		t.Fatalf("reads apply nothing: %v; %v", err, first.Err())
+	}
 	for second.Next() {
 		go client.Close()
 	}
