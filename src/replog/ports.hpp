@@ -39,8 +39,9 @@ class HostedReplica : public PortUser {
   virtual void yield_to(NodeId) = 0;
 
   virtual bool compacts() const = 0;  // It has a state, and so truncates its entries itself.
-  // Starts to truncate the chosen entries. Returns false if there are none that it could drop.
-  virtual bool release_space() = 0;
+  // Starts to truncate the chosen entries, if `is_urgent` also those that a newcomer needs. Returns
+  // false if there are none that it could drop.
+  virtual bool release_space(bool is_urgent) = 0;
   virtual void on_space_freed() = 0;  // `Ports::open_bytes` has fallen without a write of this log.
 };
 

@@ -293,7 +293,8 @@ void SharedLogs::relieve_store() {
   bool is_freeing = needs.wants_commit;
   for (LogId log : needs.holders) {
     auto at = hosted_logs_.find(log);
-    if (at != hosted_logs_.end() && at->second->user->release_space()) is_freeing = true;
+    if (at != hosted_logs_.end() && at->second->user->release_space(needs.is_nearly_full))
+      is_freeing = true;
   }
   if (needs.wants_commit && committer_.is_idle()) committer_.submit({Submission{}}, {});
   // The last truncation frees nothing until it is durable.

@@ -8,7 +8,7 @@ bool Driver::leads() const {
 }
 
 bool Driver::is_ready_to_lead() const {
-  return health_.health().is_ready && !core().is_disk_behind();
+  return health_.health().is_ready && !core().is_disk_behind() && !core().is_state_behind();
 }
 
 // Proposals survive a change of leader, but open appends may fail.
@@ -26,9 +26,9 @@ bool Driver::compacts() const {
   return applier() != nullptr && !has_failed() && !core().acceptor().is_witness();
 }
 
-bool Driver::release_space() {
+bool Driver::release_space(bool is_urgent) {
   if (!compacts() || core().kept_from() >= core().chosen_end()) return false;
-  take_snapshot(Promise<Position>());
+  compact(is_urgent);
   return true;
 }
 

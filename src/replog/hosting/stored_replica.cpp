@@ -7,6 +7,8 @@
 #include "replog/opened_log.hpp"
 #include "replog/recovery/backup_restore.hpp"
 #include "replog/recovery/stream_file.hpp"
+#include "replog/state/guarded_call.hpp"
+#include "replog/state/state_calls.hpp"
 #include "replog/storage/disks.hpp"
 
 namespace cluster::replog {
@@ -27,14 +29,25 @@ struct ChosenPrefix {
   std::uint64_t term = 0;
 };
 
-// Returns how far a state on disk has come, and makes that durable.
-Result<ChosenPrefix> durable_prefix(const LogOptions& options) {
-  auto* durable = dynamic_cast<DurableState*>(options.state);
-  if (durable == nullptr) return ChosenPrefix{};
-  auto checkpoint = durable->checkpoint();
-  if (!checkpoint) return std::move(checkpoint).error();
-  if (auto synced = durable->sync(); !synced) return std::move(synced).error();
-  return ChosenPrefix{checkpoint->applied_end};
+// The state may be ahead of the journal, whose entries in between need not be the chosen ones.
+Result<ChosenPrefix> chosen_prefix(const OpenedLog& opened, const LogOptions& options) {
+  ChosenPrefix applied{Position(1)};
+  if (const auto& checkpoint = opened.snapshots.checkpoint) {
+    auto synced = guarded_call([&] { return durable_state(options)->sync(); });
+    if (!synced) return state_error("sync", synced.error());
+    applied = {checkpoint->place.end, checkpoint->place.term};
+  }
+  for (const SnapshotOffered& snapshot : opened.snapshots.sound) {
+    if (snapshot.end > applied.end) applied = {snapshot.end, snapshot.term};
+  }
+  const Recovered& had = opened.recovered;
+  if (has_state(options) && applied.end < had.kept_from) {
+    return Error{
+        Errc::corrupt,
+        options.directory + ": the state ends before the first kept entry; use another member"};
+  }
+  if (applied.end > had.chosen_end) return applied;
+  return ChosenPrefix{had.chosen_end, had.chosen_term};
 }
 
 }  // namespace
@@ -83,7 +96,7 @@ Result<void> StoredReplica::restore(const std::string& path, const LogOptions& o
   auto head = in.begin();
   if (!head) return Error{head.error().code, path + ": " + head.error().context};
   if (auto fits = check_content(path, head->content, options.content); !fits) return fits;
-  if (head->snapshot && options.state == nullptr && options.state_machine == nullptr) {
+  if (head->snapshot && !has_state(options)) {
     return Error{Errc::invalid_argument,
                  path + " holds a state: give LogOptions::state or state_machine"};
   }
@@ -102,7 +115,7 @@ Result<void> StoredReplica::restore(const std::string& path, const LogOptions& o
 
 Result<void> StoredReplica::recover(LogOptions options, const Endpoint& listen) {
   if (!exists()) return Error{Errc::not_found, name() + " has no replica on this host"};
-  auto opened = recover_log(host_, store_.store_of(log_), options, shared_window_bytes);
+  auto opened = recover_log(host_, store_.store_of(log_), options, shared_window_bytes, log_);
   if (!opened) return std::move(opened).error();
   const Recovered& had = opened->recovered;
   if (auto sound = check_source(name(), opened->store->identity(), had); !sound) return sound;
@@ -111,14 +124,9 @@ Result<void> StoredReplica::recover(LogOptions options, const Endpoint& listen) 
       former != nullptr ? Result<Endpoint>(former->endpoint) : advertised_endpoint(options, listen);
   if (!endpoint) return std::move(endpoint).error();
 
-  // The state may be ahead of the journal, whose entries in between need not be the chosen ones.
-  auto applied = durable_prefix(options);
-  if (!applied) return std::move(applied).error();
-  ChosenPrefix chosen{had.chosen_end, had.chosen_term};
-  if (applied->end > chosen.end) chosen = *applied;
-  for (const SnapshotOffered& snapshot : opened->snapshots.sound) {
-    if (snapshot.end > chosen.end) chosen = {snapshot.end, snapshot.term};
-  }
+  auto prefix = chosen_prefix(*opened, options);
+  if (!prefix) return std::move(prefix).error();
+  const ChosenPrefix& chosen = *prefix;
   const Ballot ballot =
       ballot_beyond(std::max(had.promised, ballot_of(chosen.term)).round, options.self);
   auto open = settle_open({{options.self, had.entries}}, chosen.end, chosen.term, ballot);
@@ -166,12 +174,14 @@ Result<std::unique_ptr<SnapshotFiles>> StoredReplica::open_snapshots() {
 }
 
 Result<void> StoredReplica::check_state_is_new(const LogOptions& options) const {
-  auto applied = durable_prefix(options);
-  if (!applied) return std::move(applied).error();
-  if (applied->end <= Position(1)) return {};
+  DurableState* durable = durable_state(options);
+  if (durable == nullptr) return {};
+  auto stored = guarded_call([&] { return durable->checkpoint(); });
+  if (!stored) return state_error("return its checkpoint", stored.error());
+  if (*stored == StateCheckpoint{}) return {};
   return Error{Errc::invalid_argument,
                name() + " begins anew here, but its DurableState has the entries before " +
-                   to_field(applied->end) + ": delete the state's files first"};
+                   to_field(stored->applied_end) + ": delete the state's files first"};
 }
 
 // A full store would stop all logs.

@@ -50,7 +50,8 @@ void Core::yield_leadership(Time now, Effects& effects) {
     if (may_lead && lead_at_ && pipeline_->chosen_end_of(peer) > lead_at_) able.push_back(peer);
   });
   if (able.empty()) return;
-  effects.now.push_back(Send{able[random_.below(able.size())], CampaignNow{ballot_}});
+  effects.now.push_back(
+      Send{able[random_.below(able.size())], CampaignNow{ballot_, options_.is_hosted}});
 }
 
 // A learner is promoted on this report, so it reports nothing until its state can serve.
