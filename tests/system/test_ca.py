@@ -57,7 +57,9 @@ class Authority(unittest.TestCase):
         self.assertIn("lacks the right", self.call(*store, "blog", input="x", check=False).stderr)
 
     def test_a_revoked_user_loses_https_connections_and_tokens(self):
-        token = self.call("join-tokens", "create", "user", "bob", "--rights", "viewer").stdout.strip()
+        invite = ("join-tokens", "create", "user", "bob", "--rights", "viewer", "--idempotency-key", "bob")
+        token = self.call(*invite).stdout.strip()
+        self.assertIn("has created join token", self.call(*invite, check=False).stderr)
         self.call("login", token, "--context", "bob")
         self.call("context", "use", "default")
         self.assertRegex(self.call("join-tokens").stdout, r"user bob +1 of 1")
@@ -103,8 +105,10 @@ class Authority(unittest.TestCase):
                 served(context, ADMIN_LANE, session)
 
     def test_a_restore_keeps_the_ca_and_needs_the_latest_secrets_key(self):
-        self.call("ca", "set", "--lifetime", "720h")
+        configure = ("ca", "set", "--lifetime", "720h", "--json", "--idempotency-key", "month")
+        configured = self.call(*configure).stdout
         self.call("ca", "rotate", "--wait")
+        self.assertEqual(self.call(*configure).stdout, configured)
         old_key, new_key, in_use = self.base / "old.key", self.base / "new.key", self.base / "first/pki/secrets.key"
         shutil.copy(in_use, old_key)
         new_key.write_text("ab" * 32 + "\n")

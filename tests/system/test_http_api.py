@@ -178,12 +178,13 @@ class RoutesTest(ApiTest):
         self.assertEqual(self.post("services/guarded/remove", status=412, If_Match=revision)["code"], "conflict")
 
     def test_secrets(self):
-        secret = self.post("secrets/db%2Fpassword", {"value": encoded("swordfish")}, If_Match=0)
+        secret = self.post("secrets/db%2Fpassword", {"value": encoded("swordfish")}, If_Match=0, Idempotency_Key="s")
         self.post("secrets/db%2Fpassword", {"value": encoded("other")}, status=412, If_Match=0)
         self.assertEqual(self.get("secrets"), [secret])
         self.audited("local", "db/password")
         [secret] = self.post("reseal-secrets")
         self.post("secrets/db%2Fpassword/remove", If_Match=secret["revision"])
+        self.assertEqual(self.post("secrets/db%2Fpassword", {"value": encoded("swordfish")}, Idempotency_Key="s"), secret)
         self.get("secrets/db%2Fpassword", status=404)
 
     def test_a_schedule_runs_an_uploaded_file(self):

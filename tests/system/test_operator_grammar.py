@@ -39,11 +39,12 @@ class OperatorGrammarTest(unittest.TestCase):
 
     def test_concurrent_edits_of_one_grant_all_take_effect(self):
         self.ask("rights grant local admin")
-        self.ask("rights grant bob view exec --idempotency-key first")
+        first = self.ask("rights grant bob view exec --idempotency-key first")
         added = ["output", "run", "kill", "keys", "secrets"]
         edits = ["rights revoke bob exec"] + [f"rights grant bob {right}" for right in added]
         with ThreadPoolExecutor(len(edits)) as pool:
             list(pool.map(self.ask, edits))
+        self.assertEqual(self.ask("rights grant bob view exec --idempotency-key first"), first)
         [grant] = [one for one in self.ask("rights") if one["id"] == "bob"]
         self.assertCountEqual(grant["rights"].split(","), ["view", *added])
         for _ in range(2):

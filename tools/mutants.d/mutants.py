@@ -10,6 +10,7 @@ dialogues in tests/script, and other names are test files of tests/unit/replog (
 another suite, sim/NAME for tests/sim), one of which must fail.
 """
 
+from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
 from schedule_mutants import MUTANTS as SCHEDULE_MUTANTS
 from service_mutants import MUTANTS as SERVICE_MUTANTS
 from task_mutants import MUTANTS as TASK_MUTANTS
@@ -437,4 +438,4 @@ MUTANTS = [
      "  stop_all(StopReason::lost);", "  ", (), ("work/laws_test",)),
     ("a copy does not say that it gave up what it never started", "src/work/holder.cpp",
      "  if (must_tell_ && known.seen <= must_tell_) return false;", "", (), ("work/cores_test",)),
-] + TASK_MUTANTS + SERVICE_MUTANTS + SCHEDULE_MUTANTS
+] + TASK_MUTANTS + SERVICE_MUTANTS + SCHEDULE_MUTANTS + RECEIPT_MUTANTS

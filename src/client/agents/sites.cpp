@@ -125,7 +125,11 @@ Op<std::vector<AgentInfo>> change_site(Call scoped, std::string attribute,
   }
   agents = co_await call.ask<wire::AgentRows>(wire::GetAgents());
   if (!agents) co_return unreadable_result(agents.error());
-  co_return agents_of_site(*agents, attribute);
+  std::vector<AgentInfo> changed = agents_of_site(*agents, attribute);
+  std::erase_if(changed, [&](const AgentInfo& agent) {
+    return std::ranges::count(site.agents, agent.id, &AgentInfo::id) == 0;
+  });
+  co_return changed;
 }
 
 }  // namespace

@@ -69,6 +69,51 @@ TEST_CASE("a later leader answers a repeated change with its first response",
   CHECK(world.response<wire::Deployed>() == response);
 }
 
+TEST_CASE("an idempotency key outlasts its row of the audit trail for a day",
+          "[operator][guards]") {
+  GuardWorld world;
+  world.apply(RaiseFormat{.format = registry::format_of_receipts});
+  REQUIRE(world.commit(team_weight(2), keyed("k")) == Errc::ok);
+  REQUIRE(world.commit(team_weight(3)) == Errc::ok);
+  const Audited other = audited("bob", "another change", world.at.wall + 24h, NoChange());
+  for (std::size_t i = 0; i < RegistryLimits().audit_kept; ++i) world.apply(other);
+
+  world.lead_again();
+
+  CHECK(world.commit(team_weight(2), keyed("k")) == Errc::ok);
+  CHECK(world.state.roles().get("team")->weight == Scalar::whole(3));
+}
+
+TEST_CASE("a change that a concurrent one has made needless keeps its key", "[operator][guards]") {
+  GuardWorld world;
+  REQUIRE(world.commit(web_version("1")) == Errc::ok);
+  world.change(scale_web(2), {});
+  world.change(scale_web(2), keyed("k"));
+  world.apply_requests();
+  world.responses.clear();
+  REQUIRE(world.commit(scale_web(7)) == Errc::ok);
+
+  CHECK(world.commit(scale_web(2), keyed("k")) == Errc::ok);
+  CHECK(world.instances() == 7);
+}
+
+TEST_CASE("a receipt shows its row only to a caller who may view it", "[operator][guards]") {
+  GuardWorld world;
+  world.apply(RaiseFormat{.format = registry::format_of_receipts});
+  world.apply(SetGrant{{.principal = "alice", .rights = {"admin"}}});
+  world.apply(SetGrant{{.principal = "bob", .rights = {"agents"}}});
+  wire::ChangeGuard guard = keyed("k");
+  guard.wish = wire::ReceiptWish{.wants_row = true};
+
+  for (const std::string user : {"alice", "bob"}) {
+    world.change(wire::GetReceipt{.key = "k"}, {}, user);
+    CHECK(world.response<wire::Receipt>() == wire::Receipt());
+    world.change(team_weight(2), guard, user);
+    world.apply_requests();
+    CHECK(world.response<wire::Receipt>().row.roles.empty() == (user == "bob"));
+  }
+}
+
 TEST_CASE("an idempotency key still applies after the client was upgraded", "[operator][guards]") {
   GuardWorld world;
   wire::DeployRequest request = web_version("1");

@@ -1,0 +1,285 @@
+// Tests that an idempotency key covers a whole call, and that a change yields its own result.
+#include <set>
+
+#include "cluster/client/json.hpp"
+#include "tests/unit/client/intercepted_client.hpp"
+#include "wire/admin_messages.hpp"
+
+namespace cluster::test {
+namespace {
+
+ChangeOptions with_key(std::string key) { return {.idempotency_key = std::move(key)}; }
+
+JobSpec sleeper(const std::string& name, const std::string& more = "") {
+  return value_of(JobSpec::parse("name = '" + name + "'\nshell = 'exec sleep 600'\n" + more));
+}
+
+void deploy_database(const Client& client) {
+  value_of(client.wait(value_of(client.deploy(sleeper("db", R"(
+      kind = "service"
+      ordered = true
+      volumes = ["data:data"]
+      deployment = { healthy_for = "100ms" })")))));
+}
+
+// Leaves the removed project "shop" with one volume and one secret.
+void fill_and_close_shop(const Client& client) {
+  value_of(client.create_project("shop"));
+  deploy_database(client.with_project("shop"));
+  value_of(client.set_secret("shop~password", Bytes("x")));
+  value_of(client.remove_project("shop"));
+}
+
+std::size_t volumes_and_secrets(const Client& client) {
+  return value_of(client.volumes()).volumes.size() + value_of(client.secrets()).size();
+}
+
+// Returns a client whose calls are interrupted before their first request of this kind.
+template <class Request>
+Client interrupted_at(EmbeddedCluster& cluster) {
+  return intercepted_client(cluster, [](admin::Envelope request, calls::Backend& network) {
+    if (!request.body.is<Request>()) return network.send(std::move(request));
+    return Op<wire::AdminBody>::ready(Error{Errc::unreachable, "the connection has ended"});
+  });
+}
+
+// Drops the fields that masters and sockets of the previous release do not know.
+Op<wire::AdminBody> send_without_receipts(admin::Envelope request, calls::Backend& network) {
+  if (request.body.is<wire::GetReceipt, wire::KeepNote>())
+    return Op<wire::AdminBody>::ready(Error{Errc::protocol, "an unknown request"});
+  if (request.guard) request.guard->wish.reset();
+  Promise<wire::AdminBody> promise;
+  auto op = promise.op();
+  network.send(std::move(request))
+      .then([done = std::move(promise)](Result<wire::AdminBody> response) mutable {
+        if (auto* status = response ? response->get_if<wire::MasterStatus>() : nullptr)
+          status->has_receipts = false;
+        done.complete(std::move(response));
+      });
+  return op;
+}
+
+TEST_CASE("a repeated removal leaves a later project of that name alone", "[client][keys]") {
+  EmbeddedCluster cluster;
+  const Client client = cluster.connect();
+  const Client older = intercepted_client(cluster, send_without_receipts);
+  const auto remove = [](const Client& by, const char* key) {
+    return by.remove_project("shop", {.volumes = true}, with_key(key));
+  };
+  value_of(client.create_project("shop"));
+  value_of(remove(client, "finished"));
+  value_of(client.create_project("shop"));
+  value_of(remove(older, "before the upgrade"));
+  value_of(client.create_project("shop"));
+  error_of(remove(interrupted_at<wire::GetSecrets>(cluster), "interrupted"));
+  const std::array keys{"finished", "before the upgrade", "interrupted"};
+
+  SECTION("if that is active") {
+    const ProjectInfo later = value_of(client.create_project("shop"));
+    value_of(remove(older, "before the upgrade"));
+    for (const char* key : keys) value_of(remove(client, key));
+    CHECK(value_of(client.project("shop")) == later);
+    CHECK(error_of(client.remove_project("shop", {}, with_key("finished"))).code ==
+          Errc::invalid_argument);
+  }
+  SECTION("if that was removed with its data kept") {
+    fill_and_close_shop(client);
+    CHECK(error_of(remove(older, "before the upgrade")).code == Errc::unsupported);
+    for (const char* key : keys) value_of(remove(client, key));
+    CHECK(volumes_and_secrets(client) == 2);
+
+    error_of(remove(interrupted_at<wire::RemoveVolume>(cluster), "continued"));
+    value_of(remove(client, "continued"));
+    CHECK(volumes_and_secrets(client) == 0);
+  }
+}
+
+TEST_CASE("concurrent changes of one object yield their own results", "[client][keys]") {
+  EmbeddedCluster cluster;
+  const Client client = cluster.connect();
+  value_of(client.create_project("shop"));
+  std::vector<Op<SecretInfo>> secrets;
+  std::vector<Op<RoleInfo>> roles;
+  std::vector<Op<AgentInfo>> agents;
+  std::vector<Op<ProjectInfo>> projects;
+  constexpr std::size_t writers = 8;
+
+  for (std::size_t i = 1; i <= writers; ++i) {
+    secrets.push_back(client.set_secret("password", Bytes(std::string(i, 'x'))));
+    roles.push_back(client.set_weight("eng", static_cast<double>(i)));
+    agents.push_back(client.label_agent("host-0", {.labels = {{"by", std::to_string(i)}}}));
+    projects.push_back(client.change_project("shop", {.notes = {{"by", std::to_string(i)}}}));
+  }
+
+  std::set<std::uint64_t> revisions;
+  for (std::size_t i = 1; i <= writers; ++i) {
+    const SecretInfo secret = value_of(secrets[i - 1].get());
+    CHECK(secret.size == i);
+    CHECK(revisions.insert(secret.revision).second);
+    CHECK(value_of(roles[i - 1].get()).weight == Scalar::from_double(static_cast<double>(i)));
+    CHECK(value_of(agents[i - 1].get()).labels.at("by") == std::to_string(i));
+    CHECK(value_of(projects[i - 1].get()).notes.at("by") == std::to_string(i));
+  }
+  CHECK(
+      error_of(client.remove_secret("password", {.expected_revision = *revisions.begin()})).code ==
+      Errc::conflict);
+}
+
+TEST_CASE("a later leader yields the first results for objects that are gone", "[client][keys]") {
+  EmbeddedCluster cluster(3, 0);
+  const Client client = cluster.connect();
+  JobSpec yearly = sleeper("yearly");
+  yearly.schedule.times = "0 0 1 1 *";
+  const PoolSpec pool{.name = "p", .provider = "none", .types = {{"m", "cpus:1;mem:1"}}};
+  const auto program = [&] {
+    return std::vector{
+        record_to_json(value_of(client.set_secret("password", Bytes("abc"), with_key("secret")))),
+        record_to_json(value_of(client.set_weight("eng", 3, with_key("weight")))),
+        record_to_json(value_of(client.create_project("shop", {}, with_key("project")))),
+        record_to_json(value_of(client.set_schedule(yearly, with_key("schedule")))),
+        std::to_string(value_of(client.set_pool(pool, with_key("pool"))).revision)};
+  };
+  const auto first = program();
+  value_of(client.remove_secret("password"));
+  value_of(client.remove_role("eng"));
+  value_of(client.remove_project("shop"));
+  value_of(client.remove_schedule("yearly"));
+  value_of(client.remove_pool("p", {.force = true}));
+
+  cluster.nodes[cluster.leader()].close();
+
+  CHECK(program() == first);
+  CHECK(value_of(client.secrets()).empty());
+  CHECK(value_of(client.schedules()).empty());
+}
+
+TEST_CASE("a repetition means the objects that its names meant first", "[client][keys]") {
+  EmbeddedCluster cluster(1, 0);
+  const Client client = cluster.connect();
+  const JobHandle job = value_of(client.submit(sleeper("sums")));
+  const JobSpec report = sleeper("report", "after_jobs = ['sums']");
+  const JobHandle follower = value_of(client.submit(report, with_key("follow")));
+  value_of(client.wait(value_of(client.stop_job("sums", with_key("stop")))));
+  value_of(client.stop_job("sums", with_key("nothing to stop")));
+  value_of(client.retry_job("sums", {}, with_key("retry")));
+  value_of(client.remove_role("eng", with_key("no weight")));
+  const JobHandle later = value_of(client.submit(sleeper("sums")));
+  value_of(client.set_weight("eng", 3));
+
+  CHECK(value_of(client.submit(report, with_key("follow"))).id == follower.id);
+  CHECK(value_of(client.stop_job("sums", with_key("stop"))).id == job.id);
+  CHECK(value_of(client.stop_job("sums", with_key("nothing to stop"))).id == job.id);
+  CHECK(value_of(client.retry_job("sums", {}, with_key("retry"))).id == job.id);
+  value_of(client.remove_role("eng", with_key("no weight")));
+
+  CHECK_FALSE(is_terminal(value_of(client.job(later.id)).state));
+  CHECK(value_of(client.role("eng")).weight == Scalar::whole(3));
+  CHECK(error_of(client.stop_job("report", with_key("stop"))).code == Errc::invalid_argument);
+}
+
+TEST_CASE("a program that waits for its deployments can run again", "[client][keys]") {
+  EmbeddedCluster cluster;
+  const Client client = cluster.connect();
+  const JobSpec web = sleeper("web", "kind = 'service'\ndeployment = { healthy_for = '300ms' }");
+  const auto program = [&] {
+    const Deployment deployed = value_of(client.deploy(web, with_key("deploy")));
+    value_of(client.wait(deployed));
+    Deployment scaled = value_of(client.scale("web", 2, with_key("up")));
+    value_of(client.wait(scaled));
+    value_of(client.wait(value_of(client.scale("web", 1, with_key("down")))));
+    return scaled;
+  };
+  const Deployment first = program();
+  CHECK_FALSE(first.is_superseded);
+  CHECK(program().is_superseded);
+
+  // The steps of a deployment are no conflict, but another change is.
+  const Deployment restart = value_of(client.restart("web"));
+  const ChangeOptions as_read{.expected_revision = value_of(client.service("web")).revision};
+  value_of(client.wait(restart));
+  value_of(client.scale("web", 0, as_read));
+  CHECK(error_of(client.scale("web", 3, as_read)).code == Errc::conflict);
+
+  value_of(client.wait(value_of(client.remove_service("web"))));
+  CHECK(program() == first);
+  CHECK(value_of(client.services()).empty());
+}
+
+TEST_CASE("a repeated change of volumes leaves later data alone", "[client][keys]") {
+  EmbeddedCluster cluster;
+  const Client client = cluster.connect();
+  const std::string file = cluster.folder + "/backup";
+  const auto remove = [](const Client& by, const char* key) {
+    return by.remove_volume("db.0.data", {.idempotency_key = key});
+  };
+  deploy_database(client);
+  const std::string task = value_of(client.tasks()).at(0).id;
+  const auto program = [&] {
+    std::string results = record_to_json(value_of(client.kill_task(task, with_key("kill"))));
+    value_of(client.wait(value_of(client.remove_service("db", with_key("stop")))));
+    for (const VolumeResult& result :
+         {value_of(client.back_up_volumes("db.0.data", file, {.idempotency_key = "back up"})),
+          value_of(client.snapshot_volumes("db.0.data", {.idempotency_key = "snapshot"})),
+          value_of(client.copy_volume("db.0.data", "copy", {.idempotency_key = "copy"})),
+          value_of(client.restore_volumes("db.0.data", file,
+                                          {.force = true, .idempotency_key = "restore"}))})
+      results += record_to_json(result.volumes) + record_to_json(result.files);
+    return results +
+           record_to_json(value_of(client.share_volume("copy", {.idempotency_key = "share"})));
+  };
+  const std::string first = program();
+  const VolumeRestoreOptions again{.force = true, .idempotency_key = "interrupted restore"};
+  error_of(interrupted_at<wire::StartVolumeOperation>(cluster).restore_volumes("db.0.data", file,
+                                                                               again));
+  error_of(remove(interrupted_at<wire::RemoveVolume>(cluster), "interrupted"));
+  error_of(remove(interrupted_at<wire::RemoveVolume>(cluster), "continued"));
+  value_of(remove(client, "continued"));
+  deploy_database(client);
+  value_of(client.exec("db.0", {"sh", "-c", "echo later >data/f"}));
+  value_of(client.wait(value_of(client.remove_service("db"))));
+  const std::size_t volumes = volumes_and_secrets(client);
+
+  CHECK(program() == first);
+  CHECK(value_of(remove(client, "continued")).size() == 1);
+  CHECK(value_of(remove(client, "interrupted")).size() == 1);
+  CHECK(error_of(client.restore_volumes("db.0.data", file, again)).code == Errc::conflict);
+  CHECK(error_of(remove(client, "stop")).code == Errc::invalid_argument);
+
+  CHECK(volumes_and_secrets(client) == volumes);
+  deploy_database(client);
+  CHECK(value_of(client.exec("db.0", {"cat", "data/f"})).output.view() == "later\n");
+}
+
+TEST_CASE("a repeated drain concerns only the agents of its first attempt", "[client][keys]") {
+  EmbeddedCluster cluster(1, 2);
+  const Client client = cluster.connect();
+  const DrainAgentsOptions drain{.idempotency_key = "leave"};
+  value_of(client.label_agent("host-0", {.labels = {{"cloud", "a"}}}));
+  error_of(interrupted_at<wire::ChangeAgentRequest>(cluster).drain_agents("cloud=a", drain));
+  value_of(client.label_agent("host-1", {.labels = {{"cloud", "a"}}}));
+
+  const auto first = value_of(client.drain_agents("cloud=a", drain));
+  CHECK(first.size() == 1);
+  CHECK(value_of(client.agent("host-0")).mode != AgentMode::active);
+  CHECK(value_of(client.agent("host-1")).mode == AgentMode::active);
+
+  value_of(client.activate_agents("cloud=a"));
+  CHECK(record_to_json(value_of(client.drain_agents("cloud=a", drain))) == record_to_json(first));
+  CHECK(value_of(client.agent("host-0")).mode == AgentMode::active);
+}
+
+TEST_CASE("keys work with masters that have no table of receipts", "[client][keys]") {
+  EmbeddedCluster cluster(1, 0);
+  const Client older = intercepted_client(cluster, send_without_receipts);
+  const JobHandle job = value_of(older.submit(sleeper("sums")));
+
+  for (const Client& client : {older, older, cluster.connect()}) {
+    CHECK(value_of(client.set_secret("password", Bytes("abc"), with_key("secret"))).size == 3);
+    CHECK(value_of(client.stop_job("sums", with_key("stop"))).id == job.id);
+  }
+  CHECK(error_of(older.remove_volume("data", {.idempotency_key = "new"})).code ==
+        Errc::unsupported);
+}
+
+}  // namespace
+}  // namespace cluster::test
