@@ -93,6 +93,7 @@ void add_ca(CliCommand program) {
   set.duration("--grace", options->settings.renewal_grace,
                "How long after its expiry a certificate can be renewed",
                {.least = std::chrono::seconds(1)});
+  add_change_options(set, options->change, false);
   const CliCommand rotate = add(ca, "rotate", "Replace the CA without downtime", rotate_ca);
   rotate.wait(options->wait, "Wait until the old CA is dropped");
   rotate.flag("--disconnect", options->rotation.disconnect,
