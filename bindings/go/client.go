@@ -37,8 +37,8 @@ type transport interface {
 type methodKind int
 
 const (
-	onceMethod  methodKind = iota // A change that is repeated only if no master can have begun it.
-	keyedMethod                   // A change that takes an idempotency key.
+	onceMethod  methodKind = iota // A change that is repeated only with a key of its caller.
+	keyedMethod                   // A change that gets a random idempotency key.
 	readMethod
 	watchMethod // A stream that can continue at another master.
 )

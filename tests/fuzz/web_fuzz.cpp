@@ -14,6 +14,7 @@
 #include "base/text/base64.hpp"
 #include "gateway/authentication.hpp"
 #include "gateway/web/calls/arguments.hpp"
+#include "gateway/web/calls/by_name.hpp"
 #include "gateway/web/lists/selection.hpp"
 #include "gateway/web/login/id_token.hpp"
 #include "gateway/web/routes.hpp"
@@ -62,6 +63,11 @@ void change(const std::string& text) {
     call.request.method = method;
     if (const auto route = gateway::find_route(call))
       static_cast<void>(gateway::arguments_of(**route, call));
+  }
+  for (const char* name : {"deploy", "diagnose", "exec"}) {
+    call.path = {"calls", name};
+    const auto route = gateway::route_of_named_method({}, call);
+    static_cast<void>(gateway::arguments_of_named_method(*route, call));
   }
   call.request.headers = {{"if-match", text}, {"idempotency-key", text}};
   static_cast<void>(call.guard());

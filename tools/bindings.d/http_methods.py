@@ -37,6 +37,8 @@ NOT_OFFERED = {name: reason for reason, names in {
 }.items() for name in names.split()}
 # Options with these names must be empty, because they would name files of the master.
 LOCAL_OPTIONS = ("directory", "directories", "packages", "path", "file", "place", "source", "destination")
+# With a key, the first would not report a right that the grant lacks. The second cannot yield its secret again.
+WITHOUT_RANDOM_KEY = ("revoke", "create_token")
 # These streams yield states, so they can begin again at another master.
 RESTARTED = ("watch_job", "watch_deployment", "watch_instances", "watch_volume_move")
 # These continue there: the argument is set to the field of the last value.
@@ -49,11 +51,11 @@ def refusal(method: Method) -> str:
 
 
 def kind(method: Method) -> str:
-    """Returns "watch" for a stream that survives a failover, "read", "keyed" for a change with a key, or "once"."""
+    """Returns "watch" for a stream that survives a failover, "read", "keyed" for a change that gets a random key, or
+    "once" for one that is repeated only with a key of its caller."""
     if method.name in RESTARTED or method.name in RESUMED:
         return "watch"
     if method.name in READS or method.name == "exec_output":
         return "read"
-    if method.name == "revoke":
-        return "once"  # With a key, it would not report a right that the grant lacks.
-    return "keyed" if any(option.name == "idempotency_key" for option in method.optional()) else "once"
+    is_keyed = method.name not in WITHOUT_RANDOM_KEY and any(one.name == "ChangeOptions" for one in method.options)
+    return "keyed" if is_keyed else "once"
