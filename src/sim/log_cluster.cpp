@@ -155,6 +155,10 @@ void LogCluster::start_all() {
   for (LogMember& member : members_) start(member);
 }
 
+Process& LogCluster::add_process(const ProcessOptions& options) {
+  return *processes_.emplace_back(std::make_unique<Process>(world_, network_, options));
+}
+
 LogMember* LogCluster::spare() {
   for (LogMember& member : members_) {
     if (!member.peer.id && member.join.empty()) return &member;
@@ -177,8 +181,7 @@ void LogCluster::start(LogMember& member) {
   if (!member.peer.id) return;
   member.process.logger = options_.log_sink == nullptr ? Logger(*sink_, "", LogLevel::info)
                                                        : logs_.logger_of(name_of(member));
-  processes_.push_back(std::make_unique<Process>(world_, network_, member.process));
-  member.host = processes_.back().get();
+  member.host = &add_process(member.process);
   member.is_down = false;
   member.incarnation += 1;
   LogOptions log;
@@ -192,26 +195,14 @@ void LogCluster::start(LogMember& member) {
   log.seed = random().next() | 1;
   log.lease_reads = options_.has_leases;
   log.clock_drift_permille_max = options_.drift_permille_max;
-  replog::DriverSnapshots snapshots;
-  if (options_.has_state_machine) {
-    StateMachine* other = options_.tenant ? options_.tenant->arrive(member) : nullptr;
-    member.machine = std::make_unique<SumMachine>(member.peer.id, checker_, coverage_, other);
-    log.state_machine = member.machine.get();
-    log.snapshots = options_.snapshots;
-    log.catch_up_bytes_per_second = options_.catch_up_bytes_per_second;
-    snapshots.files = std::make_shared<SimSnapshotFiles>(member.snapshots);
-    snapshots.sound = *snapshots.files->recover();
-    Position reached = snapshots.sound.empty() ? Position(1) : snapshots.sound.front().end;
-    bool is_witness = member.disk.configuration.is_witness(member.peer.id);
-    CLUSTER_CHECK(is_witness || reached >= member.disk.kept_from,
-                  "a log reaches back to its newest snapshot", reached, member.disk.kept_from);
-  }
   replog::Identity identity{log.cluster, member.peer.id, member.directory};
   auto store = std::make_shared<Store>(member, identity, options_);
   replog::SharedPlace place;
   auto recovered = store->recover(64 << 10);
+  replog::DriverSnapshots snapshots = open_state(member, log, identity, *recovered);
   auto listener = member.host->transport().listen(member.peer.endpoint);
   CLUSTER_CHECK(listener.has_value(), "a member's address is free");
+  member.listener = *listener;
   if (options_.has_hosts) {
     make_host(member, *listener, identity, store);
     place = {member.shared.get(), main_log};
@@ -235,6 +226,25 @@ void LogCluster::start(LogMember& member) {
     for (const Entry& entry : batch) checker_.on_applied(member.peer.id, entry, kept_from);
   };
   member.driver->follow(Position(1), check, replog::OnTruncation::skip);
+}
+
+replog::DriverSnapshots LogCluster::open_state(LogMember& member, LogOptions& log,
+                                               const replog::Identity& identity,
+                                               const replog::Recovered& recovered) {
+  if (!options_.has_state_machine) return {};
+  log.snapshots = options_.snapshots;
+  log.catch_up_bytes_per_second = options_.catch_up_bytes_per_second;
+  log.state = options_.tenant ? options_.tenant->make_state(member) : nullptr;
+  if (log.state == nullptr) {
+    StateMachine* other = options_.tenant ? options_.tenant->arrive(member) : nullptr;
+    member.machine = std::make_unique<SumMachine>(member.peer.id, checker_, coverage_, other);
+    log.state_machine = member.machine.get();
+  }
+  auto found =
+      replog::recover_state(log, identity, options_.has_hosts ? main_log : LogId{}, recovered,
+                            std::make_shared<SimSnapshotFiles>(member.snapshots));
+  CLUSTER_CHECK(found.has_value(), "a state can be recovered", found.error().message());
+  return *std::move(found);
 }
 
 void LogCluster::make_host(LogMember& member, runtime::ListenerId listener,

@@ -28,7 +28,9 @@ class LogTenant {
  public:
   virtual ~LogTenant() = default;
   // Called when the member's process starts; returns the state machine for its log.
-  virtual StateMachine* arrive(LogMember&) = 0;
+  virtual StateMachine* arrive(LogMember&) { return nullptr; }
+  // Called first. A state that it returns replaces all state machines, also the checker's.
+  virtual ReplicatedState* make_state(LogMember&) { return nullptr; }
   virtual void started(LogMember&) = 0;  // The member's driver exists from now on.
   virtual void leave(LogMember&) = 0;    // The driver is destroyed after this call.
 };
@@ -77,6 +79,7 @@ struct LogMember {
   Disk disk;
   BeforeLast before_last;
   Process* host = nullptr;  // The current process.
+  runtime::ListenerId listener;
   SnapshotDisk snapshots;
   std::unique_ptr<SumMachine> machine;
   std::unique_ptr<replog::SharedLogs> shared;  // Only if the process hosts several logs.
@@ -130,6 +133,7 @@ class LogCluster {
   // that joined.
   bool is_member(const LogMember&) const;
   void start_all();
+  Process& add_process(const ProcessOptions&);  // It lives as long as the cluster.
   // Kills the process; its disk keeps its data.
   void crash(LogMember&);
   void pause(LogMember&, Duration, bool stops_clock);
@@ -165,6 +169,8 @@ class LogCluster {
   class Store;
   class Sink;
 
+  replog::DriverSnapshots open_state(LogMember&, LogOptions&, const replog::Identity&,
+                                     const replog::Recovered&);
   void make_host(LogMember&, runtime::ListenerId, const replog::Identity&,
                  const std::shared_ptr<replog::Store>& store);
   void start_second(LogMember&, const replog::Identity&);

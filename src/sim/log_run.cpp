@@ -11,6 +11,7 @@
 #include "sim/log_cluster.hpp"
 #include "sim/member_plan.hpp"
 #include "sim/paths.hpp"
+#include "sim/proposals/proposal_clients.hpp"
 #include "sim/register_clients.hpp"
 #include "sim/schedules/run.hpp"
 #include "sim/tasks/run.hpp"
@@ -27,6 +28,7 @@ struct Plan {
   LogClusterOptions cluster;
   RegisterPlan clients;
   KeyPlan keys;
+  ProposalPlan proposals;
   NetworkFaults network;
   Duration crash_mean{}, cut_mean{}, writer_mean{}, depose_mean{}, pause_mean{}, drift_mean{},
       disk_error_mean{}, flip_mean{}, stall_mean{}, truncate_mean{}, member_mean{}, second_mean{},
@@ -75,8 +77,10 @@ Plan plan_of(const LogRunOptions& options) {
   Random machines(options.seed ^ 0x5a5);
   bool is_whole = !options.lose_last_group && !options.forget_promises;
   const bool has_keys = options.workload == WorkloadKind::keys;
-  if (has_keys) plan.truncate_mean = Duration::zero();
-  if (has_keys || (is_whole && plan.truncate_mean == Duration::zero() && machines.chance(1, 2))) {
+  const bool needs_state = options.workload != WorkloadKind::log;
+  if (needs_state) plan.truncate_mean = Duration::zero();
+  if (needs_state ||
+      (is_whole && plan.truncate_mean == Duration::zero() && machines.chance(1, 2))) {
     plan.cluster.has_state_machine = true;
     plan.cluster.snapshots = {.after_bytes = machines.chance(1, 2) ? 2000u : 0u,
                               .after_entries = machines.chance(1, 2) ? 10u : 60u,
@@ -125,9 +129,25 @@ Plan plan_of(const LogRunOptions& options) {
   return plan;
 }
 
+void plan_proposals(Plan& plan) {
+  Random random(plan.cluster.seed ^ 0x9209);
+  plan.proposals = {.is_durable = random.chance(1, 2),
+                    .has_small_table = random.chance(1, 3),
+                    .has_failing_states = random.chance(1, 4),
+                    .think_max = milliseconds(one_of(random, {60, 200, 1000}))};
+  plan.network.break_permille = one_of(random, {0, 10, 50});
+  plan.has_witnesses = plan.member_mean != Duration::zero() && random.chance(1, 3);
+  plan.cluster.limits.snapshot_chunk_bytes = 500;
+  if (!plan.proposals.has_small_table) return;
+  plan.cluster.limits.sessions = {.sessions_max = one_of(random, {5, 100}),
+                                  .result_bytes_max = one_of(random, {300, 3000}),
+                                  .idle_ms_max = one_of(random, {500, 2000})};
+}
+
 // Adds the faults that only later seeds have.
 Plan harder_plan_of(const LogRunOptions& options) {
   Plan plan = plan_of(options);
+  if (options.workload == WorkloadKind::proposals) plan_proposals(plan);
   if (options.seed < harder_seeds) return plan;
   Random random(options.seed ^ 0x4a2d);
   if (random.chance(1, 2)) plan.clock_mean = milliseconds(700);
@@ -162,6 +182,7 @@ class LogRun {
       if (plan_.clock_mean != Duration{}) member.process.wall_offset = any_wall_offset(random());
     }
     key_hosts_.attach(cluster_);
+    proposal_hosts_.attach(cluster_);
     cluster_.start_all();
   }
 
@@ -209,11 +230,15 @@ class LogRun {
   LogClusterOptions cluster_options() {
     LogClusterOptions options = plan_.cluster;
     if (workload_ == WorkloadKind::keys) options.tenant = &key_hosts_;
+    if (workload_ == WorkloadKind::proposals) options.tenant = &proposal_hosts_;
     return options;
   }
   std::unique_ptr<Workload> make_workload() {
     if (workload_ == WorkloadKind::log) {
       return std::make_unique<RegisterClients>(cluster_, plan_.clients);
+    }
+    if (workload_ == WorkloadKind::proposals) {
+      return std::make_unique<ProposalClients>(cluster_, proposal_hosts_, plan_.proposals);
     }
     plan_.keys.has_pauses = plan_.pause_mean != Duration::zero();
     plan_.keys.think_max = plan_.clients.think_max;
@@ -478,6 +503,7 @@ class LogRun {
   WorkloadKind workload_;
   Plan plan_;
   KeyHosts key_hosts_;
+  ProposalHosts proposal_hosts_{plan_.proposals};
   LogCluster cluster_;
   MemberPlan members_;
   FaultTimes times_{cluster_.world()};
@@ -489,6 +515,7 @@ class LogRun {
 LogRunResult run_log(const LogRunOptions& options) {
   switch (options.workload) {
     case WorkloadKind::log:
+    case WorkloadKind::proposals:
     case WorkloadKind::keys: return LogRun(options).run();
     case WorkloadKind::tasks: return run_tasks(options);
     case WorkloadKind::volumes:
@@ -508,6 +535,7 @@ std::string_view to_string(WorkloadKind kind) {
     case WorkloadKind::schedules: return "schedules";
     case WorkloadKind::volumes: return "volumes";
     case WorkloadKind::applications: return "applications";
+    case WorkloadKind::proposals: return "proposals";
   }
   return "";
 }

@@ -42,6 +42,20 @@ Paths rare_paths(WorkloadKind workload) {
               "steps down: a new writer starts here",
               "steps down: another member leads",
               "steps down: no quorum was heard from"};
+    case WorkloadKind::proposals:
+      return {"a client got a result",
+              "a command is in the log twice",
+              "a command was skipped",
+              "a member got a result",
+              "a proposal failed: cancelled",
+              "a proposal failed: cancelled, not applied",
+              "a proposal failed: result lost",
+              "a session expired with unknown outcomes",
+              "a session was closed",
+              "a state failed",
+              "a state lost unsynced transactions",
+              "a state on disk was restored",
+              "a state was restored"};
     case WorkloadKind::keys:
       return {"a lock was acquired",
               "a lock was given up in time",
@@ -128,6 +142,7 @@ Paths rare_paths(WorkloadKind workload) {
 Paths harder_paths(WorkloadKind workload) {
   switch (workload) {
     case WorkloadKind::log:
+    case WorkloadKind::proposals:
     case WorkloadKind::keys:
       return {"a disk failed during a snapshot", "a lost directory returned after it was replaced",
               "a lost directory returned", "a wall clock jumped"};

@@ -38,10 +38,10 @@ int main(int argc, char** argv) {
   const int workload = is_first_only ? 4 : 3;
   auto wanted = cluster::sim::parse_workload(argc > workload ? argv[workload] : "log");
   if (argc < workload || argc > workload + 1 || !wanted) {
-    std::fprintf(
-        stderr,
-        "usage: %s FIRST LAST [--first] [log|keys|tasks|services|schedules|volumes|applications]\n",
-        argv[0]);
+    std::fprintf(stderr,
+                 "usage: %s FIRST LAST [--first] "
+                 "[log|keys|tasks|services|schedules|volumes|applications|proposals]\n",
+                 argv[0]);
     return 2;
   }
   std::uint64_t first = std::strtoull(argv[1], nullptr, 10);

@@ -68,7 +68,7 @@ Result<SimPlan> plan_of(const SimOptions& options) {
   } else {
     return Error{Errc::invalid_argument, "--workload: '" + options.workload +
                                              "' is none; there are log, keys, tasks, services, "
-                                             "schedules, volumes, applications and all"};
+                                             "schedules, volumes, applications, proposals and all"};
   }
   if (options.jobs < 1 || options.jobs > 256) {
     return Error{Errc::invalid_argument, "--jobs: a number from 1 to 256 is needed"};
@@ -164,7 +164,8 @@ void add_sim(CliCommand program) {
               "What to simulate: log (registers on the bare log), keys (the registry), tasks "
               "(masters, agents and frameworks), services (their deployments under faults), "
               "schedules (some days of nightly jobs), volumes (instances that move with their "
-              "data), applications (restart policies and image volumes), or all of these")
+              "data), applications (restart policies and image volumes), proposals (commands that "
+              "are applied exactly once), or all of these")
       .shows_default();
   command.flag("--verbose", options->verbose, "Print the log lines of every simulated member");
   command.footer(

@@ -1,0 +1,146 @@
+#include "sim/proposals/proposal_clients.hpp"
+
+#include <stop_token>
+
+namespace cluster::sim {
+
+using std::chrono::milliseconds;
+
+ProposalClients::ProposalClients(LogCluster& cluster, ProposalHosts& hosts,
+                                 const ProposalPlan& plan)
+    : cluster_(cluster), hosts_(hosts), plan_(plan) {
+  LogClientOptions options{.cluster = ClusterUid(7)};
+  for (LogMember& member : cluster_.members()) {
+    callers_.emplace_back().member = &member;
+    options.members.push_back(member.peer.endpoint);
+  }
+  for (const ProcessId id : {ProcessId(101), ProcessId(102)}) {
+    Caller& caller = callers_.emplace_back();
+    caller.process = &cluster_.add_process({.id = id});
+    caller.client = std::make_unique<replog::ClientProposals>(*caller.process, options);
+  }
+  for (Caller& caller : callers_) act(caller);
+}
+
+void ProposalClients::act(Caller& caller) {
+  if (is_stopped_) return;
+  Random& random = cluster_.random();
+  if (is_up(caller) && caller.open < 8) propose(caller, 1 + random.below(3), random.chance(3, 4));
+  // A long pause makes the proposer close its session.
+  const Duration pause_max = random.chance(1, 100) ? milliseconds(8000) : plan_.think_max;
+  cluster_.world().after(between(random, milliseconds(1), pause_max),
+                         [this, &caller] { act(caller); });
+}
+
+// Also forgets the calls of a process that has died.
+bool ProposalClients::is_up(Caller& caller) {
+  if (caller.member == nullptr) return true;
+  if (std::exchange(caller.process, caller.member->host) != caller.member->host) caller.open = 0;
+  return !caller.member->is_down;
+}
+
+void ProposalClients::propose(Caller& caller, std::size_t count, bool is_patient) {
+  std::vector<replog::ProposeCall> calls;
+  for (std::size_t i = 0; i < count; ++i) {
+    const std::string command = "command " + std::to_string(++commands_);
+    CallOptions options{.timeout = Duration::max()};
+    const Duration patience = between(cluster_.random(), Duration(1), milliseconds(300));
+    if (!is_patient && cluster_.random().chance(1, 2)) {
+      options.timeout = patience;
+    } else if (!is_patient) {
+      std::stop_source source;
+      options.cancel = source.get_token();
+      cluster_.world().after(patience, [source]() mutable { source.request_stop(); });
+    }
+    Promise<Bytes> promise(caller.process->delivery());
+    promise.op().then([this, &caller, process = caller.process, command,
+                       is_patient](const Result<Bytes>& result) {
+      if (process->is_alive()) on_result(caller, command, is_patient, result);
+    });
+    calls.push_back(
+        {.command = Bytes(ByteView(command)), .promise = std::move(promise), .options = options});
+  }
+  caller.open += count;
+  caller.process->post([&caller, calls = std::move(calls)]() mutable {
+    if (caller.client) return caller.client->propose(std::move(calls));
+    caller.member->driver->proposals().propose(std::move(calls));
+  });
+}
+
+void ProposalClients::on_result(Caller& caller, const std::string& command, bool is_patient,
+                                const Result<Bytes>& result) {
+  caller.open -= 1;
+  hosts_.history().on_result(command, result);
+  if (result) {
+    caller.has_result = is_stopped_;
+    return cluster_.coverage().count(caller.client ? "a client got a result"
+                                                   : "a member got a result");
+  }
+  const Error& error = result.error();
+  const bool has_expired = is_patient && error.code == Errc::timed_out;
+  const bool is_refused = caller.member != nullptr && caller.member->driver->proposals().refusal();
+  const bool is_excused = has_expired || error.code == Errc::result_lost
+                              ? plan_.has_small_table
+                              : !is_patient || is_refused;
+  if (!is_excused) hosts_.history().violated(command + " failed: " + error.message());
+  if (has_expired) return cluster_.coverage().count("a session expired with unknown outcomes");
+  cluster_.coverage().count("a proposal failed: " + std::string(to_string(error.code)) +
+                            (error.outcome == Outcome::maybe ? "" : ", not applied"));
+}
+
+ProposalClients::Caller* ProposalClients::unfinished_caller() {
+  for (Caller& caller : callers_) {
+    if (!is_up(caller) || (caller.member != nullptr && !has_state(*caller.member))) continue;
+    if (caller.open != 0 || !caller.has_result) return &caller;
+  }
+  return nullptr;
+}
+
+const LogMember* ProposalClients::lagging_member() {
+  for (const LogMember& member : cluster_.members()) {
+    if (has_state(member) && hosts_.applied_by(member) != hosts_.history().size()) return &member;
+  }
+  return nullptr;
+}
+
+bool ProposalClients::has_state(const LogMember& member) {
+  return cluster_.is_member(member) &&
+         !cluster_.checker().configuration().is_witness(member.peer.id);
+}
+
+bool ProposalClients::is_settled() {
+  Caller* caller = unfinished_caller();
+  if (caller == nullptr) return lagging_member() == nullptr;
+  if (caller->open == 0 && cluster_.world().now() >= next_attempt_at_) {
+    next_attempt_at_ = cluster_.world().now() + milliseconds(10);
+    propose(*caller, 1, true);
+  }
+  return false;
+}
+
+std::string ProposalClients::check() {
+  const CommandHistory& history = hosts_.history();
+  if (!history.violation().empty()) return history.violation();
+  if (const Caller* caller = unfinished_caller()) {
+    return (caller->client ? "a client" : name_of(*caller->member)) +
+           " gets no result although the faults ended long ago";
+  }
+  if (const LogMember* member = lagging_member()) return name_of(*member) + " lacks commands";
+  std::set<ByteView> seen;
+  for (Position at(1); at < cluster_.checker().chosen_end(); at = at.next()) {
+    const replog::Value& value = *cluster_.checker().chosen(at);
+    if (value.kind == replog::Kind::data && !history.has(std::string(value.data.view()))) {
+      return "the append at " + to_field(at) + " was not applied";
+    }
+    if (value.kind != replog::Kind::proposal) continue;
+    const replog::SessionEntry entry = replog::decode_session_entry(value.data.view()).value();
+    if (entry.verb == replog::SessionVerb::skip) cluster_.coverage().count("a command was skipped");
+    if (entry.verb == replog::SessionVerb::close) cluster_.coverage().count("a session was closed");
+    if (entry.verb == replog::SessionVerb::command && !seen.insert(entry.command).second) {
+      cluster_.coverage().count("a command is in the log twice");
+    }
+  }
+  return "";
+}
+
+}  // namespace cluster::sim

@@ -1,0 +1,50 @@
+// Callers of `propose`: one in each member's process, and two in processes of their own.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <string>
+
+#include "replog/client/client_proposals.hpp"
+#include "sim/proposals/proposal_hosts.hpp"
+#include "sim/workload.hpp"
+
+namespace cluster::sim {
+
+class ProposalClients final : public Workload {
+ public:
+  ProposalClients(LogCluster&, ProposalHosts&, const ProposalPlan&);
+
+  void stop() override { is_stopped_ = true; }
+  // Also has the callers propose in turn, until each one has got a result.
+  bool is_settled() override;
+  std::string check() override;
+  std::size_t operations() const override { return commands_; }
+
+ private:
+  struct Caller {
+    LogMember* member = nullptr;  // Null for a client.
+    Process* process = nullptr;
+    std::unique_ptr<replog::ClientProposals> client;
+    std::size_t open = 0;
+    bool has_result = false;  // Since the faults ended.
+  };
+
+  void act(Caller&);
+  bool is_up(Caller&);
+  void propose(Caller&, std::size_t count, bool is_patient);
+  void on_result(Caller&, const std::string& command, bool is_patient, const Result<Bytes>&);
+  Caller* unfinished_caller();
+  const LogMember* lagging_member();
+  bool has_state(const LogMember&);
+
+  LogCluster& cluster_;
+  ProposalHosts& hosts_;
+  ProposalPlan plan_;
+  std::deque<Caller> callers_;
+  std::size_t commands_ = 0;
+  bool is_stopped_ = false;
+  Time next_attempt_at_{};
+};
+
+}  // namespace cluster::sim

@@ -1,0 +1,111 @@
+#include "sim/proposals/proposal_hosts.hpp"
+
+#include "base/bytes/byte_codec.hpp"
+
+namespace cluster::sim {
+
+template <class Base>
+class ProposalHosts::State : public Base {
+ public:
+  State(ProposalHosts& hosts, LogMember& member)
+      : hosts_(hosts), member_(member), replica_(hosts.replicas_[member.directory]) {}
+
+  Result<Bytes> apply(const Entry& entry) override {
+    if (hosts_.injects_failure(member_)) return Error{Errc::failed, "the simulated state failed"};
+    return hosts_.history_.apply(replica_.count++, entry);
+  }
+
+  Result<SnapshotJob> begin_snapshot() override {
+    const StateCheckpoint& stored = replica_.disk.back().checkpoint;
+    ByteWriter out;
+    out.number(replica_.count);
+    out.number(stored.applied_end.value());
+    out.text(stored.log_state.view());
+    return SnapshotJob(
+        [bytes = out.take()](SnapshotWriter& writer) { return writer.write(bytes); });
+  }
+
+  Result<void> restore(SnapshotReader& reader) override {
+    std::string bytes;
+    for (;;) {
+      auto part = reader.read(256);
+      if (!part) return std::move(part).error();
+      if (part->empty()) break;
+      bytes += part->view();
+    }
+    ByteReader in(bytes);
+    const Transaction restored{in.number(), {Position(in.number()), Bytes(in.text())}};
+    CLUSTER_CHECK(in.is_sound() && in.at_end(), "a state gets the snapshot that a state wrote");
+    replica_.count = restored.count;
+    const bool is_durable = hosts_.plan_.is_durable;
+    if (is_durable) replica_.disk = {restored};
+    hosts_.cluster_->coverage().count(is_durable ? "a state on disk was restored"
+                                                 : "a state was restored");
+    return {};
+  }
+
+ protected:
+  ProposalHosts& hosts_;
+  LogMember& member_;
+  Replica& replica_;
+};
+
+class ProposalHosts::DiskState final : public State<DurableState> {
+ public:
+  using State::State;
+
+  Result<StateCheckpoint> checkpoint() override { return replica_.disk.back().checkpoint; }
+  Result<void> commit(const StateCheckpoint& reached) override {
+    if (hosts_.injects_failure(member_)) return Error{Errc::failed, "the simulated state failed"};
+    hosts_.history_.on_checkpoint(replica_.count, reached);
+    replica_.disk.push_back({replica_.count, reached});
+    return {};
+  }
+  Result<void> sync() override {
+    replica_.disk = {replica_.disk.back()};
+    return {};
+  }
+};
+
+ReplicatedState* ProposalHosts::make_state(LogMember& member) {
+  Replica& replica = replicas_[member.directory];
+  const std::size_t kept = 1 + cluster_->random().below(replica.disk.size());
+  if (kept < replica.disk.size()) cluster_->coverage().count("a state lost unsynced transactions");
+  replica.disk.resize(kept);
+  replica.count = replica.disk.back().count;
+  if (plan_.is_durable) {
+    replica.state = std::make_unique<DiskState>(*this, member);
+  } else {
+    replica.state = std::make_unique<State<ReplicatedState>>(*this, member);
+  }
+  return replica.state.get();
+}
+
+void ProposalHosts::started(LogMember& member) {
+  Replica& replica = replicas_.at(member.directory);
+  Position reached = std::max(replica.disk.front().checkpoint.applied_end, Position(1));
+  for (const auto& snapshot : member.snapshots.stored)
+    reached = std::max(reached, snapshot.about.end);
+  if (reached < member.disk.kept_from && !member.disk.configuration.is_witness(member.peer.id)) {
+    history_.violated(name_of(member) + " dropped entries that its synced state does not cover");
+  }
+  replica.service = std::make_unique<replog::ClientService>(*member.host, member.listener,
+                                                            replog::SharedPlace{}, *member.driver);
+}
+
+void ProposalHosts::leave(LogMember& member) { replicas_.at(member.directory).service.reset(); }
+
+// States fail only early in a run, so that their members are restarted before the faults end.
+bool ProposalHosts::injects_failure(LogMember& member) {
+  World& world = cluster_->world();
+  const bool is_early = world.now() < Time(std::chrono::seconds(4));
+  if (!plan_.has_failing_states || !is_early || !world.random().chance(1, 300)) return false;
+  cluster_->coverage().count("a state failed");
+  world.after(std::chrono::milliseconds(700), [this, &member] {
+    cluster_->crash(member);
+    cluster_->start(member);
+  });
+  return true;
+}
+
+}  // namespace cluster::sim

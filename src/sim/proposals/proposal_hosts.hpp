@@ -1,0 +1,59 @@
+// Gives each simulated member a `ReplicatedState`, in memory or on a disk that loses unsynced
+// transactions, and serves its clients.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "replog/client_service.hpp"
+#include "sim/log_cluster.hpp"
+#include "sim/proposals/command_history.hpp"
+
+namespace cluster::sim {
+
+struct ProposalPlan {
+  bool is_durable = false;
+  bool has_small_table = false;  // Sessions expire, and results are evicted.
+  bool has_failing_states = false;
+  Duration think_max{};
+};
+
+class ProposalHosts final : public LogTenant {
+ public:
+  explicit ProposalHosts(const ProposalPlan& plan) : plan_(plan) {}
+  void attach(LogCluster& cluster) { cluster_ = &cluster; }
+
+  ReplicatedState* make_state(LogMember&) override;
+  void started(LogMember&) override;
+  void leave(LogMember&) override;
+
+  CommandHistory& history() { return history_; }
+  std::size_t applied_by(const LogMember& member) const {
+    return replicas_.at(member.directory).count;
+  }
+
+ private:
+  template <class Base>
+  class State;
+  class DiskState;
+  struct Transaction {
+    std::size_t count = 0;
+    StateCheckpoint checkpoint;
+  };
+  struct Replica {
+    std::size_t count = 0;                         // Of applied commands; this is the whole state.
+    std::vector<Transaction> disk{Transaction{}};  // Only the first one is synced.
+    std::unique_ptr<ReplicatedState> state;
+    std::unique_ptr<replog::ClientService> service;
+  };
+
+  bool injects_failure(LogMember&);
+
+  ProposalPlan plan_;
+  LogCluster* cluster_ = nullptr;
+  CommandHistory history_;
+  std::map<std::uint64_t, Replica> replicas_;  // By directory.
+};
+
+}  // namespace cluster::sim
