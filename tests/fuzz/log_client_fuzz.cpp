@@ -32,6 +32,8 @@ std::vector<std::string> fuzz_corpus() {
   add(ClientAppend{Bytes(ByteView("data"))});
   add(ClientRead{Position(1), Position(9), 100});
   add(ClientCatchUp{});
+  add(ClientPropose{{Bytes("one"), Bytes("two")}});
+  add(std::vector<ProposalOutcome>{{ProposalStatus::applied, 4, 5, Bytes("result")}});
   add(Position(3));
   add(std::vector<Entry>{{Position(3), Bytes(ByteView("x"))}, {Position(5), Bytes(ByteView("y"))}});
   add(LogRange{Position(1), Position(9)});

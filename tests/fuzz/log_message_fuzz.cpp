@@ -47,6 +47,7 @@ std::vector<std::string> fuzz_corpus() {
           said(Learn{Position(1)}),
           said(LearnResponse{{entry}, Position(2)}),
           said(Forward{ballot, {{7, entry.value.data}}}),
+          said(Forward{ballot, {{7, entry.value.data, Kind::proposal}}}),
           said(ForwardResponse{ballot, {{7, Position(1), Errc::ok, Outcome::not_applied}}}),
           said(ReadIndex{7}),
           said(ReadIndexResponse{7, true, Position(2)}),

@@ -11,6 +11,7 @@ another suite, sim/NAME for tests/sim), one of which must fail.
 """
 
 from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
+from proposal_mutants import MUTANTS as PROPOSAL_MUTANTS
 from schedule_mutants import MUTANTS as SCHEDULE_MUTANTS
 from service_mutants import MUTANTS as SERVICE_MUTANTS
 from task_mutants import MUTANTS as TASK_MUTANTS
@@ -438,4 +439,4 @@ MUTANTS = [
      "  stop_all(StopReason::lost);", "  ", (), ("work/laws_test",)),
     ("a copy does not say that it gave up what it never started", "src/work/holder.cpp",
      "  if (must_tell_ && known.seen <= must_tell_) return false;", "", (), ("work/cores_test",)),
-] + TASK_MUTANTS + SERVICE_MUTANTS + SCHEDULE_MUTANTS + RECEIPT_MUTANTS
+] + PROPOSAL_MUTANTS + TASK_MUTANTS + SERVICE_MUTANTS + SCHEDULE_MUTANTS + RECEIPT_MUTANTS

@@ -13,7 +13,6 @@ void write_session_entry(const SessionEntry& entry, ByteWriter& out) {
 }
 
 Result<SessionEntry> decode_session_entry(ByteView data) {
-  constexpr std::uint64_t number_max = std::uint64_t{1} << 60;  // Sums cannot overflow.
   ByteReader in(data);
   SessionEntry entry;
   entry.verb = static_cast<SessionVerb>(in.byte());
@@ -24,7 +23,8 @@ Result<SessionEntry> decode_session_entry(ByteView data) {
   entry.age_ms = in.number();
   entry.command = in.text();
   if (!in.is_sound() || !in.at_end() || entry.verb > SessionVerb::close ||
-      entry.sequence < entry.awaited || entry.sequence > number_max || entry.age_ms > number_max) {
+      entry.sequence < entry.awaited || entry.sequence > session_number_max ||
+      entry.age_ms > session_number_max) {
     return Error{Errc::corrupt, "a proposal is malformed, or was written by a newer version"};
   }
   return entry;

@@ -10,6 +10,9 @@
 
 namespace cluster::replog {
 
+// Limits sequence numbers and times, so that their sums cannot overflow.
+inline constexpr std::uint64_t session_number_max = std::uint64_t{1} << 60;
+
 // These values are stored and sent: never renumber them.
 enum class SessionVerb : std::uint8_t {
   open = 0,

@@ -163,6 +163,7 @@ Result<SessionTable> SessionTable::decode(ByteView bytes, SessionLimits limits) 
   ByteReader in(bytes);
   if (in.byte() != session_table_format) in.fail();
   table.clock_ms_ = in.number();
+  if (table.clock_ms_ > session_number_max) in.fail();
   for (std::size_t left = in.count(); left > 0 && in.is_sound(); --left) {
     const auto [at, is_new] = table.sessions_.try_emplace(in.fixed());
     Session& session = at->second;

@@ -215,3 +215,14 @@ TEST_CASE("every error of a member reaches its client", "[replog][client]") {
     CHECK(decode_client_message(encode(told)).value() == told);
   }
 }
+
+TEST_CASE("a client sends no proposals to a leader of an earlier version", "[replog][client]") {
+  Scripted one;
+  one.member.welcome();
+  auto proposed = one.client.propose(bytes("x"), {.timeout = 60s});
+  one.member.welcome();
+
+  const Error refused = error_of(std::move(proposed));
+  CHECK(refused.code == Errc::unsupported);
+  CHECK(refused.outcome == Outcome::not_applied);
+}

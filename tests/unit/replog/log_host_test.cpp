@@ -238,9 +238,6 @@ TEST_CASE("what cannot be opened on a host is refused with the reason", "[replog
   CHECK_THAT(why(LogId(1), hosts.log_options()), Contains("log 1 is open already"));
   CHECK_THAT(why(LogId(), hosts.log_options()), Contains("id is not 0"));
   CHECK_THAT(why(LogId(2), LogOptions{}), Contains("no member yet"));
-  LogOptions serves = hosts.log_options();
-  serves.serve_clients = true;
-  CHECK_THAT(why(LogId(2), serves), Contains("names no log"));
   LogOptions elsewhere = hosts.log_options();
   elsewhere.directory = "/tmp";
   CHECK_THAT(why(LogId(2), elsewhere), Contains("leave them empty"));

@@ -1,0 +1,114 @@
+// Tests the rules and the bounds of the session table.
+#include "replog/sessions/session_table.hpp"
+
+#include "tests/catch.hpp"
+
+using namespace cluster;
+using namespace cluster::replog;
+
+namespace {
+
+// Stores and reloads the table after every entry. A command's result is the command.
+struct ReloadedTable final : ReplicatedState {
+  explicit ReloadedTable(SessionLimits given = {}) : limits(given), table(given) {}
+
+  Result<Bytes> apply(const Entry& entry) override {
+    applied += entry.data.view();
+    return entry.data;
+  }
+  Result<SnapshotJob> begin_snapshot() override { return Error{Errc::unsupported, "unused"}; }
+  Result<void> restore(SnapshotReader&) override { return {}; }
+
+  ProposalOutcome put(const SessionEntry& entry) {
+    ByteWriter out;
+    write_session_entry(entry, out);
+    last = last.next();
+    ProposalOutcome outcome = table.apply({last, Bytes(out.take())}, *this).value();
+    table = SessionTable::decode(table.encode().view(), limits).value();
+    return outcome;
+  }
+  std::uint64_t open() { return put({.session = 1000}).number; }
+  ProposalOutcome run(std::uint64_t session, std::uint64_t sequence, ByteView text) {
+    return put(
+        {.verb = SessionVerb::command, .session = session, .sequence = sequence, .command = text});
+  }
+
+  SessionLimits limits;
+  SessionTable table;
+  Position last;
+  std::string applied;
+};
+
+}  // namespace
+
+TEST_CASE("a session applies each command once and in order", "[replog][sessions]") {
+  ReloadedTable log;
+  const auto session = log.open();
+
+  CHECK(log.run(session, 1, "b").status == ProposalStatus::early);
+  CHECK(log.run(session, 0, "a").result == Bytes("a"));
+  CHECK(log.run(session, 1, "b").result == Bytes("b"));
+  CHECK(log.run(session, 0, "a").result == Bytes("a"));
+
+  log.put({.verb = SessionVerb::acknowledge, .session = session, .awaited = 3, .sequence = 3});
+  CHECK(log.table.result_bytes() == 0);
+  log.run(session, 2, "abandoned");
+  log.run(session, 3, "d");
+  CHECK(log.applied == "abd");
+}
+
+TEST_CASE("delayed duplicates do not revive a closed session", "[replog][sessions]") {
+  ReloadedTable log;
+  const auto session = log.open();
+  log.run(session, 0, "a");
+  log.put({.verb = SessionVerb::close, .session = session});
+
+  CHECK(log.open() != session);
+  CHECK(log.run(session, 0, "a").status == ProposalStatus::expired);
+  CHECK(log.applied == "a");
+}
+
+TEST_CASE("a full table expires the least recently used session", "[replog][sessions]") {
+  ReloadedTable log({.sessions_max = 2});
+  const auto used = log.open();
+  const auto unused = log.open();
+  log.run(used, 0, "a");
+  log.open();
+
+  CHECK(log.run(unused, 0, "b").status == ProposalStatus::expired);
+  CHECK(log.run(used, 1, "c").status == ProposalStatus::applied);
+}
+
+TEST_CASE("the session that keeps most loses its results first", "[replog][sessions]") {
+  ReloadedTable log({.result_bytes_max = 1000});
+  const auto modest = log.open();
+  const auto greedy = log.open();
+  log.run(modest, 0, "a");
+  for (std::uint64_t i = 0; i < 10; ++i) log.run(greedy, i, std::string(200, 'x'));
+  CHECK(log.run(greedy, 10, std::string(5000, 'x')).result.size() == 5000);
+
+  CHECK(log.table.result_bytes() <= 1000);
+  CHECK(log.run(greedy, 0, "x").status == ProposalStatus::result_lost);
+  CHECK(log.run(greedy, 9, "x").result.size() == 200);
+  CHECK(log.run(greedy, 10, "x").status == ProposalStatus::result_lost);
+  CHECK(log.run(modest, 0, "a").result == Bytes("a"));
+  CHECK(log.applied.size() == 7001);
+}
+
+TEST_CASE("a silent session expires as others age, but not by one leap", "[replog][sessions]") {
+  ReloadedTable log;
+  log.open();
+  const std::vector active{log.open(), log.open()};
+  std::uint64_t age_ms = 3'600'000;
+  const auto pass_seconds = [&](int count) {
+    for (int i = 0; i < count; ++i, age_ms += 1000) {
+      for (auto id : active)
+        log.put({.verb = SessionVerb::acknowledge, .session = id, .age_ms = age_ms});
+    }
+  };
+
+  pass_seconds(100);
+  CHECK(log.table.sessions() == 3);
+  pass_seconds(30);
+  CHECK(log.table.sessions() == 2);
+}
