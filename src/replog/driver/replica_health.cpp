@@ -38,6 +38,7 @@ ReplicaHealth::Condition ReplicaHealth::condition(const Applier* applier) const 
   if (!leadership.leader) return Condition::leaderless;
   bool is_elected = leadership.leader == runner_.identity().member;
   if (is_elected && !leadership.is_self) return Condition::settling;
+  if (core.is_state_behind()) return Condition::lagging;
   Position end = core.chosen_end();
   bool was_ready = condition_ == Condition::ready;
   bool is_near = end.plus(was_ready ? ready_lag_max : 0) >= core.known_chosen_end();
