@@ -34,6 +34,7 @@ nav:
       - Inside a container: containers.md
       - Confined tasks: isolation.md
       - Replicated log: log.md
+      - State machines: state-machines.md
       - Proposals: proposals.md
       - Shards: shards.md
       - Key-value store: registry.md
