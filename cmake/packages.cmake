@@ -137,7 +137,7 @@ C library."
   SUCCEEDS golang-cluster-dev)
 set(CPACK_DEBIAN_GO_PACKAGE_ARCHITECTURE all)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/bindings/go/ DESTINATION share/gocode/src/cluster
-  COMPONENT go EXCLUDE_FROM_ALL FILES_MATCHING PATTERN "*.go" PATTERN shim.h PATTERN go.mod
+  COMPONENT go EXCLUDE_FROM_ALL FILES_MATCHING PATTERN "*.go" PATTERN "*.h" PATTERN go.mod
   PATTERN "*_test.go" EXCLUDE PATTERN examples EXCLUDE)
 install(CODE "set(share \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/share\")
   file(MAKE_DIRECTORY \"\${share}/gocode/src/libcluster.internal\")

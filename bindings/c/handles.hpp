@@ -66,6 +66,10 @@ Result<T> taken(const T* given, const T& defaults, const char* name) {
   return known;
 }
 
+inline Errc taken_error(std::int32_t code) {
+  const bool is_known = code > 0 && code <= static_cast<std::int32_t>(errc_last);
+  return is_known ? static_cast<Errc>(code) : Errc::failed;
+}
 Result<KeyCallOptions> taken_call(const cluster_call*);
 // `name` is the field's name for errors. NULL gives no resources.
 Result<Resources> taken_resources(const char* given, const char* name);

@@ -45,6 +45,13 @@ std::int32_t change(cluster_log* log, MemberEdit edit, const cluster_call* given
                 [tag](Members members) { return members_event(tag, std::move(members)); });
 }
 
+std::int32_t end_snapshot(cluster_log* log, std::uint64_t snapshot, Result<void> status) {
+  if (auto code = refusal_of(log)) return code;
+  if (!log->machine) return refuse(Errc::unsupported, "this log has no state machine");
+  auto ended = log->machine->end_snapshot(snapshot, std::move(status));
+  return ended ? CLUSTER_OK : refuse(ended.error());
+}
+
 bool is_role(std::int32_t role) { return role >= CLUSTER_VOTER && role <= CLUSTER_LEARNER; }
 
 std::int32_t refuse_role(std::int32_t role) {
@@ -352,12 +359,13 @@ int32_t cluster_snapshot_write(cluster_log* log, uint64_t snapshot, cluster_slic
 }
 
 int32_t cluster_snapshot_end(cluster_log* log, uint64_t snapshot, int32_t error) {
-  if (auto code = refusal_of(log)) return code;
-  if (!log->machine) return refuse(Errc::unsupported, "this log has no state machine");
-  const bool is_known = error >= 0 && error <= static_cast<std::int32_t>(errc_last);
-  auto ended =
-      log->machine->end_snapshot(snapshot, is_known ? static_cast<Errc>(error) : Errc::failed);
-  return ended ? CLUSTER_OK : refuse(ended.error());
+  if (error == CLUSTER_OK) return end_snapshot(log, snapshot, {});
+  return end_snapshot(log, snapshot,
+                      Error{taken_error(error), "the state machine gave up its snapshot"});
+}
+
+int32_t cluster_snapshot_fail(cluster_log* log, uint64_t snapshot, const char* why) {
+  return end_snapshot(log, snapshot, Error{Errc::failed, text(why)});
 }
 
 size_t cluster_log_metrics(cluster_log* log, char* to, size_t capacity) {

@@ -34,9 +34,7 @@ Result<SnapshotJob> Machine::begin_snapshot() {
                        "a simulated state machine gives its snapshot before time passes"};
         }
         channel->changed.wait(lock, has_more);
-        if (channel->error != Errc::ok) {
-          return Error{channel->error, "the state machine gave up its snapshot"};
-        }
+        if (!channel->status) return channel->status;
         if (channel->parts.empty()) return {};
         part = std::move(channel->parts.front());
         channel->parts.pop_front();
@@ -89,12 +87,12 @@ Result<void> Machine::write_snapshot(std::uint64_t snapshot, ByteView bytes) {
   return {};
 }
 
-Result<void> Machine::end_snapshot(std::uint64_t snapshot, Errc error) {
+Result<void> Machine::end_snapshot(std::uint64_t snapshot, Result<void> status) {
   auto to = channel(snapshot, true);
   if (!to) return std::move(to).error();
   std::lock_guard lock((*to)->mutex);
   (*to)->is_over = true;
-  (*to)->error = error;
+  (*to)->status = std::move(status);
   (*to)->changed.notify_all();
   return {};
 }
@@ -108,7 +106,7 @@ void Machine::close() {
   for (auto& [snapshot, channel] : channels) {
     std::lock_guard lock(channel->mutex);
     channel->is_over = true;
-    channel->error = Errc::closed;
+    channel->status = Error{Errc::closed, "the log is being closed"};
     channel->changed.notify_all();
   }
 }

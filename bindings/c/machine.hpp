@@ -28,7 +28,7 @@ class Machine final : public StateMachine {
 
   // The host's answers to a request for a snapshot.
   Result<void> write_snapshot(std::uint64_t snapshot, ByteView bytes);
-  Result<void> end_snapshot(std::uint64_t snapshot, Errc error);
+  Result<void> end_snapshot(std::uint64_t snapshot, Result<void> status);
   // Ends the snapshots that the host has not finished.
   void close();
 
@@ -39,7 +39,7 @@ class Machine final : public StateMachine {
     std::condition_variable changed;
     std::deque<std::string> parts;
     bool is_over = false;
-    Errc error = Errc::ok;
+    Result<void> status;
   };
   Result<std::shared_ptr<Channel>> channel(std::uint64_t snapshot, bool is_last);
 

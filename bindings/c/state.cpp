@@ -74,10 +74,9 @@ Result<void> StateFunctions::call(const char* name, Function function) {
   if (!error_text().empty()) refuse(Errc::ok, "");  // An older text must not explain a new error.
   const std::int32_t code = function();
   if (code == CLUSTER_OK) return {};
-  const bool is_known = code > 0 && code <= static_cast<std::int32_t>(errc_last);
-  return Error{is_known ? static_cast<Errc>(code) : Errc::failed,
-               error_text().empty() ? std::string(name) + " returned " + std::to_string(code)
-                                    : error_text()};
+  return Error{taken_error(code), error_text().empty()
+                                      ? std::string(name) + " returned " + std::to_string(code)
+                                      : error_text()};
 }
 
 Result<Bytes> StateFunctions::apply(const Entry& entry) {

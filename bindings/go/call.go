@@ -35,6 +35,7 @@ type call struct {
 	give   func()        // Releases what `decode` made if nobody takes it.
 	over   func()        // Called at the end if nobody waits on `end`.
 	number uint64
+	result []byte // Gathered proposals only.
 	err    error
 }
 
@@ -147,6 +148,16 @@ func failureOf(e *event) *Error {
 // item returns item `i` of an event. The library's items may be larger than this version's.
 func item(e *event, i int) unsafe.Pointer {
 	return unsafe.Add(unsafe.Pointer(e.items), uintptr(i)*uintptr(e.item_size))
+}
+
+func bytesOf(e *event) []byte { return bytesAt(unsafe.Pointer(e.items), e.item_count) }
+
+func numbersOf(e *event) []uint64 {
+	found := make([]uint64, int(e.item_count))
+	for i := range found {
+		found[i] = uint64(*(*C.uint64_t)(item(e, i)))
+	}
+	return found
 }
 
 // kind distinguishes calls by their possible effect: an abandoned read cannot have been applied.

@@ -1,26 +1,26 @@
 package cluster
 
-// #include "shim.h"
+// #include "shim_log.h"
 import "C"
 
 import (
 	"context"
-	"errors"
 	"runtime"
 	"sync"
 	"sync/atomic"
 )
 
-// gatherer combines appends of goroutines that wake up together. Many concurrent appends then need
-// only one call, one group on the disks and one event.
+// gatherer combines the appends, or the proposals, of goroutines that wake up together. They then
+// need only one call, one group on the disks and one event.
 type gatherer struct {
+	proposes bool
 	underWay atomic.Int32
 	mutex    sync.Mutex
-	waiting  [2]*gathered // One with and one without deadlines. Nil: the next append sends.
+	waiting  [2]*gathered // One with and one without deadlines. Nil: the next call sends.
 }
 
 const (
-	gatherFrom    = 8    // Appends in progress from which on they are combined.
+	gatherFrom    = 8    // Calls in progress from which on they are combined.
 	gatherSizeMax = 4096 // Combining larger entries gains nothing.
 )
 
@@ -33,11 +33,10 @@ type gathered struct {
 
 var gatheredPool = sync.Pool{New: func() any { return &gathered{} }}
 
-// append adds an entry to the current group. If isDone is false, the caller must append it alone.
-func (g *gatherer) append(ctx context.Context, log *Log, data []byte) (position uint64, isDone bool,
-	err error) {
+// add adds an entry to the current group, and returns an append's position or a proposal's result.
+func (g *gatherer) add(ctx context.Context, log *Log, data []byte) (uint64, []byte, error) {
 	if ctx.Err() != nil {
-		return 0, true, contextEnded(ctx, false)
+		return 0, nil, contextEnded(ctx, false)
 	}
 	c := callPool.Get().(*call)
 	*c = call{end: c.end}
@@ -65,28 +64,22 @@ func (g *gatherer) append(ctx context.Context, log *Log, data []byte) (position 
 		g.mutex.Lock()
 		g.waiting[sort] = nil
 		g.mutex.Unlock()
-		all.send(log)
+		all.send(log, g.proposes)
 	}
 	if !c.wait(ctx) {
-		return 0, true, contextEnded(ctx, true)
+		return 0, nil, contextEnded(ctx, true)
 	}
-	position, err = c.number, orDeadline(ctx, c.err)
-	callPool.Put(c)
-	// The whole group may have been refused because of one entry, or because of its total size.
-	isShared := errors.Is(err, ErrTooLarge) || errors.Is(err, ErrOverloaded)
-	return position, !isShared, err
+	defer callPool.Put(c)
+	return c.number, c.result, log.explain(orDeadline(ctx, c.err))
 }
 
-func (g *gathered) send(log *Log) {
-	all := &call{state: callAbandoned} // Only `over` handles its end.
-	all.decode = func(e *event) {
-		for i, c := range g.calls {
-			c.number = uint64(*(*C.uint64_t)(item(e, i)))
-		}
-	}
+func (g *gathered) send(log *Log, proposes bool) {
+	all := &call{state: callAbandoned, decode: g.decode} // Only `over` handles its end.
 	all.over = func() {
 		for i, c := range g.calls {
-			c.err = all.err
+			if all.err != nil {
+				c.err = all.err
+			}
 			c.finish()
 			g.calls[i] = nil
 		}
@@ -95,12 +88,25 @@ func (g *gathered) send(log *Log) {
 	}
 	tag := log.runtime.calls.add(all)
 	err := refusal(log.with(func() C.told {
-		return C.shim_log_append_gathered(log.log, startOf(g.data), &g.sizes[0], C.size_t(len(g.sizes)),
-			g.how, C.uint64_t(tag))
+		return C.shim_log_send_gathered(log.log, flag(proposes), startOf(g.data), &g.sizes[0],
+			C.size_t(len(g.sizes)), g.how, C.uint64_t(tag))
 	}))
 	if err != nil {
 		log.runtime.calls.remove(tag)
 		all.err = err
 		all.over()
+	}
+}
+
+func (g *gathered) decode(e *event) {
+	for i, c := range g.calls {
+		if e.kind == C.CLUSTER_EVENT_POSITIONS {
+			c.number = uint64(*(*C.uint64_t)(item(e, i)))
+		} else if row := (*C.cluster_result)(item(e, i)); row.error == 0 {
+			c.result = bytesAt(row.data.data, row.data.size)
+		} else {
+			c.err = &Error{Code: Code(row.error), Message: textAt(row.data.data, row.data.size),
+				MayHaveBeenApplied: row.outcome == C.CLUSTER_MAYBE}
+		}
 	}
 }

@@ -1,10 +1,11 @@
 package cluster
 
-// #include "shim.h"
+// #include "shim_log.h"
 import "C"
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"unsafe"
 )
@@ -13,9 +14,10 @@ import (
 // on disk.
 type Log struct {
 	replica
-	gatherer gatherer
-	machine  StateMachine
-	restored []byte // The parts of a snapshot received so far.
+	appends   gatherer
+	proposals gatherer
+	machine   *machineDriver // Nil without Options.Machine.
+	state     *stateBridge   // Nil without Options.State.
 }
 
 // Entry is an entry of a log.
@@ -24,92 +26,63 @@ type Entry struct {
 	Data     []byte
 }
 
-// StateMachine is the state that a program builds from a log. It becomes the same at every member.
-//
-// Its methods are called one at a time, on the goroutine that delivers the runtime's events. They
-// must not wait for calls on the same Runtime, and entries must affect nothing but the state. An
-// error stops this replica, and its calls return that error from then on.
-type StateMachine interface {
-	// Apply gets the entries in order, each once.
-	Apply(entries []Entry) error
-	// Snapshot returns the state, for restarts and for members that are far behind.
-	Snapshot() ([]byte, error)
-	// Restore replaces the state by that of a snapshot.
-	Restore(snapshot []byte) error
-}
-
 // OpenLog opens the replica in the options' directory. A directory belongs to one member of one
 // cluster.
 func (r *Runtime) OpenLog(options Options) (*Log, error) {
-	log := &Log{machine: options.Machine}
+	return r.openLog(options, func(given *C.cluster_log_options, out **C.cluster_log) C.told {
+		return C.shim_log_open(r.runtime, given, out)
+	})
+}
+
+type logOpener func(given *C.cluster_log_options, out **C.cluster_log) C.told
+
+func (r *Runtime) openLog(options Options, opener logOpener) (*Log, error) {
+	log := &Log{proposals: gatherer{proposes: true}}
 	log.init(r)
-	if err := r.add(log, func() error { return log.open(options) }); err != nil {
+	if err := r.add(log, func() error { return log.open(options, opener) }); err != nil {
+		log.state.free()
 		return nil, err
 	}
 	return log, nil
 }
 
-func (l *Log) open(options Options) error {
+func (l *Log) open(options Options, opener logOpener) error {
 	var memory arena
 	defer memory.free()
 	given := (*C.cluster_log_options)(memory.take(C.sizeof_cluster_log_options))
 	if err := options.fill(&memory, given); err != nil {
 		return err
 	}
-	if l.machine != nil {
+	if options.Machine != nil {
+		l.machine = &machineDriver{log: l, machine: options.Machine}
 		given.has_state_machine = 1
-		given.machine_tag = l.addStream(l.onMachine)
+		given.machine_tag = l.addStream(l.machine.onEvent)
+	}
+	if options.State != nil {
+		given.state = (*C.cluster_state)(memory.take(C.sizeof_cluster_state))
+		var err error
+		if l.state, err = newStateBridge(options.State, given.state); err != nil {
+			l.endStreams()
+			return err
+		}
 	}
 	return l.start(func() (unsafe.Pointer, error) {
-		err := refusal(C.shim_log_open(l.runtime.runtime, given, &l.log))
-		return unsafe.Pointer(l.log), err
+		var opened *C.cluster_log
+		err := refusal(opener(given, &opened))
+		l.log = opened
+		return unsafe.Pointer(opened), err
 	})
 }
 
 // Close closes the replica. Calls in progress return ErrClosed. The replica can be opened again.
 func (l *Log) Close() error {
-	l.close(l, func(handle unsafe.Pointer) { C.cluster_log_close((*C.cluster_log)(handle)) })
-	return nil
-}
-
-func (l *Log) onMachine(e *event) {
-	if l.failure.Load() != nil {
-		return
-	}
-	if err := l.tellMachine(e); err != nil {
-		l.failure.Store(failed{err})
-		go l.Close() // Close waits for calls in progress, which may wait for this goroutine.
-	}
-}
-
-func (l *Log) tellMachine(e *event) error {
-	switch e.kind {
-	case C.CLUSTER_EVENT_APPLY:
-		return l.machine.Apply(entriesOf(e))
-	case C.CLUSTER_EVENT_RESTORE:
-		if e.item_count > 0 {
-			part := unsafe.Slice((*byte)(unsafe.Pointer(e.items)), int(e.item_count))
-			l.restored = append(l.restored, part...)
+	l.close(l, func(handle unsafe.Pointer) {
+		C.cluster_log_close((*C.cluster_log)(handle))
+		l.state.free()
+		if l.machine != nil {
+			l.machine.awaitSnapshot(context.Background())
 		}
-		if e.flags&C.CLUSTER_FLAG_LAST == 0 {
-			return nil
-		}
-		whole := l.restored
-		l.restored = nil
-		return l.machine.Restore(whole)
-	case C.CLUSTER_EVENT_SNAPSHOT:
-		state, err := l.machine.Snapshot()
-		code := C.int32_t(C.CLUSTER_OK)
-		if err != nil {
-			code = C.CLUSTER_E_FAILED
-		}
-		// The call fails while the log is closing; the snapshot is not needed then.
-		refusal(l.with(func() C.told {
-			return C.shim_snapshot_write(l.log, e.a, startOf(state), C.size_t(len(state)))
-		}))
-		refusal(l.with(func() C.told { return C.shim_snapshot_end(l.log, e.a, code) }))
-		return err
-	}
+	})
 	return nil
 }
 
@@ -132,12 +105,28 @@ func entriesOf(e *event) []Entry {
 	return entries
 }
 
+// Propose has the State of every member apply the command exactly once, and returns the result. It
+// retries across changes of leader. If MayHaveBeenApplied holds for its error, the command is
+// applied once or never.
+func (l *Log) Propose(ctx context.Context, command []byte) ([]byte, error) {
+	defer l.proposals.underWay.Add(-1)
+	if l.proposals.underWay.Add(1) >= gatherFrom && len(command) <= gatherSizeMax {
+		_, result, err := l.proposals.add(ctx, l, command)
+		return result, err
+	}
+	return valueOf(&l.part, ctx, write, bytesOf, func(tag C.uint64_t) C.told {
+		return C.shim_log_propose(l.log, startOf(command), C.size_t(len(command)), askedWith(ctx), tag)
+	})
+}
+
 // Append returns the entry's position once a majority has it on disk.
 func (l *Log) Append(ctx context.Context, data []byte) (uint64, error) {
-	defer l.gatherer.underWay.Add(-1)
-	if l.gatherer.underWay.Add(1) >= gatherFrom && len(data) <= gatherSizeMax {
-		if position, isDone, err := l.gatherer.append(ctx, l, data); isDone {
-			return position, l.explain(err)
+	defer l.appends.underWay.Add(-1)
+	if l.appends.underWay.Add(1) >= gatherFrom && len(data) <= gatherSizeMax {
+		position, _, err := l.appends.add(ctx, l, data)
+		// The whole group may have been refused because of one entry, or because of its total size.
+		if !errors.Is(err, ErrTooLarge) && !errors.Is(err, ErrOverloaded) {
+			return position, err
 		}
 	}
 	return l.number(ctx, write, func(tag C.uint64_t) C.told {
@@ -157,14 +146,7 @@ func (l *Log) AppendAll(ctx context.Context, entries [][]byte) ([]uint64, error)
 	for i, data := range entries {
 		slices[i] = memory.bytes(data)
 	}
-	positions := func(e *event) []uint64 {
-		found := make([]uint64, int(e.item_count))
-		for i := range found {
-			found[i] = uint64(*(*C.uint64_t)(item(e, i)))
-		}
-		return found
-	}
-	return valueOf(&l.part, ctx, write, positions, func(tag C.uint64_t) C.told {
+	return valueOf(&l.part, ctx, write, numbersOf, func(tag C.uint64_t) C.told {
 		return C.shim_log_append_all(l.log, given, C.size_t(len(entries)), askedWith(ctx), tag)
 	})
 }
@@ -220,11 +202,12 @@ func (l *Log) Read(ctx context.Context, from, to uint64, bytesMax int) ([]Entry,
 // CatchUp waits until this replica has everything that was chosen when the call was made. Positions
 // [first, end) can then be read here.
 func (l *Log) CatchUp(ctx context.Context) (first, end uint64, err error) {
-	reached, err := valueOf(&l.part, ctx, read,
-		func(e *event) [2]uint64 { return [2]uint64{uint64(e.a), uint64(e.b)} },
+	reached, err := valueOf(&l.part, ctx, read, boundsOf,
 		func(tag C.uint64_t) C.told { return C.shim_log_catch_up(l.log, askedWith(ctx), tag) })
 	return reached[0], reached[1], err
 }
+
+func boundsOf(e *event) [2]uint64 { return [2]uint64{uint64(e.a), uint64(e.b)} }
 
 // Truncate discards the entries before `to` at every member and returns the first position that is
 // kept.
@@ -244,9 +227,30 @@ func (l *Log) TakeSnapshot(ctx context.Context) (uint64, error) {
 // ReadBarrier waits until the state machine has applied everything that any member had chosen when
 // the call was made. What is then read from the state is linearizable.
 func (l *Log) ReadBarrier(ctx context.Context) (uint64, error) {
-	return l.number(ctx, read, func(tag C.uint64_t) C.told {
+	end, err := l.number(ctx, read, func(tag C.uint64_t) C.told {
 		return C.shim_log_read_barrier(l.log, askedWith(ctx), tag)
 	})
+	if err == nil && l.machine != nil {
+		if err := l.machine.awaitApplied(ctx); err != nil {
+			return 0, err
+		}
+	}
+	return end, err
+}
+
+// Backup writes everything that was chosen when the call was made to a new file, for
+// LogHost.RestoreLog. It returns the position that the backup reaches.
+func (l *Log) Backup(ctx context.Context, path string) (uint64, error) {
+	var memory arena
+	defer memory.free()
+	return l.number(ctx, write, func(tag C.uint64_t) C.told {
+		return C.shim_log_backup(l.log, memory.chars(path), askedWith(ctx), tag)
+	})
+}
+
+// AddHost is AddMember for a log of a LogHost. `id` is the new host's Self.
+func (l *Log) AddHost(ctx context.Context, id uint64, address string, role Role) (string, error) {
+	return l.addMember(ctx, id, address, role)
 }
 
 // Follow delivers the entries from `from` on, each once and in order. The first position of a log

@@ -1,6 +1,6 @@
 package cluster
 
-// #include "shim.h"
+// #include "shim_log.h"
 import "C"
 
 import (
@@ -27,7 +27,7 @@ type Options struct {
 	// Logs only: receives the entries. Leave it nil for a registry.
 	Machine StateMachine
 
-	// Registries only: allow Runtime.ConnectRegistry to use this member.
+	// Allows Runtime.OpenLogClient or Runtime.ConnectRegistry to use this member.
 	ServeClients bool
 
 	// For this field and those below, 0 means the library's default.
@@ -37,6 +37,10 @@ type Options struct {
 	StoreBytesMax        uint64
 	SnapshotAfterBytes   uint64
 	SnapshotAfterEntries uint64
+	SnapshotKeepBytes    uint64 // Entries kept before a snapshot, for members that are behind.
+
+	// Logs only, in place of Machine: answers Log.Propose. It may be a DurableState.
+	State ReplicatedState
 }
 
 // Role is the role of a member.
@@ -147,6 +151,7 @@ func (o *Options) fillLimits(to *C.cluster_log_options) {
 	to.store_bytes_max = C.uint64_t(o.StoreBytesMax)
 	to.snapshot_after_bytes = C.uint64_t(o.SnapshotAfterBytes)
 	to.snapshot_after_entries = C.uint64_t(o.SnapshotAfterEntries)
+	to.snapshot_keep_bytes = C.uint64_t(o.SnapshotKeepBytes)
 }
 
 // Status returns the replica's status. It never waits.
@@ -188,6 +193,11 @@ func (r *replica) Members(ctx context.Context) ([]Member, error) {
 
 // AddMember adds a learner or witness and returns the token with which it is opened.
 func (r *replica) AddMember(ctx context.Context, address string, role Role) (string, error) {
+	return r.addMember(ctx, 0, address, role)
+}
+
+func (r *replica) addMember(ctx context.Context, id uint64, address string,
+	role Role) (string, error) {
 	host, port, err := splitAddress(address)
 	if err != nil {
 		return "", err
@@ -198,9 +208,17 @@ func (r *replica) AddMember(ctx context.Context, address string, role Role) (str
 	return valueOf(&r.part, ctx, write,
 		func(e *event) string { return textAt(unsafe.Pointer(e.items), e.item_count) },
 		func(tag C.uint64_t) C.told {
-			return C.shim_log_add_member(r.log, text, C.uint16_t(port), C.int32_t(role),
+			return C.shim_log_add_host(r.log, C.uint64_t(id), text, C.uint16_t(port), C.int32_t(role),
 				askedWith(ctx), tag)
 		})
+}
+
+// ReplaceMember completes a move: it waits until the learner `to` has caught up, makes it a voter,
+// and removes `from`. It can be repeated.
+func (r *replica) ReplaceMember(ctx context.Context, from, to uint64) ([]Member, error) {
+	return valueOf(&r.part, ctx, write, membersOf, func(tag C.uint64_t) C.told {
+		return C.shim_log_replace_member(r.log, C.uint64_t(from), C.uint64_t(to), askedWith(ctx), tag)
+	})
 }
 
 // SetRole makes a member a voter, witness or learner.

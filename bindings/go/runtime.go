@@ -25,6 +25,10 @@ type RuntimeOptions struct {
 	// For a cluster with its own CA, instead of the fields above:
 	Managed     bool   // Takes the certificates of the one node that is opened with an Enrollment.
 	Credentials string // Takes those in this directory, which Login has filled.
+
+	Logger     Logger   // Receives the library's log lines. Nil: there are none.
+	LogLevel   LogLevel // The lowest level that Logger receives; LevelInfo by default.
+	WorkersMax uint32   // Limits the threads that call a ReplicatedState. 0: the library's default.
 }
 
 // Runtime provides the threads, network and certificates for everything that is opened on it.
@@ -58,9 +62,16 @@ func NewRuntime(options RuntimeOptions) (*Runtime, error) {
 	}
 	var memory arena
 	defer memory.free()
-	err := refusal(C.shim_runtime_open(r.queue, memory.chars(options.Certificate),
-		memory.chars(options.Key), memory.chars(options.Authorities), flag(options.Insecure),
-		memory.chars(options.Credentials), flag(options.Managed), &r.runtime))
+	given := C.cluster_runtime_options{size: C.sizeof_cluster_runtime_options, queue: r.queue,
+		certificate: memory.chars(options.Certificate), key: memory.chars(options.Key),
+		authorities: memory.chars(options.Authorities), insecure: flag(options.Insecure),
+		credentials: memory.chars(options.Credentials), managed: flag(options.Managed),
+		workers_max: C.uint32_t(options.WorkersMax)}
+	if options.Logger != nil {
+		given.log_level = options.LogLevel.native()
+		given.log_tag = C.uint64_t(r.calls.addStream(func(e *event) { writeLine(options.Logger, e) }))
+	}
+	err := refusal(C.shim_runtime_open(&given, &r.runtime))
 	if err == nil {
 		r.poll, err = pollable(int(C.cluster_queue_descriptor(r.queue)))
 		if err != nil {

@@ -49,19 +49,9 @@ static inline cluster_key_range range_of(int32_t kind, const void* begin, size_t
 static inline told shim_queue_open(cluster_queue** out) {
   return tell(cluster_queue_open(NULL, out));
 }
-static inline told shim_runtime_open(cluster_queue* queue, const char* certificate, const char* key,
-                                     const char* authorities, int32_t insecure,
-                                     const char* credentials, int32_t managed,
+static inline told shim_runtime_open(const cluster_runtime_options* options,
                                      cluster_runtime** out) {
-  cluster_runtime_options options = CLUSTER_RUNTIME_OPTIONS_INIT;
-  options.queue = queue;
-  options.certificate = certificate;
-  options.key = key;
-  options.authorities = authorities;
-  options.insecure = insecure;
-  options.credentials = credentials;
-  options.managed = managed;
-  return tell(cluster_runtime_open(&options, out));
+  return tell(cluster_runtime_open(options, out));
 }
 
 // ---- The log ----
@@ -84,16 +74,6 @@ static inline told shim_log_append_all(cluster_log* log, const cluster_slice* en
                                        asked how, uint64_t tag) {
   const cluster_call call = call_of(how);
   return tell(cluster_log_append_all(log, entries, count, &call, tag));
-}
-// `data` holds all entries, one after the other.
-static inline told shim_log_append_gathered(cluster_log* log, const void* data, const size_t* sizes,
-                                            size_t count, asked how, uint64_t tag) {
-  cluster_slice* entries = malloc(count * sizeof *entries);
-  const char* at = data;
-  for (size_t i = 0; i < count; at += sizes[i++]) entries[i] = slice_of(at, sizes[i]);
-  const told result = shim_log_append_all(log, entries, count, how, tag);
-  free(entries);
-  return result;
 }
 static inline told shim_log_read(cluster_log* log, uint64_t from, uint64_t to, size_t bytes_max,
                                  asked how, uint64_t tag) {
@@ -128,11 +108,6 @@ static inline told shim_log_read_barrier(cluster_log* log, asked how, uint64_t t
 static inline told shim_log_members(cluster_log* log, uint64_t tag) {
   return tell(cluster_log_members(log, tag));
 }
-static inline told shim_log_add_member(cluster_log* log, const char* host, uint16_t port,
-                                       int32_t role, asked how, uint64_t tag) {
-  const cluster_call call = call_of(how);
-  return tell(cluster_log_add_member(log, host, port, role, &call, tag));
-}
 static inline told shim_log_set_role(cluster_log* log, uint64_t member, int32_t role, asked how,
                                      uint64_t tag) {
   const cluster_call call = call_of(how);
@@ -163,6 +138,9 @@ static inline told shim_log_read_status(cluster_log* log, cluster_log_status* st
 static inline told shim_snapshot_write(cluster_log* log, uint64_t snapshot, const void* data,
                                        size_t size) {
   return tell(cluster_snapshot_write(log, snapshot, slice_of(data, size)));
+}
+static inline told shim_snapshot_fail(cluster_log* log, uint64_t snapshot, const char* why) {
+  return tell(cluster_snapshot_fail(log, snapshot, why));
 }
 static inline told shim_snapshot_end(cluster_log* log, uint64_t snapshot, int32_t error) {
   return tell(cluster_snapshot_end(log, snapshot, error));

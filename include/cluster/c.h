@@ -501,6 +501,8 @@ CLUSTER_API int32_t cluster_log_read_status(cluster_log*, cluster_log_status* st
  * pass an error if there will be no snapshot. */
 CLUSTER_API int32_t cluster_snapshot_write(cluster_log*, uint64_t snapshot, cluster_slice data);
 CLUSTER_API int32_t cluster_snapshot_end(cluster_log*, uint64_t snapshot, int32_t error);
+/* Ends it with CLUSTER_E_FAILED and a reason for the log line and the caller. */
+CLUSTER_API int32_t cluster_snapshot_fail(cluster_log*, uint64_t snapshot, const char* why);
 
 /* Writes the metrics in Prometheus' text format: copies up to `capacity` bytes, with a terminating
  * 0 if there is room, and returns the length of the whole text. */
