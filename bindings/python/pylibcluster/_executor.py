@@ -144,6 +144,11 @@ class TaskExecutor(Part):
         """Waits until the agent has stored all earlier updates."""
         await self._runtime._ask(lib.cluster_executor_flush, self._handle())
 
+    def _abandon(self) -> None:
+        executor, self._executor = self._executor, None
+        if executor is not None:
+            lib.cluster_executor_close(executor)
+
     async def _close_handle(self) -> None:
         executor, self._executor = self._executor, None
         if executor is not None:

@@ -3,13 +3,14 @@ from __future__ import annotations
 
 import os
 import pathlib
-from typing import Any, Mapping, Sequence
+from typing import Any, Callable, Mapping, Sequence, Union
 
 from pylibcluster._errors import ClusterError, error_of
 from pylibcluster._native import ffi as _ffi
 
 ffi: Any = _ffi
-ABI_VERSION = 6
+ABI_VERSION = 7
+FilePath = Union[str, os.PathLike[str]]
 
 
 def _load() -> Any:
@@ -39,6 +40,29 @@ def text(pointer: Any) -> str:
 
 def listed(addresses: str | Sequence[str]) -> str | None:
     return (addresses if isinstance(addresses, str) else ",".join(addresses)) or None
+
+
+def copied_text(function: Callable[..., int], handle: Any) -> str:
+    """Returns the text of a function that works like cluster_log_metrics."""
+    size = function(handle, ffi.NULL, 0) + 4096  # The text may grow between the two calls.
+    room = ffi.new("char[]", size)
+    function(handle, room, size)
+    return text(room)
+
+
+def bytes_of(buffer: Any) -> bytes:
+    """Returns all bytes of a buffer, whatever its items and strides. Raises `TypeError` for other
+    values."""
+    return buffer if type(buffer) is bytes else memoryview(buffer).tobytes()
+
+
+def bytes_at(slice: Any) -> bytes:
+    return bytes(ffi.buffer(slice.data, slice.size)) if slice.size else b""
+
+
+def described(failure: BaseException) -> bytes:
+    """Returns an exception as an error text for the library."""
+    return f"{type(failure).__name__}: {failure}".encode(errors="replace")
 
 
 def refused(code: int) -> ClusterError:
@@ -75,16 +99,17 @@ class Arguments:
             row.name, row.value = self.chars(key), self.chars(value)
         return rows
 
-    def chars(self, value: str | None) -> Any:
+    def chars(self, value: FilePath | None) -> Any:
         if value is None:
             return ffi.NULL
-        kept = ffi.new("char[]", value.encode())
+        kept = ffi.new("char[]", value.encode(errors="surrogateescape") if isinstance(value, str)
+                       else os.fsencode(value))
         self._kept.append(kept)
         return kept
 
     def fill(self, to: Any, value: bytes | str) -> None:
         """Points a slice at `value`."""
-        raw = value.encode(errors="surrogateescape") if isinstance(value, str) else value
+        raw = value.encode(errors="surrogateescape") if isinstance(value, str) else bytes_of(value)
         kept = ffi.from_buffer(raw)
         self._kept.append(kept)
         to.data = kept

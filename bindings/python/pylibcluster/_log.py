@@ -2,281 +2,169 @@
 from __future__ import annotations
 
 import asyncio
+import atexit
+import functools
+import weakref
 from array import array
 from dataclasses import dataclass
-from typing import Any, AsyncIterator, Callable, Iterable, Mapping, Sequence
+from typing import Any, AsyncIterator, Awaitable, Callable, Iterable, Mapping, TypedDict, Unpack
 
-from pylibcluster._library import Arguments, check, ffi, lib, refused
-from pylibcluster._errors import Closed, InvalidArgument
+from pylibcluster._errors import InvalidArgument, TimedOut
+from pylibcluster._library import Arguments, FilePath, bytes_of, ffi, lib, refused
+from pylibcluster._machine import Entry, MachineDriver, StateMachine, entries_of
+from pylibcluster._options import check_options
+from pylibcluster._replica import LogHandle, LogView, log_options
 from pylibcluster._runtime import Event, Part, Runtime, opening
+from pylibcluster._state import ReplicatedState, StateBridge
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
-    position: int
-    data: bytes
+class SnapshotPolicy:
+    """When a log takes a snapshot by itself. None selects the library's default."""
+
+    after_bytes: int | None = None  # 0: no limit.
+    after_entries: int | None = None  # 0: no limit.
+    keep_bytes: int | None = None  # Entries kept before a snapshot, for members that are behind.
+
+    def _fill(self, options: Any) -> None:
+        # The C API takes 0 as the default, so each field has another value in its place.
+        for name, zero in ("after_bytes", 1 << 60), ("after_entries", 1 << 60), ("keep_bytes", 1):
+            if (value := getattr(self, name)) is not None:
+                if value < 0:
+                    raise InvalidArgument(f"SnapshotPolicy.{name} is {value}; give 0 or more")
+                setattr(options, "snapshot_" + name, value or zero)
 
 
-@dataclass(frozen=True, slots=True)
-class Member:
-    id: int
-    address: str
-    role: str  # "voter", "witness" or "learner"
-    has_joined: bool
-    is_heard: bool
+class LogOptions(TypedDict, total=False):
+    """The keyword arguments of `Log.open` and of the logs of a `LogHost`. Times are seconds."""
 
-
-@dataclass(frozen=True, slots=True)
-class Status:
-    self: int
-    first: int
-    end: int
-    term: int
-    leader: int | None
-    is_leader: bool
-    is_live: bool
-    is_ready: bool
-    reason: str
-
-
-@dataclass(frozen=True, slots=True)
-class Leadership:
-    term: int
-    leader: int | None
-    is_self: bool
-
-
-class StateMachine:
-    """Base class for the state that a program builds from the log. It becomes the same at every
-    member.
-
-    The event loop calls `apply` with each entry once and in order. The new state may depend on
-    nothing but the entries, and `apply` must not wait. An exception in any of these methods stops
-    this replica, and the replica's calls then raise it.
-    """
-
-    def apply(self, entries: Sequence[Entry]) -> None:
-        raise NotImplementedError
-
-    def snapshot(self) -> bytes:
-        """Returns the state, for restarts and for members that are far behind."""
-        raise NotImplementedError
-
-    def restore(self, snapshot: bytes) -> None:
-        """Replaces the state by that of a snapshot."""
-        raise NotImplementedError
-
-
-roles = ["voter", "witness", "learner"]
-
-
-def address_of(text: str) -> tuple[str, int]:
-    host, colon, port = text.rpartition(":")
-    if not colon or not port.isdigit() or not 0 < int(port) < 65536:
-        raise InvalidArgument(f"\"{text}\" is no address; write HOST:PORT", code=1)
-    return host.removeprefix("[").removesuffix("]"), int(port)
-
-
-def log_options(arguments: Arguments, *, directory: str, cluster: int, self_id: int,
-                members: Mapping[int, str], join: str | None, listen: str | None,
-                request_timeout: float | None, election_timeout: float | None) -> Any:
-    options = arguments.struct("cluster_log_options")
-    options.directory = arguments.chars(directory)
-    options.cluster = cluster
-    options.self = self_id
-    rows = arguments.array("cluster_member", len(members))
-    for row, (number, address) in zip(rows, members.items()):
-        host, port = address_of(address)
-        row.id, row.host, row.port = number, arguments.chars(host), port
-    options.members, options.member_count = rows, len(members)
-    options.join = arguments.chars(join)
-    if listen is not None:
-        host, options.listen_port = address_of(listen)
-        options.listen_host = arguments.chars(host)
-    log_times(options, request_timeout, election_timeout)
-    return options
-
-
-def log_times(options: Any, request_timeout: float | None, election_timeout: float | None) -> None:
-    options.request_timeout_ms = round((request_timeout or 0) * 1000)
-    options.election_timeout_ms = round((election_timeout or 0) * 1000)
-    # A tenth of the election timeout, as in the library's defaults.
-    options.heartbeat_interval_ms = round((election_timeout or 0) * 100)
-
-
-def entries_of(event: Event) -> list[Entry]:
-    return [Entry(row.position, bytes(ffi.buffer(row.data.data, row.data.size)) if row.data.size
-                  else b"") for row in event.rows("cluster_entry")]
+    members: Mapping[int, str] | None  # The founders: {1: "host:port", ...}.
+    join: str | None  # A new member's token from `add_member`.
+    state: ReplicatedState | None  # Answers `propose`. It may be a `DurableState`.
+    machine: StateMachine | None  # In place of `state`.
+    snapshots: SnapshotPolicy | None
+    serve_clients: bool  # Accepts a `LogClient`.
+    entry_size_max: int  # 0: the library's default.
+    request_timeout: float | None
+    election_timeout: float | None
 
 
 def positions_of(event: Event) -> list[int]:
     return list(ffi.cast("uint64_t*", event.items)[0:event.count]) if event.count else []
 
 
-def members_of(event: Event) -> list[Member]:
-    found = []
-    for row in event.rows("cluster_member"):
-        host = ffi.string(row.host).decode()
-        host = f"[{host}]" if ":" in host else host
-        found.append(Member(row.id, f"{host}:{row.port}", roles[row.role], bool(row.has_joined),
-                            bool(row.is_heard)))
-    return found
+_logs_with_state: weakref.WeakSet[Log] = weakref.WeakSet()
 
 
-class LogView(Part):
-    """Status, membership and leadership of the log below a `Log` or a `Registry`."""
+@atexit.register
+def _detach_states() -> None:
+    """Keeps the library's threads from calling into an interpreter that is exiting."""
+    for log in list(_logs_with_state):
+        if (handle := log._log) is not None:
+            lib.cluster_log_detach_state(handle)
 
-    _log: Any = None
 
-    def _handle(self) -> Any:
-        if self._log is None:
-            raise Closed("it was closed", code=7, name="closed")
-        return self._log
+class Writer(LogHandle):
+    """The only writer of a log until a newer one is started. From then on its appends raise
+    `Fenced`."""
 
-    def status(self) -> Status:
-        row = ffi.new("cluster_log_status*")
-        row.size = ffi.sizeof("cluster_log_status")
-        check(lib.cluster_log_read_status(self._handle(), row))
-        return Status(row.self, row.first, row.end, row.term, row.leader or None,
-                      bool(row.is_leader), bool(row.is_live), bool(row.is_ready),
-                      ffi.string(row.reason).decode(errors="replace"))
+    term: int
 
-    def metrics(self) -> str:
-        """Returns the metrics in Prometheus' text format."""
-        size = lib.cluster_log_metrics(self._handle(), ffi.NULL, 0) + 4096
-        room = ffi.new("char[]", size)
-        lib.cluster_log_metrics(self._handle(), room, size)
-        return str(ffi.string(room).decode())
+    def __init__(self, log: Log, event: Event) -> None:
+        self._runtime = log._runtime
+        self._log = ffi.cast("cluster_writer*", event.handle)
+        self._siblings = log._writers
+        self._siblings.append(self)
+        self.term = event.a
+        if log._log is None:
+            self._abandon()
 
-    def watch_leadership(self, observer: Callable[[Leadership], None]) -> None:
-        """Calls `observer` in the event loop with the current leadership and then after each
-        change."""
-        def changed(event: Event) -> None:
-            observer(Leadership(event.a, event.b or None, event.flags & lib.CLUSTER_FLAG_SELF != 0))
-
-        check(lib.cluster_log_watch_leadership(self._handle(), self._runtime._stream(changed)))
-
-    def _ask(self, function: Any, make: Callable[[Event], Any], *given: Any,
-             timeout: float | None = None) -> asyncio.Future[Any]:
+    def append(self, data: bytes, *, timeout: float | None = None) -> asyncio.Future[int]:
+        """Appends like `Log.append`. Entries are chosen in the order of the calls."""
         arguments = Arguments()
-        tag, future = self._runtime._value(make)
-        code = function(self._handle(), *given, arguments.call(timeout), tag)
-        if code != 0:
-            self._runtime._refused(tag, code)
-        return future
+        return self._ask_number(lib.cluster_writer_append, arguments.slice(data), timeout=timeout)
 
-    def _ask_number(self, function: Any, *given: Any,
-                    timeout: float | None = None) -> asyncio.Future[int]:
-        arguments = Arguments()
-        tag, future = self._runtime._number()
-        code = function(self._handle(), *given, arguments.call(timeout), tag)
-        if code != 0:
-            self._runtime._refused(tag, code)
-        return future
+    async def _close_handle(self) -> None:
+        self._abandon()  # It does not wait.
 
-    async def members(self) -> list[Member]:
-        tag, future = self._runtime._value(members_of)
-        check(lib.cluster_log_members(self._handle(), tag))
-        found: list[Member] = await future
-        return found
-
-    async def add_member(self, address: str, role: str = "learner", *,
-                         timeout: float | None = None) -> str:
-        """Adds a member and returns the token with which it is opened (`join`)."""
-        arguments = Arguments()
-        host, port = address_of(address)
-        token: str = await self._ask(lib.cluster_log_add_member, Event.text, arguments.chars(host),
-                                     port, roles.index(role), timeout=timeout)
-        return token
-
-    async def set_role(self, member: int, role: str, *, timeout: float | None = None) -> list[Member]:
-        now: list[Member] = await self._ask(lib.cluster_log_set_role, members_of, member,
-                                            roles.index(role), timeout=timeout)
-        return now
-
-    async def remove_member(self, member: int, *, timeout: float | None = None) -> list[Member]:
-        now: list[Member] = await self._ask(lib.cluster_log_remove_member, members_of, member,
-                                            timeout=timeout)
-        return now
-
-    async def transfer_leadership(self, member: int, *, timeout: float | None = None) -> None:
-        await self._ask(lib.cluster_log_transfer, lambda event: None, member, timeout=timeout)
+    def _end(self, handle: Any) -> None:
+        self._siblings.remove(self)
+        lib.cluster_writer_close(handle)
 
 
 class Log(LogView):
     """This process' replica of a log. Open it with `Log.open` and use it with `async with`."""
 
-    def __init__(self, runtime: Runtime, machine: StateMachine | None) -> None:
+    def __init__(self, runtime: Runtime) -> None:
         self._runtime = runtime
-        self._machine = machine
+        self._machine: MachineDriver | None = None
+        self._state: StateBridge | None = None
         self._failure: BaseException | None = None
-        self._parts: list[bytes] = []
+        self._opened = asyncio.Event()  # A machine's first events may come earlier.
+        self._writers: list[Part] = []
         # Entries appended since the event loop's current iteration began.
         self._appended: list[tuple[bytes, asyncio.Future[int]]] = []
 
     @classmethod
     @opening
-    async def open(cls, runtime: Runtime, directory: str, *, cluster: int = 0, self_id: int = 0,
-                   members: Mapping[int, str] | None = None, join: str | None = None,
-                   listen: str | None = None, machine: StateMachine | None = None,
-                   request_timeout: float | None = None,
-                   election_timeout: float | None = None) -> Log:
+    async def open(cls, runtime: Runtime, directory: FilePath, *, cluster: int = 0, self_id: int = 0,
+                   listen: str | None = None, **options: Unpack[LogOptions]) -> Log:
         """Opens the replica in `directory`. A directory belongs to one member of one cluster.
 
         The founders give the same `cluster` (any number) and `members` ({1: "host:port", ...}) and
         their own number. A new member gives `join`, the token from `add_member`. A restart needs
         neither.
         """
-        if machine is not None and runtime._copy:
-            machine = runtime._copy.checked(machine, directory, cluster, members)
-        log = cls(runtime, machine)
-        arguments = Arguments()
-        options = log_options(arguments, directory=directory, cluster=cluster, self_id=self_id,
-                              members=members or {}, join=join, listen=listen,
-                              request_timeout=request_timeout, election_timeout=election_timeout)
-        if machine is not None:
-            options.has_state_machine = 1
-            options.machine_tag = runtime._stream(log._on_machine)
+        check_options("Log.open", options, LogOptions, "cluster", "self_id", "listen")
+        if runtime._copy:
+            runtime._copy.add_checks(options, str(directory), cluster)
+        opener = functools.partial(runtime._checked_in_thread, lib.cluster_log_open, runtime._runtime)
+        return await cls(runtime)._open(opener, options, directory, cluster, self_id, listen)
 
+    async def _open(self, opener: Callable[[Any, Any], Awaitable[None]], given: LogOptions,
+                    directory: FilePath | None = None, cluster: int = 0, self_id: int = 0,
+                    listen: str | None = None) -> Log:
         async def open_it() -> None:
+            arguments = Arguments()
+            options = log_options(
+                arguments, directory=directory, cluster=cluster, self_id=self_id, listen=listen,
+                members=given.get("members") or {}, join=given.get("join"),
+                request_timeout=given.get("request_timeout"), election_timeout=given.get("election_timeout"))
+            options.serve_clients = int(given.get("serve_clients", False))
+            options.entry_size_max = given.get("entry_size_max", 0)
+            (given.get("snapshots") or SnapshotPolicy())._fill(options)
+            if (state := given.get("state")) is not None:
+                self._state = StateBridge(state, self._runtime._loop)
+                options.state = self._state.table
+                _logs_with_state.add(self)
+            if (machine := given.get("machine")) is not None:
+                self._machine = MachineDriver(self, machine)
+                options.has_state_machine, options.machine_tag = 1, self._machine.tag
             out = ffi.new("cluster_log**")
-            await runtime._checked_in_thread(lib.cluster_log_open, runtime._runtime, options, out)
-            log._log = out[0]
+            try:
+                await opener(options, out)
+                self._log = out[0]
+            finally:
+                self._opened.set()
+                if self._log is None:
+                    self._runtime._forget(options.machine_tag)
 
-        await runtime._open(log, open_it)
-        return log
-
-    def _on_machine(self, event: Event) -> None:
-        if self._failure is not None or self._machine is None:
-            return
-        try:
-            if event.kind == lib.CLUSTER_EVENT_APPLY:
-                self._machine.apply(entries_of(event))
-            elif event.kind == lib.CLUSTER_EVENT_RESTORE:
-                self._parts.append(event.bytes())
-                if event.flags & lib.CLUSTER_FLAG_LAST:
-                    whole, self._parts = b"".join(self._parts), []
-                    self._machine.restore(whole)
-            elif event.kind == lib.CLUSTER_EVENT_SNAPSHOT and self._log is not None:
-                self._answer_snapshot(event.a, self._machine.snapshot())
-        except BaseException as failure:
-            self._failure = failure
-            self._runtime._loop.call_exception_handler(
-                {"message": "a state machine failed; its replica is stopped", "exception": failure})
-            self._begin_to_close()
-            if not isinstance(failure, Exception):
-                raise
-
-    def _answer_snapshot(self, number: int, state: bytes) -> None:
-        arguments = Arguments()
-        # The call fails while the log is closing; the snapshot is not needed then.
-        lib.cluster_snapshot_write(self._log, number, arguments.slice(state))
-        lib.cluster_snapshot_end(self._log, number, 0)
+        await self._runtime._open(self, open_it)
+        return self
 
     def _handle(self) -> Any:
         if self._failure is not None:
             raise self._failure
         return super()._handle()
+
+    def propose(self, command: bytes, *, timeout: float | None = None) -> asyncio.Future[bytes]:
+        """Has the `state` of every member apply the command exactly once, and yields the result.
+
+        It retries across changes of leader. After cancellation, or an error that
+        `may_have_been_applied`, the command is applied once or never.
+        """
+        arguments = Arguments()
+        return self._ask(lib.cluster_log_propose, Event.bytes, arguments.slice(command), timeout=timeout)
 
     def append(self, data: bytes, *, timeout: float | None = None) -> asyncio.Future[int]:
         """Appends an entry. The future's result is its position, once a majority has it on disk.
@@ -284,13 +172,14 @@ class Log(LogView):
         Any number of appends may be in progress. Cancelling the future does not withdraw the entry.
         """
         self._handle()
+        data = bytes_of(data)
         future: asyncio.Future[int] = self._runtime._loop.create_future()
         if timeout is not None:
             self._send_one(data, future, timeout)
             return future
         if not self._appended:
             self._runtime._loop.call_soon(self._send_appended)
-        self._appended.append((bytes(data), future))
+        self._appended.append((data, future))
         return future
 
     def _send_appended(self) -> None:
@@ -398,14 +287,44 @@ class Log(LogView):
     async def read_barrier(self, *, timeout: float | None = None) -> int:
         """Waits until the state machine has applied everything that any member had chosen when
         the call was made. What is then read from the state is linearizable."""
-        return await self._ask_number(lib.cluster_log_read_barrier, timeout=timeout)
+        began = self._runtime._loop.time()
+        end = await self._ask_number(lib.cluster_log_read_barrier, timeout=timeout)
+        if self._machine is not None:
+            left = None if timeout is None else began + timeout - self._runtime._loop.time()
+            if not await self._machine.settled(left):
+                raise TimedOut("the state machine is still taking a snapshot", name="timed out")
+            self._handle()  # Raises if the entries were not applied.
+        return end
+
+    async def backup(self, path: FilePath, *, timeout: float | None = None) -> int:
+        """Writes everything that was chosen when the call was made to a new file, for
+        `LogHost.restore_log`. Returns the position that the backup reaches."""
+        arguments = Arguments()
+        return await self._ask_number(lib.cluster_log_backup, arguments.chars(path), timeout=timeout)
+
+    @opening
+    async def start_writer(self, *, timeout: float | None = None) -> Writer:
+        """Makes this member the leader, and starts a writer that fences all older ones."""
+        writer: Writer = await self._ask(lib.cluster_log_start_writer, functools.partial(Writer, self),
+                                         timeout=timeout)
+        return writer
 
     async def _close_handle(self) -> None:
-        log, self._log = self._log, None
-        if log is not None:
-            await self._runtime._in_thread(lib.cluster_log_close, log)
+        await self._opened.wait()
+        self._close_writers()
+        await super()._close_handle()
+        if self._machine is not None:
+            self._runtime._drain()
+            self._runtime._forget(self._machine.tag)
+            await self._machine.settled()
 
     def _abandon(self) -> None:
-        log, self._log = self._log, None
-        if log is not None:
-            lib.cluster_log_close(log)
+        self._close_writers()
+        super()._abandon()
+
+    def _close_writers(self) -> None:
+        for writer in self._writers.copy():
+            writer._abandon()
+
+    def _end(self, handle: Any) -> None:
+        lib.cluster_log_close(handle)

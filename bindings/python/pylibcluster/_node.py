@@ -11,8 +11,8 @@ from pylibcluster._client import Client
 from pylibcluster._connection import Connection
 from pylibcluster._enrollment import Enrollment, enrollment_options
 from pylibcluster._errors import Closed, ClusterError, InvalidArgument, Unsupported
-from pylibcluster._library import Arguments, check, ffi, lib, listed, text
-from pylibcluster._log import log_times, roles
+from pylibcluster._library import Arguments, FilePath, check, ffi, lib, listed, text
+from pylibcluster._replica import log_times, roles
 from pylibcluster._options import check_options
 from pylibcluster._registry import Registry
 from pylibcluster._runtime import Event, Guard, Opening, Part, Runtime, opening
@@ -26,7 +26,7 @@ from pylibcluster._work import Work, WorkOptions
 class AgentOptions:
     """Settings for running tasks on this machine. All of them are optional."""
     resources: str | None = None  # "cpus:4;mem:8192"; None: this machine's.
-    directory: str | None = None  # None: inside the node's directory.
+    directory: FilePath | None = None  # None: inside the node's directory.
     masters: str | Sequence[str] = ()  # Required if the node is not a member.
     listen: str | None = None  # Serves the tasks' output. None: 127.0.0.1 with a free port.
     hostname: str | None = None
@@ -117,13 +117,13 @@ class Node(Part):
 
     @classmethod
     @opening
-    async def open(cls, runtime: Runtime, directory: str, *, listen: str | None = None,
+    async def open(cls, runtime: Runtime, directory: FilePath, *, listen: str | None = None,
                    founders: int = 0, discovery: str | Sequence[str] = (),
                    secret: str | None = None, join: str | None = None, voters: int = 0,
                    agent: AgentOptions | None = None, is_member: bool = True,
                    leads_tasks: bool = True, opens_socket: bool = True, version: str | None = None,
                    request_timeout: float | None = None, election_timeout: float | None = None,
-                   secrets_key_file: str | None = None, token: str | None = None,
+                   secrets_key_file: FilePath | None = None, token: str | None = None,
                    web: WebOptions | str | None = None, enrollment: Enrollment | None = None) -> Node:
         """Opens a node without waiting for the cluster. Calls to the registry wait until there is a
         leader.

@@ -6,8 +6,8 @@ from types import TracebackType
 from typing import Any, AsyncIterator, Mapping, Sequence, Unpack
 
 from pylibcluster._errors import Truncated
-from pylibcluster._library import Arguments, check, ffi, lib
-from pylibcluster._log import LogView, address_of, log_options
+from pylibcluster._library import Arguments, FilePath, bytes_at, check, ffi, lib
+from pylibcluster._replica import LogView, address_of, log_options
 from pylibcluster._options import check_options
 from pylibcluster._recipes import Lock, Turn
 from pylibcluster._runtime import Event, Opening, Part, Runtime, opening
@@ -123,12 +123,8 @@ class TransactionResult:
     results: list[OperationResult]
 
 
-def _bytes(slice: Any) -> bytes:
-    return bytes(ffi.buffer(slice.data, slice.size)) if slice.size else b""
-
-
 def _key_value(row: Any) -> KeyValue:
-    return KeyValue(_bytes(row.key).decode(errors="surrogateescape"), _bytes(row.value), row.created,
+    return KeyValue(bytes_at(row.key).decode(errors="surrogateescape"), bytes_at(row.value), row.created,
                     row.modified, row.version, row.lease or None)
 
 
@@ -216,7 +212,7 @@ class Registry(LogView):
 
     @classmethod
     @opening
-    async def open(cls, runtime: Runtime, directory: str, *, cluster: int = 0, self_id: int = 0,
+    async def open(cls, runtime: Runtime, directory: FilePath, *, cluster: int = 0, self_id: int = 0,
                    members: Mapping[int, str] | None = None, join: str | None = None,
                    listen: str | None = None, request_timeout: float | None = None,
                    election_timeout: float | None = None,

@@ -2,15 +2,22 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import functools
 import itertools
+import logging
 import os
 import struct
+import sys
+import threading
+import warnings
+import weakref
 from types import TracebackType
 from typing import Any, Awaitable, Callable, Coroutine, Generator, Iterator, ParamSpec, Self, TypeVar
 
 from pylibcluster._errors import ClusterError, error_of
-from pylibcluster._library import check, ffi, lib, refused, text
+from pylibcluster._library import Arguments, FilePath, check, ffi, lib, refused, text
+from pylibcluster._logging import lowest_level, write_line
 
 EVENTS_AT_ONCE = 256
 _event = struct.Struct("=QiiiIQQQQQQ")
@@ -63,7 +70,7 @@ class Part:
 
     def _abandon(self) -> None:
         """Closes the part and everything on it at once, because its simulated process has
-        crashed."""
+        crashed or its runtime was dropped."""
         raise NotImplementedError
 
     def _begin_to_close(self) -> asyncio.Task[None]:
@@ -157,6 +164,19 @@ class Guard:
             raise self.failure from None
 
 
+class _Reader:
+    """The event loop's reference to a runtime. It keeps the runtime alive only through its open
+    parts, and the queue open for as long as the loop polls it."""
+
+    def __init__(self, runtime: Runtime) -> None:
+        self._runtime = weakref.ref(runtime)
+        self._kept = runtime._parts, runtime._queue
+
+    def __call__(self) -> None:
+        if (runtime := self._runtime()) is not None:
+            runtime._drain()
+
+
 class Runtime:
     """Threads, network and certificates for everything that is opened on it, in one event loop.
 
@@ -164,46 +184,64 @@ class Runtime:
     read again when they change, or `insecure=True` for plain text. In a cluster with its own CA,
     `managed=True` takes the certificates of the one node that is opened with an `Enrollment`, and
     `credentials` those in a directory of `login`. Use it with `async with`, or call `close`.
+
+    `logger` receives the library's log lines in the event loop, from the level on that it has now.
+    `workers_max` limits the threads that call a `ReplicatedState`; 0 selects the default.
     """
 
-    def __init__(self, *, certificate: str | None = None, key: str | None = None,
-                 authorities: str | None = None, insecure: bool = False, managed: bool = False,
-                 credentials: str | os.PathLike[str] | None = None) -> None:
+    _runtime: Any = None
+
+    def __init__(self, *, certificate: FilePath | None = None, key: FilePath | None = None,
+                 authorities: FilePath | None = None, insecure: bool = False, managed: bool = False,
+                 credentials: FilePath | None = None, logger: logging.Logger | None = None,
+                 workers_max: int = 0) -> None:
         self._loop = asyncio.get_running_loop()
+        self._process = os.getpid()
+        self._tags = itertools.count(1)
+        self._handlers: dict[int, Callable[[Event], None]] = {}
         out = ffi.new("cluster_queue**")
         check(lib.cluster_queue_open(ffi.NULL, out))
-        self._queue = out[0]
-        self._runtime: Any = None
-        names = [ffi.new("char[]", name.encode()) if name is not None else ffi.NULL
-                 for name in (certificate, key, authorities)]
-        options = ffi.new("cluster_runtime_options*")
-        options.size = ffi.sizeof("cluster_runtime_options")
+        self._queue = ffi.gc(out[0], lib.cluster_queue_close)
+        arguments = Arguments()
+        options = arguments.struct("cluster_runtime_options")
         options.queue = self._queue
-        options.certificate, options.key, options.authorities = names
-        options.insecure, options.managed = int(insecure), int(managed)
-        directory = ffi.NULL if credentials is None else ffi.new("char[]", os.fsencode(credentials))
-        options.credentials = directory
+        options.certificate, options.key, options.authorities, options.credentials = map(
+            arguments.chars, (certificate, key, authorities, credentials))
+        options.insecure, options.managed, options.workers_max = int(insecure), int(managed), workers_max
+        if logger is not None:
+            options.log_level = lowest_level(logger)
+            options.log_tag = self._stream(functools.partial(write_line, logger))
         runtime = ffi.new("cluster_runtime**")
         # In a simulation (pylibcluster.testing), the loop has the machine's runtime.
         self._copy = getattr(self._loop, "simulated_copy", None)
         open_runtime = self._copy.open_runtime if self._copy else lib.cluster_runtime_open
         code = open_runtime(options, runtime)
         if code != 0:
-            lib.cluster_queue_close(self._queue)
+            ffi.release(self._queue)
             check(code)
         self._runtime = runtime[0]
         self._events = ffi.new("cluster_event[]", EVENTS_AT_ONCE)
         self._buffer = ffi.buffer(self._events)
-        self._tags = itertools.count(1)
-        self._handlers: dict[int, Callable[[Event], None]] = {}
         self._futures: dict[int, asyncio.Future[int]] = {}
         self._parts: list[Part] = []
         self._opening: set[asyncio.Task[Any]] = set()
         self._closing: asyncio.Task[None] | None = None
         self._descriptor = lib.cluster_queue_descriptor(self._queue)
-        self._loop.add_reader(self._descriptor, self._drain)
+        self._loop.add_reader(self._descriptor, _Reader(self))
         if self._copy:
             self._copy.runtimes.append(self)
+
+    def __del__(self, is_finalizing: Callable[[], bool] = sys.is_finalizing) -> None:
+        if self._runtime is None or is_finalizing() or self._copy or self._process != os.getpid():
+            return
+        with contextlib.suppress(RuntimeError):  # The loop may be closed.
+            self._loop.call_soon_threadsafe(self._loop.remove_reader, self._descriptor)
+        if self._parts:
+            # The collector may run inside a state's method, for which closing would wait.
+            threading.Thread(target=self._close_handles, name="cluster-close", daemon=False).start()
+        else:
+            self._close_handles()
+        warnings.warn("a Runtime was not closed; use `async with`, or call `close`", ResourceWarning)
 
     def _drain(self) -> None:
         # Limits the events per call, so that other tasks get a turn. The descriptor stays
@@ -303,15 +341,18 @@ class Runtime:
         self._loop.remove_reader(self._descriptor)
         if self._copy:
             self._copy.runtimes.remove(self)
-        lib.cluster_queue_close(self._queue)
+        ffi.release(self._queue)
 
     def _abandon(self) -> None:
+        self._close_handles()
+        ffi.release(self._queue)
+
+    def _close_handles(self) -> None:
         for part in reversed(self._parts):
             part._abandon()
         runtime, self._runtime = self._runtime, None
         if runtime is not None:
             lib.cluster_runtime_close(runtime)
-        lib.cluster_queue_close(self._queue)
 
     async def _open(self, part: Part, open_it: Callable[[], Awaitable[None]],
                     siblings: list[Part] | None = None) -> None:
@@ -333,7 +374,11 @@ class Runtime:
     async def _in_thread(self, function: Callable[..., Any], *arguments: Any) -> Any:
         """Runs a blocking call on a thread, because it waits for the disk or for other threads
         to end."""
-        return await self._loop.run_in_executor(None, function, *arguments)
+        try:
+            running = self._loop.run_in_executor(None, function, *arguments)
+        except RuntimeError:  # Executors take no work once the interpreter is exiting.
+            return function(*arguments)
+        return await running
 
     async def _checked_in_thread(self, function: Callable[..., int], *arguments: Any) -> None:
         """Does the same and raises the call's error. Error texts are kept per thread, so this
@@ -342,7 +387,7 @@ class Runtime:
             code = function(*arguments)
             return None if code == 0 else refused(code)
 
-        failure = await self._loop.run_in_executor(None, call)
+        failure = await self._in_thread(call)
         if failure is not None:
             raise failure
 

@@ -339,6 +339,11 @@ class Scheduler(Part):
         """Ends the scheduler. Its tasks are killed, or keep running for `failover_timeout`."""
         await self._runtime._ask(lib.cluster_scheduler_stop, self._handle(), int(kill_tasks))
 
+    def _abandon(self) -> None:
+        scheduler, self._scheduler = self._scheduler, None
+        if scheduler is not None:
+            lib.cluster_scheduler_close(scheduler)
+
     async def _close_handle(self) -> None:
         scheduler, self._scheduler = self._scheduler, None
         if scheduler is not None:

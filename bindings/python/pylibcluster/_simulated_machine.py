@@ -1,9 +1,11 @@
 """Checks in a simulation that all copies apply the same entries and reach the same states."""
 from __future__ import annotations
 
-from typing import Callable, Sequence
+from typing import Any, Callable, Sequence
 
-from pylibcluster._log import Entry, StateMachine
+from pylibcluster._library import bytes_of
+from pylibcluster._machine import Entry, StateMachine
+from pylibcluster._state import ReplicatedState
 
 
 def _shown(data: bytes) -> str:
@@ -18,6 +20,14 @@ class Agreement:
         self.compares_states = compares_states
         self._applied: dict[int, tuple[int, bytes, int]] = {}
         self._states: dict[int, tuple[int, bytes, str]] = {}
+        self._results: dict[int, tuple[int, bytes]] = {}
+
+    def on_result(self, node: int, position: int, result: bytes) -> None:
+        other, known = self._results.setdefault(position, (node, result))
+        if known != result:
+            self._fail(f"at position {position} `apply` returned {_shown(result)} on node {node} and "
+                       f"{_shown(known)} on node {other}: it depends on more than the entries, or a "
+                       "snapshot does not hold all of the state")
 
     def on_applied(self, node: int, last: int, entry: Entry) -> None:
         known_last, data, other = self._applied.setdefault(entry.position, (last, entry.data, node))
@@ -62,3 +72,20 @@ class CheckedMachine(StateMachine):
     def _look(self, how: str) -> None:
         if self._agreement.compares_states:
             self._agreement.on_state(self._node, self._last, self._machine.snapshot(), how)
+
+
+class CheckedState:
+    """Wraps the program's state to compare the results of `apply`."""
+
+    def __init__(self, node: int, state: ReplicatedState, agreement: Agreement) -> None:
+        self._node = node
+        self.__wrapped__ = state
+        self._agreement = agreement
+
+    def apply(self, entry: Entry) -> bytes | None:
+        result = self.__wrapped__.apply(entry)
+        self._agreement.on_result(self._node, entry.position, b"" if result is None else bytes_of(result))
+        return result
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.__wrapped__, name)

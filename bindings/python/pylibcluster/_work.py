@@ -10,7 +10,7 @@ from typing import (TYPE_CHECKING, Any, Awaitable, Callable, Coroutine, Mapping,
                     TypedDict, Unpack, overload)
 
 from pylibcluster._errors import Closed, ClusterError
-from pylibcluster._library import Arguments, check, ffi, lib, text
+from pylibcluster._library import Arguments, bytes_of, check, ffi, lib, text
 from pylibcluster._options import check_options
 from pylibcluster._runtime import Event, Part
 
@@ -178,7 +178,7 @@ class WorkKind:
         """Returns the owner of the piece to which a key belongs. May be called from any thread."""
         if isinstance(key, int):
             raise TypeError(f"owner() takes a key; owner_of({key}) is who has piece {key}")
-        raw = key.encode(errors="surrogateescape") if isinstance(key, str) else key
+        raw = key.encode(errors="surrogateescape") if isinstance(key, str) else bytes_of(key)
         return self._owner(lib.cluster_work_owner, (ffi.from_buffer(raw), len(raw)))
 
     def owner_of(self, piece: int) -> PieceOwner:

@@ -27,8 +27,7 @@ from pylibcluster._library import check, ffi, lib
 from pylibcluster._options import check_options, show_fields
 from pylibcluster._runtime import EVENTS_AT_ONCE, Runtime, event_fields
 from pylibcluster._simulated_loop import TURNS_MAX, Loop, simulated_modules, unsupported
-from pylibcluster._simulated_machine import Agreement, CheckedMachine
-from pylibcluster._log import StateMachine
+from pylibcluster._simulated_machine import Agreement, CheckedMachine, CheckedState
 
 __all__ = ["Cluster", "Failure", "Faults", "Fencing", "Node", "explore", "run"]
 
@@ -193,10 +192,12 @@ class _Copy:
     def open_runtime(self, options: Any, out: Any) -> int:
         return int(lib.cluster_sim_runtime(self._node.sim._sim, self._node.index, options.queue, out))
 
-    def checked(self, machine: StateMachine, directory: str, cluster: int,
-                members: Any) -> StateMachine:
-        agreement = self._node.sim._agreement(self._node.index, directory, cluster, members)
-        return CheckedMachine(self._node.index, machine, agreement)
+    def add_checks(self, options: dict[str, Any], directory: str, cluster: int) -> None:
+        """Wraps the machine or state in the options of a log."""
+        for name, checked in ("machine", CheckedMachine), ("state", CheckedState):
+            if options.get(name) is not None:
+                agreement = self._node.sim._agreement(self._node.index, directory, cluster, options.get("members"))
+                options[name] = checked(self._node.index, options[name], agreement)
 
     def turn(self) -> None:
         is_due, self.is_due = self.is_due, False

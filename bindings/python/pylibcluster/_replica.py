@@ -1,0 +1,189 @@
+"""The options, status and membership that the replicas of logs and registries share."""
+from __future__ import annotations
+
+import asyncio
+from dataclasses import dataclass
+from typing import Any, Callable, Mapping
+
+from pylibcluster._errors import Closed, InvalidArgument
+from pylibcluster._library import Arguments, FilePath, check, copied_text, ffi, lib
+from pylibcluster._runtime import Event, Part
+
+
+@dataclass(frozen=True, slots=True)
+class Member:
+    id: int
+    address: str
+    role: str  # "voter", "witness" or "learner"
+    has_joined: bool
+    is_heard: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Status:
+    self: int
+    first: int
+    end: int
+    term: int
+    leader: int | None
+    is_leader: bool
+    is_live: bool
+    is_ready: bool
+    reason: str
+
+
+@dataclass(frozen=True, slots=True)
+class Leadership:
+    term: int
+    leader: int | None
+    is_self: bool
+
+
+roles = ["voter", "witness", "learner"]
+
+
+def address_of(text: str) -> tuple[str, int]:
+    host, colon, port = text.rpartition(":")
+    if not colon or not port.isdigit() or not 0 < int(port) < 65536:
+        raise InvalidArgument(f"\"{text}\" is no address; write HOST:PORT", code=1)
+    return host.removeprefix("[").removesuffix("]"), int(port)
+
+
+def log_options(arguments: Arguments, *, directory: FilePath | None, cluster: int, self_id: int,
+                members: Mapping[int, str], join: str | None, listen: str | None,
+                request_timeout: float | None, election_timeout: float | None) -> Any:
+    options = arguments.struct("cluster_log_options")
+    options.directory = arguments.chars(directory)
+    options.cluster = cluster
+    options.self = self_id
+    rows = arguments.array("cluster_member", len(members))
+    for row, (number, address) in zip(rows, members.items()):
+        host, port = address_of(address)
+        row.id, row.host, row.port = number, arguments.chars(host), port
+    options.members, options.member_count = rows, len(members)
+    options.join = arguments.chars(join)
+    if listen is not None:
+        host, options.listen_port = address_of(listen)
+        options.listen_host = arguments.chars(host)
+    log_times(options, request_timeout, election_timeout)
+    return options
+
+
+def log_times(options: Any, request_timeout: float | None, election_timeout: float | None) -> None:
+    options.request_timeout_ms = round((request_timeout or 0) * 1000)
+    options.election_timeout_ms = round((election_timeout or 0) * 1000)
+    # A tenth of the election timeout, as in the library's defaults.
+    options.heartbeat_interval_ms = round((election_timeout or 0) * 100)
+
+
+def members_of(event: Event) -> list[Member]:
+    found = []
+    for row in event.rows("cluster_member"):
+        host = ffi.string(row.host).decode()
+        host = f"[{host}]" if ":" in host else host
+        found.append(Member(row.id, f"{host}:{row.port}", roles[row.role], bool(row.has_joined),
+                            bool(row.is_heard)))
+    return found
+
+
+class LogHandle(Part):
+    """Base class for a replica, a writer, a host or a client of a log."""
+
+    _log: Any = None
+
+    def _handle(self) -> Any:
+        if self._log is None:
+            raise Closed("it was closed", code=7, name="closed")
+        return self._log
+
+    def _ask(self, function: Any, make: Callable[[Event], Any], *given: Any,
+             timeout: float | None = None) -> asyncio.Future[Any]:
+        arguments = Arguments()
+        tag, future = self._runtime._value(make)
+        code = function(self._handle(), *given, arguments.call(timeout), tag)
+        if code != 0:
+            self._runtime._refused(tag, code)
+        return future
+
+    def _ask_number(self, function: Any, *given: Any,
+                    timeout: float | None = None) -> asyncio.Future[int]:
+        arguments = Arguments()
+        tag, future = self._runtime._number()
+        code = function(self._handle(), *given, arguments.call(timeout), tag)
+        if code != 0:
+            self._runtime._refused(tag, code)
+        return future
+
+    async def _close_handle(self) -> None:
+        handle, self._log = self._log, None
+        if handle is not None:
+            await self._runtime._in_thread(self._end, handle)
+
+    def _abandon(self) -> None:
+        handle, self._log = self._log, None
+        if handle is not None:
+            self._end(handle)
+
+    def _end(self, handle: Any) -> None:
+        """Calls the handle's close function."""
+        raise NotImplementedError
+
+
+class LogView(LogHandle):
+    """Status, membership and leadership of the log below a `Log` or a `Registry`."""
+
+    def status(self) -> Status:
+        row = ffi.new("cluster_log_status*")
+        row.size = ffi.sizeof("cluster_log_status")
+        check(lib.cluster_log_read_status(self._handle(), row))
+        return Status(row.self, row.first, row.end, row.term, row.leader or None,
+                      bool(row.is_leader), bool(row.is_live), bool(row.is_ready),
+                      ffi.string(row.reason).decode(errors="replace"))
+
+    def metrics(self) -> str:
+        """Returns the metrics in Prometheus' text format."""
+        return copied_text(lib.cluster_log_metrics, self._handle())
+
+    def watch_leadership(self, observer: Callable[[Leadership], None]) -> None:
+        """Calls `observer` in the event loop with the current leadership and then after each
+        change."""
+        def changed(event: Event) -> None:
+            observer(Leadership(event.a, event.b or None, event.flags & lib.CLUSTER_FLAG_SELF != 0))
+
+        check(lib.cluster_log_watch_leadership(self._handle(), self._runtime._stream(changed)))
+
+    async def members(self) -> list[Member]:
+        tag, future = self._runtime._value(members_of)
+        check(lib.cluster_log_members(self._handle(), tag))
+        found: list[Member] = await future
+        return found
+
+    async def add_member(self, address: str, role: str = "learner", *, host_id: int = 0,
+                         timeout: float | None = None) -> str:
+        """Adds a member and returns the token with which it is opened (`join`). For a log of a
+        `LogHost`, `host_id` is the new host's `self_id`."""
+        arguments = Arguments()
+        host, port = address_of(address)
+        token: str = await self._ask(lib.cluster_log_add_host, Event.text, host_id, arguments.chars(host),
+                                     port, roles.index(role), timeout=timeout)
+        return token
+
+    async def replace_member(self, old: int, new: int, *, timeout: float | None = None) -> list[Member]:
+        """Completes a move: waits until the learner `new` has caught up, makes it a voter, and
+        removes `old`. It can be repeated."""
+        now: list[Member] = await self._ask(lib.cluster_log_replace_member, members_of, old, new,
+                                            timeout=timeout)
+        return now
+
+    async def set_role(self, member: int, role: str, *, timeout: float | None = None) -> list[Member]:
+        now: list[Member] = await self._ask(lib.cluster_log_set_role, members_of, member,
+                                            roles.index(role), timeout=timeout)
+        return now
+
+    async def remove_member(self, member: int, *, timeout: float | None = None) -> list[Member]:
+        now: list[Member] = await self._ask(lib.cluster_log_remove_member, members_of, member,
+                                            timeout=timeout)
+        return now
+
+    async def transfer_leadership(self, member: int, *, timeout: float | None = None) -> None:
+        await self._ask(lib.cluster_log_transfer, lambda event: None, member, timeout=timeout)
