@@ -37,6 +37,7 @@ nav:
       - State machines: state-machines.md
       - Proposals: proposals.md
       - Shards: shards.md
+      - State machines in Python, Go and C: state-bindings.md
       - Key-value store: registry.md
       - Sharding work: work.md
       - Allocator: allocator.md
