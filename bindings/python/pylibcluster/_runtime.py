@@ -374,11 +374,7 @@ class Runtime:
     async def _in_thread(self, function: Callable[..., Any], *arguments: Any) -> Any:
         """Runs a blocking call on a thread, because it waits for the disk or for other threads
         to end."""
-        try:
-            running = self._loop.run_in_executor(None, function, *arguments)
-        except RuntimeError:  # Executors take no work once the interpreter is exiting.
-            return function(*arguments)
-        return await running
+        return await self._loop.run_in_executor(None, function, *arguments)
 
     async def _checked_in_thread(self, function: Callable[..., int], *arguments: Any) -> None:
         """Does the same and raises the call's error. Error texts are kept per thread, so this

@@ -37,6 +37,29 @@ class Words(cluster.StateMachine):
         self.words = snapshot.split(b"\n")
 
 
+class Total(cluster.ReplicatedState):
+    def __init__(self, total=0):
+        self.total = total
+
+    def apply(self, entry):
+        self.total += int(entry.data)
+        return b"%d" % self.total
+
+    def begin_snapshot(self):
+        total = self.total
+        return lambda file: file.write(b"%d" % total)
+
+    def restore(self, snapshot):
+        self.total = int(snapshot.read())
+
+
+def reported_failures():
+    """Returns a list that receives the exceptions that are reported to the event loop."""
+    reported = []
+    asyncio.get_running_loop().set_exception_handler(lambda loop, context: reported.append(context["exception"]))
+    return reported
+
+
 @pytest.fixture
 def run():
     """Runs a coroutine function with a runtime in its own event loop."""

@@ -1,11 +1,14 @@
 """The log, and state machines written in Python."""
 import asyncio
 import multiprocessing
+import sqlite3
+import threading
+from array import array
 
 import pytest
 
 import pylibcluster as cluster
-from conftest import PATIENCE, Words, free_port
+from conftest import PATIENCE, Words, eventually, free_port, reported_failures
 
 
 def test_entries_are_read_and_followed_in_order(run, alone):
@@ -89,9 +92,7 @@ def test_a_state_machine_that_fails_stops_its_replica(run, alone):
             raise RuntimeError("it does not understand")
 
     async def body(runtime):
-        reported = []
-        asyncio.get_running_loop().set_exception_handler(
-            lambda loop, context: reported.append(context["exception"]))
+        reported = reported_failures()
         log = await cluster.Log.open(runtime, machine=Broken(), **alone)
         # Calls in progress end together with the log.
         with pytest.raises((cluster.ClusterError, RuntimeError)):
@@ -200,3 +201,110 @@ def test_a_program_without_an_event_loop(alone):
         assert [entry.data for entry in run_in_loop(log.read, at, at + 1)] == [b"x"]
         with pytest.raises(cluster.TooLarge):
             run_in_loop(log.append, bytes(2 << 20))
+
+
+class SlowWords(Words):
+    """Its snapshot waits for `go_on`, and it cannot apply b"bad"."""
+
+    def __init__(self):
+        super().__init__()
+        self.began, self.go_on = threading.Event(), threading.Event()
+
+    def apply(self, entries):
+        if any(entry.data == b"bad" for entry in entries):
+            raise OSError("the disk is full")
+        super().apply(entries)
+
+    def snapshot(self):
+        self.began.set()
+        self.go_on.wait(PATIENCE)
+        return super().snapshot()
+
+
+@pytest.mark.parametrize("word", [b"good", b"bad"])
+def test_a_slow_snapshot_delays_only_barriers_which_mean_applied(run, alone, word):
+    async def body(runtime):
+        reported_failures()
+        machine = SlowWords()
+        log = await cluster.Log.open(runtime, machine=machine, request_timeout=PATIENCE,
+                                     snapshots=cluster.SnapshotPolicy(after_entries=20), **alone)
+        while not machine.began.is_set():
+            await log.append(b"x")
+        await log.append(word)
+        barrier = asyncio.create_task(log.read_barrier())
+        with pytest.raises(cluster.TimedOut):
+            await log.read_barrier(timeout=0.1)
+        assert not barrier.done()
+        machine.go_on.set()
+        if word == b"good":
+            await barrier
+            assert machine.words[-1] == word
+        else:
+            with pytest.raises((OSError, cluster.Closed)):
+                await barrier
+
+    run(body)
+
+
+def test_a_snapshot_may_need_the_thread_of_the_loop_and_may_fail(run, alone):
+    class Bound(Words):
+        db = sqlite3.connect(":memory:")
+
+        def snapshot(self):
+            return self.db.execute("select x'00'").fetchone()[0]
+
+    async def body(runtime):
+        reported = reported_failures()
+        log = await cluster.Log.open(runtime, machine=(machine := Bound()), request_timeout=PATIENCE, **alone)
+        await log.append(b"a")
+        await log.take_snapshot()
+        assert not reported
+        machine.db.close()
+        with pytest.raises(cluster.ClusterError, match="closed database"):
+            await log.take_snapshot()
+        await log.append(b"b")
+        await eventually(lambda: machine.words == [b"a", b"b"])
+
+    run(body)
+
+
+@pytest.mark.parametrize("step", [1, 2])
+def test_all_bytes_of_a_buffer_are_stored(run, alone, tmp_path, step):
+    doubles = memoryview(array("d", range(100)))[::step]
+
+    async def body(runtime):
+        async with cluster.Log.open(runtime, serve_clients=True, request_timeout=PATIENCE, **alone) as log:
+            await log.append(doubles)
+            await log.append(doubles, timeout=PATIENCE)
+            await log.append_all([doubles])
+            await (await log.start_writer()).append(doubles)
+            async with cluster.LogClient.open(runtime, alone["members"][1], cluster=7,
+                                              request_timeout=PATIENCE) as client:
+                await client.append(doubles)
+                entries = await client.read(*await client.catch_up())
+            assert [entry.data for entry in entries] == [doubles.tobytes()] * 5
+            with pytest.raises(TypeError):
+                log.append(5)
+        registry = await cluster.Registry.open(runtime, **(alone | {"directory": tmp_path / "keys"}))
+        await registry.put("key", doubles, timeout=PATIENCE)
+        assert (await registry.get("key")).value == doubles.tobytes()
+        assert cluster.piece_of(doubles, 60_000) == cluster.piece_of(doubles.tobytes(), 60_000)
+
+    run(body)
+
+
+def test_a_newer_writer_fences_the_older_one(run, alone):
+    async def body(runtime):
+        async with cluster.Log.open(runtime, request_timeout=PATIENCE, **alone) as log:
+            older = await log.start_writer()
+            first = await older.append(b"x")
+            async with log.start_writer() as newer:
+                assert newer.term > older.term
+                with pytest.raises(cluster.Fenced):
+                    await older.append(b"y")
+                assert await newer.append(b"z") > first
+        for writer in older, newer:
+            with pytest.raises(cluster.Closed):
+                await writer.append(b"z")
+
+    run(body)
