@@ -15,6 +15,8 @@ example_test(hello_log "three copies of hello_log show the same lines in the sam
 example_test(calls "a call is waited for, calls back or suspends, and can be cancelled" calls)
 example_test(state_machines "state machines agree on every copy and survive the loss of one"
   counter kv_server existing_program)
+example_test(tickets "each proposal gets its own result while copies are killed" tickets)
+example_test(sqlite_shards "a shard of SQLite moves under writes while leaders are killed" sqlite_shards)
 example_test(recipes "copies elect, coordinate, find each other, and share configuration and work"
   elect config_map discovery coordination shards)
 example_test(quotas "two teams share three machines within their quotas" quotas)

@@ -45,7 +45,7 @@ def patterns_of_texts(source):
 class Docs(unittest.TestCase):
     def test_the_example_in_the_readme_is_part_of_the_program_that_the_tests_run(self):
         blocks = re.findall(r"```cpp\n(.*?)```", read("README.md"), re.DOTALL)
-        for code, program in zip(blocks, ["examples/deploy.cpp", "examples/hello_log.cpp"], strict=True):
+        for code, program in zip(blocks, ["examples/deploy.cpp", "examples/tickets.cpp"], strict=True):
             for part in re.split(r" *// \.\.\.\n", code):
                 self.assertIn(textwrap.indent(part, "  "), read(program))
 
