@@ -13,7 +13,9 @@ std::shared_ptr<SerialQueue> WorkQueues::make(runtime::WorkKind kind) {
   auto queue =
       std::make_shared<SerialQueue>(kind == runtime::WorkKind::apply ? apply_ : background_on_);
   const std::lock_guard lock(mutex_);
-  std::erase_if(queues_, [](const auto& known) { return known.expired(); });
+  if (queues_.size() == queues_.capacity()) {
+    std::erase_if(queues_, [](const auto& known) { return known.expired(); });
+  }
   queues_.push_back(queue);
   return queue;
 }
