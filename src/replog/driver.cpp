@@ -345,13 +345,9 @@ void Driver::continue_reading() {
 
 void Driver::on(Release&& release) { runner_.core().release(release.end); }
 
-void Driver::on(Appended&& appended) {
-  for (std::uint64_t i = 0; i < appended.count; ++i) {
-    appends_.finish(appended.tag + i, appended.position.plus(i));
-  }
-}
+void Driver::on(Appended&& appended) { appends_.on(appended); }
 
-void Driver::on(AppendFailed&& failed) { appends_.finish(failed.tag, std::move(failed.error)); }
+void Driver::on(AppendFailed&& failed) { appends_.fail(failed.tag, failed.error); }
 
 void Driver::on(CaughtUp&& reached) {
   auto promise = catch_ups_.take([&](std::uint64_t tag) { return tag == reached.tag; });

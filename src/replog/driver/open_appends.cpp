@@ -15,6 +15,11 @@ constexpr std::size_t append_overhead = 128;
 OpenAppends::OpenAppends(CoreRunner& runner)
     : runner_(runner), first_tag_((runner.host().random_seed() << 32) + 1) {}
 
+// Ends the open calls in their order.
+OpenAppends::~OpenAppends() {
+  while (!appends_.empty()) appends_.pop_front();
+}
+
 std::optional<Error> OpenAppends::refusal(const AppendCall& call) const {
   if (runner_.has_failed()) return runner_.status().failure;
   if (call.options.cancel.stop_requested()) return runtime::cancelled_error(Outcome::not_applied);
@@ -41,7 +46,9 @@ std::optional<Error> OpenAppends::refusal(const AppendCall& call) const {
 
 void OpenAppends::append(std::vector<AppendCall> calls) {
   std::vector<Proposal> proposals;
-  proposals.reserve(calls.size());
+  std::size_t entries = 0;
+  for (const AppendCall& call : calls) entries += call.batch ? call.batch->entries.size() : 1;
+  proposals.reserve(entries);
   for (AppendCall& call : calls) {
     auto refused = refusal(call);
     if (!refused) {
@@ -93,43 +100,65 @@ void OpenAppends::admit(AppendCall&& call, std::vector<Proposal>& proposals) {
 void OpenAppends::give_up(const std::vector<std::uint64_t>& tags, Errc why) {
   std::vector<std::uint64_t> open;
   for (std::uint64_t tag : tags) {
-    bool is_open = tag >= first_tag_ && appends_[tag - first_tag_].has_value();
+    bool is_open = tag >= first_tag_ && appends_[tag - first_tag_].bytes != 0;
     if (is_open) open.push_back(tag);
   }
   const std::vector<std::uint64_t> never_sent = runner_.core().forget_appends(open);
   for (std::uint64_t tag : open) {
     bool was_sent = !std::binary_search(never_sent.begin(), never_sent.end(), tag);
-    finish(tag, runner_.given_up(why, was_sent ? Outcome::maybe : Outcome::not_applied));
+    fail(tag, runner_.given_up(why, was_sent ? Outcome::maybe : Outcome::not_applied));
   }
 }
 
-void OpenAppends::finish(std::uint64_t tag, Result<Position> result) {
-  if (tag < first_tag_ || tag - first_tag_ >= appends_.size()) return;
-  auto& slot = appends_[tag - first_tag_];
-  if (!slot) return;
-  bytes_ -= slot->bytes;
-  Promise<Position> promise = std::move(slot->promise);
-  bool has_terms = slot->has_terms;
-  slot.reset();
-  if (!promise.is_open()) return finish_in_batch(tag, std::move(result));
-  if (has_terms) terms_.erase(tag);
-  promise.complete(std::move(result));
-}
-
-void OpenAppends::finish_in_batch(std::uint64_t tag, Result<Position> result) {
-  auto at = std::prev(batches_.upper_bound(tag));
-  Batch& batch = at->second;
-  if (result) {
-    batch.positions[tag - at->first] = *result;
+void OpenAppends::on(const Appended& appended) {
+  const std::uint64_t end = appended.tag + appended.count;
+  auto position_of = [&](std::uint64_t tag) { return appended.position.plus(tag - appended.tag); };
+  for (std::uint64_t tag = appended.tag; tag < end; ++tag) {
+    Append* append = close(tag);
+    if (append == nullptr) continue;
+    if (append->promise.is_open()) {
+      take_promise(tag, *append).complete(position_of(tag));
+      continue;
+    }
+    const auto at = std::prev(batches_.upper_bound(tag));
+    Batch& batch = at->second;
+    const std::uint64_t last = std::min(end, at->first + batch.positions.size()) - 1;
     batch.has_appended = true;
-  } else if (!batch.error) {
-    batch.error = std::move(result).error();
-  } else if (result.error().outcome == Outcome::maybe) {
-    batch.error->outcome = Outcome::maybe;
+    do {
+      batch.positions[tag - at->first] = position_of(tag);
+      batch.missing -= 1;
+    } while (tag < last && close(++tag) != nullptr);
+    if (batch.missing == 0) finish_batch(at);
   }
+}
+
+void OpenAppends::fail(std::uint64_t tag, const Error& why) {
+  Append* append = close(tag);
+  if (append == nullptr) return;
+  if (append->promise.is_open()) return take_promise(tag, *append).complete(why);
+  const auto at = std::prev(batches_.upper_bound(tag));
+  Batch& batch = at->second;
+  if (!batch.error) batch.error = why;
+  if (why.outcome == Outcome::maybe) batch.error->outcome = Outcome::maybe;
   batch.missing -= 1;
-  if (batch.missing > 0) return;
-  Batch done = std::move(batch);
+  if (batch.missing == 0) finish_batch(at);
+}
+
+OpenAppends::Append* OpenAppends::close(std::uint64_t tag) {
+  if (tag < first_tag_ || tag - first_tag_ >= appends_.size()) return nullptr;
+  Append& append = appends_[tag - first_tag_];
+  if (append.bytes == 0) return nullptr;
+  bytes_ -= std::exchange(append.bytes, 0);
+  return &append;
+}
+
+Promise<Position> OpenAppends::take_promise(std::uint64_t tag, Append& append) {
+  if (append.has_terms) terms_.erase(tag);
+  return std::move(append.promise);
+}
+
+void OpenAppends::finish_batch(std::map<std::uint64_t, Batch>::iterator at) {
+  Batch done = std::move(at->second);
   terms_.erase(at->first);
   batches_.erase(at);
   if (!done.error) return done.promise.complete(std::move(done.positions));
@@ -138,11 +167,11 @@ void OpenAppends::finish_in_batch(std::uint64_t tag, Result<Position> result) {
 }
 
 void OpenAppends::fail(const Error& why) {
-  for (std::uint64_t tag = first_tag_; tag - first_tag_ < appends_.size(); ++tag) finish(tag, why);
+  for (std::uint64_t tag = first_tag_; tag - first_tag_ < appends_.size(); ++tag) fail(tag, why);
 }
 
 Time OpenAppends::deadline() {
-  while (!appends_.empty() && !appends_.front()) {
+  while (!appends_.empty() && appends_.front().bytes == 0) {
     appends_.pop_front();
     first_tag_ += 1;
   }
@@ -156,15 +185,16 @@ void OpenAppends::expire(Time now) {
   for (; !deadlines_.empty() && deadlines_.front().at <= now; deadlines_.pop_front()) {
     for (; next < deadlines_.front().end; ++next) {
       const auto& slot = appends_[next - first_tag_];
-      if (slot && !slot->has_terms) late.push_back(next);
+      if (slot.bytes != 0 && !slot.has_terms) late.push_back(next);
     }
   }
   if (!late.empty()) give_up(late, Errc::timed_out);
 }
 
 std::size_t OpenAppends::count() const {
-  return static_cast<std::size_t>(std::count_if(
-      appends_.begin(), appends_.end(), [](const auto& append) { return append.has_value(); }));
+  std::size_t open = 0;
+  for (std::size_t i = 0; i < appends_.size(); ++i) open += appends_[i].bytes != 0 ? 1 : 0;
+  return open;
 }
 
 }  // namespace cluster::replog

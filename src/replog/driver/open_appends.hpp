@@ -1,7 +1,7 @@
 // Appends by this member's callers that have not ended. Node thread only.
 //
 // The core identifies an append by its tag. Tags grow by one, and nearly all appends have the same
-// timeout, so deques are enough; only appends with their own timeout or cancellation are in
+// timeout, so queues are enough; only appends with their own timeout or cancellation are in
 // `runtime::OpenCalls`.
 #pragma once
 
@@ -12,6 +12,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/ring.hpp"
 #include "replog/driver/core_runner.hpp"
 
 namespace cluster::replog {
@@ -38,10 +39,12 @@ struct AppendCall {
 class OpenAppends {
  public:
   explicit OpenAppends(CoreRunner&);
+  ~OpenAppends();
 
   // Completes calls that are refused, and passes the others to the core.
   void append(std::vector<AppendCall>);
-  void finish(std::uint64_t tag, Result<Position>);
+  void on(const Appended&);
+  void fail(std::uint64_t tag, const Error&);
   void fail(const Error&);
 
   // Also forgets appends that have ended, so call it after each step.
@@ -53,8 +56,8 @@ class OpenAppends {
 
  private:
   struct Append {
-    Promise<Position> promise;  // None if the append is part of a batch.
-    std::size_t bytes;
+    Promise<Position> promise = Promise<Position>::none();  // None if it is part of a batch.
+    std::size_t bytes = 0;                                  // 0: it has ended.
     bool has_terms = false;  // Its own deadline or cancellation is in `terms_`.
   };
   // Appends before `end` that have no deadline of their own time out at `at`.
@@ -72,13 +75,16 @@ class OpenAppends {
 
   std::optional<Error> refusal(const AppendCall&) const;
   void admit(AppendCall&&, std::vector<Proposal>&);
-  void finish_in_batch(std::uint64_t tag, Result<Position>);
+  // Marks the append as ended and returns it. Returns null if it is not open.
+  Append* close(std::uint64_t tag);
+  Promise<Position> take_promise(std::uint64_t tag, Append&);
+  void finish_batch(std::map<std::uint64_t, Batch>::iterator);
   void give_up(const std::vector<std::uint64_t>& tags, Errc why);
 
   CoreRunner& runner_;
   // Begins at random, so that no two incarnations of a member share a tag.
   std::uint64_t first_tag_;
-  std::deque<std::optional<Append>> appends_;  // From `first_tag_` on; empty slots have ended.
+  Ring<Append> appends_;  // From `first_tag_` on.
   std::deque<Deadline> deadlines_;
   // By tag; for a batch, by the tag of its first entry.
   std::map<std::uint64_t, runtime::OpenCall> terms_;

@@ -66,6 +66,18 @@ TEST_CASE("a later entry at a position replaces the earlier one", "[replog][stor
   CHECK(store->recover(1 << 20).value().entries == now);
 }
 
+TEST_CASE("the entries of a group are read and replaced one by one", "[replog][store]") {
+  const StoreKind kind = each_kind();
+  TemporaryFolder folder;
+  const EntryGroup group{Position(1), ballot(1), {value_of("a", 5), value_of("b"), value_of("")}};
+  const std::vector expected{group.entry(Position(1)), entry(2, ballot(2), "new"),
+                             group.entry(Position(3))};
+
+  commit(*open_or_fail(folder / "log", kind), {PutGroup{group}, PutEntry{expected[1]}});
+
+  CHECK(open_or_fail(folder / "log", kind)->recover(1 << 20).value().entries == expected);
+}
+
 TEST_CASE("a range is read in order, up to its end or its size, at least one entry",
           "[replog][store]") {
   const StoreKind kind = each_kind();
