@@ -6,12 +6,16 @@
 //             [--dir DIR] [--store default|lmdb|file|null] [--slow-sync MS] [--remote] [--tls]
 //             [--failover TRIALS] [--idle SECONDS] [--fill ENTRIES] [--large] [--verbose]
 //
+// The mode `propose` is like `log`, with proposals to a counter instead of appends. Workers call
+// the counter; in the mode `inline` the node thread does, which also runs the callers.
+//
 // Prints one JSON line for each figure: the repetition with the median operations per second. The
 // directory selects the disk to measure. `--slow-sync` delays every sync of these programs.
 // `--remote` runs the callers in a process that is not a member, and `--tls` uses certificates on
 // every connection of the log. etcd is also measured if it is installed; its callers are always
 // remote. On a busy machine, `chrt -f 1 log_bench ...` keeps other programs from interfering. Do
 // not use it with etcd, which then occupied both processors for minutes.
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -47,6 +51,8 @@ std::vector<std::string> words_of(const std::string& text) {
   std::fprintf(stderr, "log_bench: %s; the head of log_bench.cpp lists the options\n", why.c_str());
   std::exit(2);
 }
+
+bool proposes(const std::string& mode) { return mode == "propose" || mode == "inline"; }
 
 bool take_switch(const std::string& flag, Settings& settings) {
   if (flag == "--remote") settings.remote = true;
@@ -96,7 +102,12 @@ Settings read_settings(int argc, char** argv) {
     ++i;
   }
   for (const std::string& mode : settings.modes) {
-    if (mode != "bare" && mode != "log" && mode != "etcd") refuse("no such mode: " + mode);
+    if (mode != "bare" && mode != "log" && !proposes(mode) && mode != "etcd") {
+      refuse("no such mode: " + mode);
+    }
+    if (proposes(mode) && (settings.remote || settings.store != "default")) {
+      refuse("the mode " + mode + " takes neither --remote nor --store");
+    }
   }
   if (settings.callers.size() > bench::loads_max) refuse("too many numbers of callers");
   return settings;
@@ -111,7 +122,7 @@ void print(const Settings& settings, const std::string& mode, int callers,
   std::printf("{\"bench\":\"%s\",\"replicas\":3,\"callers\":%d,\"bytes\":%zu,", mode.c_str(),
               callers, settings.size);
   if (is_remote) std::printf("\"remote\":true,");
-  if (settings.tls && mode == "log") std::printf("\"tls\":true,");
+  if (settings.tls && (mode == "log" || proposes(mode))) std::printf("\"tls\":true,");
   if (mode == "log" && settings.store != "default") {
     std::printf("\"store\":\"%s\",", settings.store.c_str());
   }
@@ -122,6 +133,11 @@ void print(const Settings& settings, const std::string& mode, int callers,
   std::printf("\"ops_per_s\":%.0f,\"p50_us\":%.0f,\"p99_us\":%.0f,\"leader_cpu_us_per_op\":%.2f,",
               rate, load.p50_us, load.p99_us,
               load.count > 0 ? load.leader_cpu_us / static_cast<double>(load.count) : 0);
+  if (!runs.empty()) {
+    const auto [slowest, fastest] = std::ranges::minmax(runs, {}, bench::ops_per_s);
+    std::printf("\"ops_per_s_min\":%.0f,\"ops_per_s_max\":%.0f,", ops_per_s(slowest),
+                ops_per_s(fastest));
+  }
   if (load.failed > 0) {
     std::printf("\"failed\":%llu,", static_cast<unsigned long long>(load.failed));
   }
@@ -137,9 +153,10 @@ void run_loads(const Settings& settings) {
   std::map<std::string, std::vector<std::vector<LoadResult>>> runs;  // By mode and load.
   for (int repeat = 0; repeat < settings.repeats; ++repeat) {
     for (const std::string& mode : settings.modes) {
-      auto loads = mode == "bare"  ? run_bare(settings)
-                   : mode == "log" ? run_log(settings)
-                                   : run_etcd(settings);
+      Settings own = settings;
+      own.propose = proposes(mode);
+      own.apply_inline = mode == "inline";
+      auto loads = mode == "bare" ? run_bare(own) : mode == "etcd" ? run_etcd(own) : run_log(own);
       auto& of_mode = runs[mode];
       of_mode.resize(loads.size());
       for (std::size_t i = 0; i < loads.size(); ++i) {

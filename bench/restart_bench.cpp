@@ -2,6 +2,7 @@
 // sequential read of the same files in the same run.
 //
 //   restart_bench [DIR] [SHAPE ...]
+//   restart_bench DIR --state MIB    (see restart/state_size.hpp)
 //
 // A shape is ENTRIESxBYTES or ENTRIESxBYTESxBATCH: the number of entries, their size, and the
 // number of entries appended together. The defaults are the largest logs that the default
@@ -21,7 +22,8 @@
 #include <string>
 #include <vector>
 
-#include "bench/log/processes.hpp"
+#include "bench/restart/state_size.hpp"
+#include "bench/restart/support.hpp"
 #include "bench/run_directory.hpp"
 #include "cluster/log.hpp"
 #include "cluster/runtime.hpp"
@@ -29,7 +31,7 @@
 namespace {
 
 using namespace cluster;
-using Clock = std::chrono::steady_clock;
+using namespace bench;
 
 constexpr int rounds = 5;
 
@@ -39,26 +41,10 @@ struct Shape {
   std::size_t batch = 1;
 };
 
-[[noreturn]] void fail(const std::string& why) {
-  std::fprintf(stderr, "restart_bench: %s\n", why.c_str());
-  std::exit(1);
-}
-
-template <class T>
-T must(Result<T> result) {
-  if (!result) fail(result.error().message());
-  return *std::move(result);
-}
-
 double seconds_of(const std::function<void()>& work) {
   auto begin = Clock::now();
   work();
   return std::chrono::duration<double>(Clock::now() - begin).count();
-}
-
-double median(std::vector<double> values) {
-  std::sort(values.begin(), values.end());
-  return values[values.size() / 2];
 }
 
 // Its state is the number of entries that it has seen.
@@ -79,12 +65,7 @@ class Counter final : public StateMachine {
 };
 
 Log open_log(Runtime& runtime, const std::string& directory, Counter& counter) {
-  static const std::uint16_t port = bench::free_ports(1).front();
-  LogOptions options;
-  options.directory = directory;
-  options.cluster = ClusterUid(1);
-  options.self = NodeId(1);
-  options.members = {{NodeId(1), {"127.0.0.1", port}}};
+  LogOptions options = lone_member(directory);
   options.state_machine = &counter;
   return must(Log::open(runtime, std::move(options)));
 }
@@ -93,25 +74,6 @@ void fill(Log& log, const Shape& shape) {
   const Bytes data(std::string(shape.bytes, 'x'));
   for (std::uint64_t done = 0; done < shape.entries; done += shape.batch) {
     must(log.append(std::vector<Bytes>(shape.batch, data)).get());
-  }
-}
-
-std::vector<std::string> files_of(const std::string& directory) {
-  std::vector<std::string> files;
-  for (const auto& file : std::filesystem::recursive_directory_iterator(directory)) {
-    if (file.is_regular_file()) files.push_back(file.path());
-  }
-  std::sort(files.begin(), files.end());
-  return files;
-}
-
-void forget_cached(const std::string& directory) {
-  for (const std::string& path : files_of(directory)) {
-    int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    if (file < 0) continue;
-    ::fdatasync(file);
-    ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
-    ::close(file);
   }
 }
 
@@ -177,6 +139,14 @@ Shape shape_of(const char* text) {
 int main(int argc, char** argv) {
   const std::string folder =
       bench::make_run_directory(argc > 1 ? argv[1] : "/tmp", "restart_bench");
+  if (argc == 4 && std::string(argv[2]) == "--state") {
+    const auto mebibytes = std::strtoull(argv[3], nullptr, 10);
+    if (mebibytes == 0) fail(std::string("--state takes a number of MiB, not ") + argv[3]);
+    measure_durable_restart(folder, mebibytes);
+    measure_snapshots(folder, mebibytes);
+    std::filesystem::remove_all(folder);
+    return 0;
+  }
   std::vector<Shape> shapes;
   for (int i = 2; i < argc; ++i) shapes.push_back(shape_of(argv[i]));
   if (shapes.empty()) shapes = {{16'000, 100, 1}, {60, 1'000'000, 1}, {999'000, 1, 1000}};

@@ -26,6 +26,32 @@ class StderrSink final : public cluster::LogSink {
   std::mutex mutex_;
 };
 
+// Answers each command with the number of commands so far.
+class CommandCounter final : public cluster::ReplicatedState {
+ public:
+  cluster::Result<cluster::Bytes> apply(const cluster::Entry&) override {
+    count_ += 1;
+    return encoded();
+  }
+  cluster::Result<cluster::SnapshotJob> begin_snapshot() override {
+    return cluster::SnapshotJob(
+        [data = encoded()](cluster::SnapshotWriter& to) { return to.write(data.view()); });
+  }
+  cluster::Result<void> restore(cluster::SnapshotReader& from) override {
+    auto data = from.read(sizeof count_);
+    if (!data) return std::move(data).error();
+    data->view().copy(reinterpret_cast<char*>(&count_), sizeof count_);
+    return {};
+  }
+
+ private:
+  cluster::Bytes encoded() const {
+    return cluster::Bytes(cluster::ByteView(reinterpret_cast<const char*>(&count_), sizeof count_));
+  }
+
+  std::uint64_t count_ = 0;
+};
+
 template <class T>
 T must(cluster::Result<T> result) {
   if (result) return *std::move(result);
@@ -58,6 +84,9 @@ Replica::Replica(const Settings& settings, std::size_t number,
   runtime.log_sink = sink_.get();
   runtime_ = std::make_unique<cluster::Runtime>(cluster::Runtime::threads(runtime));
   auto options = log_options(settings, number, ports);
+  if (settings.propose) state_ = std::make_unique<CommandCounter>();
+  options.state = state_.get();
+  if (settings.apply_inline) options.apply_on = host().delivery();
   cluster::runtime::ListenerId listener;
   cluster::runtime::run_on_node(host(), [&] {
     listener = must(host().transport().listen({"127.0.0.1", ports[number]}));
@@ -94,6 +123,7 @@ class Load {
  public:
   Load(const Settings& settings, cluster::Log& log, int callers)
       : log_(log),
+        proposes_(settings.propose),
         payload_(std::string(settings.size, 'x')),
         open_(callers),
         book_(settings.seconds, ::getpid()) {
@@ -107,19 +137,21 @@ class Load {
  private:
   // Reads the clock once for each append, as the bare path does.
   void append(Clock::time_point asked) {
-    log_.append(payload_).then([this, asked](cluster::Result<cluster::Position> at) {
+    auto on_result = [this, asked](const auto& result) {
       auto now = Clock::now();
-      if (at) {
+      if (result) {
         book_.done(asked, now);
       } else {
         book_.failed();
       }
       if (!book_.is_over(now)) return append(now);
       if (open_.fetch_sub(1) == 1) open_.notify_all();
-    });
+    };
+    proposes_ ? log_.propose(payload_).then(on_result) : log_.append(payload_).then(on_result);
   }
 
   cluster::Log& log_;
+  const bool proposes_;
   cluster::Bytes payload_;
   std::atomic<int> open_;
   LoadBook book_;  // Used only by continuations, one at a time.

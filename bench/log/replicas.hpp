@@ -49,6 +49,7 @@ class Replica {
  private:
   std::unique_ptr<cluster::LogSink> sink_;
   std::unique_ptr<cluster::Runtime> runtime_;
+  std::unique_ptr<cluster::ReplicatedState> state_;
   std::unique_ptr<cluster::Log> log_;
 };
 

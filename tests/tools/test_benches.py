@@ -14,6 +14,7 @@ from harness import until  # pylint: disable=wrong-import-position
 PROGRAMS = pathlib.Path(sys.argv[1])
 SHORT_RUNS = ("journal_bench DIR 1",
               "restart_bench DIR 10x10",
+              "restart_bench DIR --state 1",
               "state_bench --tasks 10 --entries 1 --dir DIR",
               "service_bench --launches 0 --instances 0 --array 0 --graph 0 --tasks 0 --dir DIR",
               "query_bench --scale 1 --dir DIR",
