@@ -144,15 +144,23 @@ bool may_view_changed_row(const Request& request, const ClusterState& state) {
   return !needed.empty() && rights.allows(Right::view, needed.front().object);
 }
 
+// Clients of the HTTP API mark the keys that they make for their own retries.
+bool is_retry_key(const wire::ChangeGuard& guard) {
+  return !guard.is_users_key || guard.key.starts_with("retry:");
+}
+
 // The audit trail is enough for a client's own retries, unless they want a row.
 std::optional<ReceiptTerms> receipt_terms_of(const Request& request, const ClusterState& state) {
   const bool is_users_key = request.guard.is_users_key;
   const wire::ReceiptWish wish = request.guard.wish.value_or(wire::ReceiptWish());
   if (state.format() < registry::format_of_receipts || (!is_users_key && !wish.wants_row))
     return std::nullopt;
-  ReceiptTerms terms{.owner = is_users_key ? short_sha256(key_scope_of(request.caller)) : 0,
-                     .call = wish.call,
-                     .note = wish.note};
+  const bool is_brief = is_retry_key(request.guard);
+  ReceiptTerms terms{
+      .owner = short_sha256((is_brief ? "retries of " : "") + key_scope_of(request.caller)),
+      .expires_at = WallTime(is_brief ? retry_key_lifetime : users_key_lifetime),
+      .call = wish.call,
+      .note = wish.note};
   if (wish.wants_row && may_view_changed_row(request, state))
     terms.subject = changed_row(request.body, state);
   return terms;
@@ -165,9 +173,7 @@ Audited Guard::attach(Audited command, const wire::AdminBody& response) const {
   command.receipt = receipt;
   if (command.receipt) command.receipt->response = stored_response(response);
   command.terms = terms;
-  if (command.terms)
-    command.terms->expires_at =
-        command.at + (is_users_key ? users_key_lifetime : retry_key_lifetime);
+  if (command.terms) command.terms->expires_at += command.at.time_since_epoch();
   return command;
 }
 

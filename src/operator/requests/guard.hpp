@@ -19,7 +19,7 @@ struct Guard {
 
   std::optional<ChangeReceipt> receipt{};  // It has no response yet.
   std::optional<ExpectedRevision> expected{};
-  std::optional<ReceiptTerms> terms{};  // They have no expiry yet.
+  std::optional<ReceiptTerms> terms{};  // Their expiry counts from 0 until `attach`.
   bool is_users_key = false;
 };
 
