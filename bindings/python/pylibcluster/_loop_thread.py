@@ -22,13 +22,24 @@ WOULD_DEADLOCK = 19
 
 
 class _Executor(concurrent.futures.ThreadPoolExecutor):
-    """Also works in `atexit` handlers, where Python's pools accept no work."""
+    """Also works after the main thread has ended, as in `atexit` handlers. Python's pools then accept no work."""
 
     def submit(self, function: Callable[..., _Value], /, *arguments: Any, **named: Any) -> concurrent.futures.Future[_Value]:
         if threading.main_thread().is_alive():
             return super().submit(function, *arguments, **named)
         done: concurrent.futures.Future[_Value] = concurrent.futures.Future()
-        done.set_result(function(*arguments, **named))
+        done.set_running_or_notify_cancel()
+
+        def work() -> None:
+            try:
+                done.set_result(function(*arguments, **named))
+            except BaseException as error:
+                done.set_exception(error)
+
+        try:
+            threading.Thread(target=work).start()
+        except RuntimeError:  # Some versions of Python start no threads at exit.
+            work()
         return done
 
 
@@ -58,7 +69,12 @@ class _BlockingCall:
 
 
 def _serve(loop: asyncio.AbstractEventLoop) -> None:
-    loop.run_forever()
+    while True:
+        try:
+            loop.run_forever()
+            break
+        except (SystemExit, KeyboardInterrupt):
+            continue  # A task has raised it, and passes it on to its caller.
     if tasks := asyncio.all_tasks(loop):
         for task in tasks:
             task.cancel()

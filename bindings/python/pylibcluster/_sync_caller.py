@@ -21,12 +21,18 @@ class SyncStream(Iterator[_Value]):
     def __init__(self, run: LoopThread, stream: Stream[_Value]) -> None:
         self._run = run
         self._stream = stream
+        self._unread: list[_Value] = []  # Keeps a value that arrives together with Ctrl-C.
 
     def __next__(self) -> _Value:
+        async def read() -> None:
+            self._unread.append(await anext(self._stream))
+
         try:
-            return self._run(self._stream.__anext__)
+            if not self._unread:
+                self._run(read)
         except StopAsyncIteration:
             raise StopIteration from None
+        return self._unread.pop(0)
 
     def close(self) -> None:
         """Cancels the stream's work. A read that waits in another thread raises `Closed`."""

@@ -76,6 +76,7 @@ def test_no_caller_waits_for_a_loop_that_cannot_serve_it():
     started = threading.Event()
     with concurrent.futures.ThreadPoolExecutor() as pool, cluster.Blocking() as run:
         pytest.raises(cluster.ClusterError, run, run, int).match("would deadlock")
+        pytest.raises(SystemExit, run, sys.exit)
         waiting = pool.submit(run, lambda: started.set() or asyncio.Event().wait())
         assert started.wait(PATIENCE)
     assert isinstance(waiting.exception(), cluster.Closed)
