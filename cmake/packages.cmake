@@ -138,7 +138,7 @@ C library."
 set(CPACK_DEBIAN_GO_PACKAGE_ARCHITECTURE all)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/bindings/go/ DESTINATION share/gocode/src/cluster
   COMPONENT go EXCLUDE_FROM_ALL FILES_MATCHING PATTERN "*.go" PATTERN "*.h" PATTERN go.mod
-  PATTERN "*_test.go" EXCLUDE PATTERN examples EXCLUDE)
+  PATTERN "*_test.go" EXCLUDE PATTERN examples EXCLUDE PATTERN testdata EXCLUDE)
 install(CODE "set(share \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/share\")
   file(MAKE_DIRECTORY \"\${share}/gocode/src/libcluster.internal\")
   file(CREATE_LINK ../cluster \"\${share}/gocode/src/libcluster.internal/cluster\" SYMBOLIC)

@@ -26,6 +26,6 @@
 // library and occupies no thread while it is parked. Calls need no goroutine. Each watch, follower,
 // scheduler and piece of work has one, which ends when the object is closed.
 //
-// Client with ConnectHTTP is pure Go, and builds with CGO_ENABLED=0. Everything else uses cgo with
-// libcluster.so.1, which pkg-config finds.
+// Client with ConnectHTTP is pure Go. CGO_ENABLED=0 or the build tag cluster_pure leaves out
+// everything else, which uses cgo with libcluster.so.1, found by pkg-config.
 package cluster

@@ -1,3 +1,5 @@
+//go:build cgo && !cluster_pure
+
 package cluster
 
 // #include "shim.h"

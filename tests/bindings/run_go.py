@@ -75,6 +75,10 @@ if has_race_detector():
 else:
     print("skipped: data races: this Go has no race detector", flush=True)
 run(go, "vet", "./...", check=True)
+native = run(go, "list", "-tags=cluster_pure", "-f={{.CgoFiles}}", capture_output=True, text=True, check=True).stdout
+if native.strip() != "[]":
+    sys.exit(f"these files need the line `//go:build cgo && !cluster_pure`: {native}")
+run(go, "build", "-tags=cluster_pure", check=True)
 tests = run(go, "test", "-json", "-vet=off", "-count=1", "-timeout=300s", *(test_arguments or ["./..."]),
             stdout=subprocess.PIPE, text=True)
 print_events(tests.stdout.splitlines())
