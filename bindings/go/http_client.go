@@ -106,7 +106,7 @@ func (c *httpConnection) requestFor(ctx context.Context, caller *Client, method 
 		if _, err := rand.Read(key[:]); err != nil {
 			return httpRequest{}, &Error{Code: ErrFailed, Message: "cannot make an idempotency key: " + err.Error()}
 		}
-		given["idempotency_key"] = "retry:" + hex.EncodeToString(key[:]) // Masters keep such keys only briefly.
+		given["idempotency_key"] = "cluster-retry:" + hex.EncodeToString(key[:]) // Masters keep such keys only briefly.
 	}
 	body, err := encodeJSON(given)
 	if err != nil {

@@ -38,7 +38,7 @@ class HttpTransport:
     async def call(self, call: Call) -> bytes:
         kind, arguments = METHOD_KINDS[call.method], json.loads(call.arguments)
         if kind == "keyed" and not arguments.get("idempotency_key"):
-            arguments["idempotency_key"] = "retry:" + secrets.token_hex(16)  # Masters keep such keys only briefly.
+            arguments["idempotency_key"] = "cluster-retry:" + secrets.token_hex(16)  # Masters keep such keys only briefly.
         request = Request("calls/" + call.method, json.dumps(arguments).encode(), call.token, is_change=kind != "read",
                           is_repeatable=kind == "read" or bool(arguments.get("idempotency_key")))
         return await self.post(request, call.project, call.timeout)
