@@ -14,6 +14,7 @@ from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
 from proposal_mutants import MUTANTS as PROPOSAL_MUTANTS
 from schedule_mutants import MUTANTS as SCHEDULE_MUTANTS
 from service_mutants import MUTANTS as SERVICE_MUTANTS
+from state_mutants import MUTANTS as STATE_MUTANTS
 from task_mutants import MUTANTS as TASK_MUTANTS
 
 JOURNAL = ("journal_crash_test", "journal_store_test", "store_test")
@@ -246,14 +247,15 @@ MUTANTS = [
     ("an older snapshot takes the place of later entries", "src/replog/protocol/core/core_snapshot.cpp",
      "    if (offered.end > chosen_end_) {\n      if (role_", "    if (true) {\n      if (role_"),
     ("an entry after a snapshot is not applied", "src/replog/applier.cpp",
-     "at_ = Place{snapshot.end, snapshot.term,", "at_ = Place{snapshot.end.next(), snapshot.term,"),
-    ("a snapshot claims an entry that is not in it", "src/replog/applier.cpp",
-     "SnapshotOffered about{.end = at_.end,", "SnapshotOffered about{.end = at_.end.next(),"),
-    ("entries are forgotten that the snapshot does not hold", "src/replog/applier.cpp",
-     "      keep_from = marks_.front().end;\n", "      keep_from = marks_.front().end.plus(2);\n",
+     "at_ = StatePlace{snapshot.end,", "at_ = StatePlace{snapshot.end.next(),"),
+    ("a snapshot claims an entry that is not in it", "src/replog/state/compactor.cpp",
+     "SnapshotOffered about{.end = place.end,", "SnapshotOffered about{.end = place.end.next(),"),
+    ("entries are forgotten that the snapshot does not hold", "src/replog/state/compactor.cpp",
+     "      core.on_base(first.end,", "      core.on_base(first.end.plus(2),",
      (), ("snapshot_test",)),
-    ("what somebody who fetches a snapshot asks for next is forgotten", "src/replog/applier.cpp",
-     "    return fetched && mark.end > fetched->end &&", "    return false && mark.end > fetched->end &&",
+    ("what somebody who fetches a snapshot asks for next is forgotten",
+     "src/replog/state/compaction_policy.cpp",
+     "    return demand && mark.end >", "    return false && mark.end >",
      (), ("snapshot_test",)),
     ("a log begins later before the snapshot is durable", "src/replog/protocol/core/core_snapshot.cpp",
      "  if (download_.on(now, from, chunk, effects)) return;\n",
@@ -439,4 +441,4 @@ MUTANTS = [
      "  stop_all(StopReason::lost);", "  ", (), ("work/laws_test",)),
     ("a copy does not say that it gave up what it never started", "src/work/holder.cpp",
      "  if (must_tell_ && known.seen <= must_tell_) return false;", "", (), ("work/cores_test",)),
-] + PROPOSAL_MUTANTS + TASK_MUTANTS + SERVICE_MUTANTS + SCHEDULE_MUTANTS + RECEIPT_MUTANTS
+] + PROPOSAL_MUTANTS + STATE_MUTANTS + TASK_MUTANTS + SERVICE_MUTANTS + SCHEDULE_MUTANTS + RECEIPT_MUTANTS
