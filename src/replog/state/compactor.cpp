@@ -37,7 +37,13 @@ void Compactor::on_resumed(const StatePlace& place) {
   if (policy_.is_overdue(runner_.core().kept_from())) request(Compaction::tight);
 }
 
-void Compactor::request(Compaction how) { requested_ = std::max(requested_.value_or(how), how); }
+// A host repeats its request for as long as its store is filling.
+void Compactor::request(Compaction how) {
+  if (!transient_ && runner_.host().now() < retry_at_) return;
+  const auto needed = how == Compaction::tight ? demand() : std::nullopt;
+  if (needed && needed->first == held_from_) return;
+  requested_ = std::max(requested_.value_or(how), how);
+}
 
 void Compactor::request_snapshot(Promise<Position> promise, const runtime::CallTerms& terms) {
   snapshot_calls_.add(attempts_ + 1, std::move(promise), terms);
@@ -145,8 +151,9 @@ std::optional<CompactionPolicy::Demand> Compactor::demand() const {
 
 Compactor::Mark Compactor::cut(const Mark& saved) {
   const Compaction how = std::exchange(requested_, std::nullopt).value_or(Compaction::usual);
-  return policy_.cut(saved, how == Compaction::urgent ? std::nullopt : demand(),
-                     how == Compaction::usual);
+  const auto needed = how == Compaction::urgent ? std::nullopt : demand();
+  if (needed && how == Compaction::tight) held_from_ = needed->first;
+  return policy_.cut(saved, needed, how == Compaction::usual);
 }
 
 void Compactor::truncate(const Mark& saved) {

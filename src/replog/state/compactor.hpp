@@ -63,8 +63,9 @@ class Compactor {
   std::unique_ptr<TransientSnapshots> transient_;
 
   std::optional<Compaction> requested_;
+  Position held_from_;  // The demand that limited the last tight compaction.
   bool is_wanted_by_member_ = false;
-  Time retry_at_ = Time::min();  // Members' requests are ignored until then, after a failure.
+  Time retry_at_ = Time::min();  // Members and the host must wait until then, after a failure.
   bool is_writing_ = false;      // A snapshot is being made.
   // For a state in memory: the newest snapshot, after older ones that other members still fetch.
   std::vector<SnapshotOffered> offered_;
