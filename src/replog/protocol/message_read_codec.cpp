@@ -5,6 +5,7 @@
 
 #include "replog/protocol/configuration_codec.hpp"
 #include "replog/protocol/messages.hpp"
+#include "replog/protocol/snapshot_magic.hpp"
 
 namespace cluster::replog {
 namespace {
@@ -191,7 +192,8 @@ class EnvelopeReader {
       }
       case EnvelopeWire::SNAPSHOT_CHUNK: {
         auto m = from.getSnapshotChunk();
-        return SnapshotChunk{m.getId(), m.getOffset(), bytes(m.getData())};
+        const std::uint64_t offset = m.getOffset() == snapshot_head_offset ? 0 : m.getOffset();
+        return SnapshotChunk{m.getId(), offset, bytes(m.getData())};
       }
       case EnvelopeWire::COMMAND: return command(from.getCommand());
       case EnvelopeWire::COMMANDED: return commanded(from.getCommanded());

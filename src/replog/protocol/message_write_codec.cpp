@@ -6,6 +6,7 @@
 
 #include "replog/protocol/configuration_codec.hpp"
 #include "replog/protocol/messages.hpp"
+#include "replog/protocol/snapshot_magic.hpp"
 
 namespace cluster::replog {
 namespace {
@@ -149,7 +150,8 @@ void put(EnvelopeWire::Builder to, const SnapshotFetch& m) {
 void put(EnvelopeWire::Builder to, const SnapshotChunk& m) {
   auto b = to.initSnapshotChunk();
   b.setId(m.id);
-  b.setOffset(m.offset);
+  const bool is_head = m.offset == 0 && m.data.view().starts_with(snapshot_head_magic);
+  b.setOffset(is_head ? snapshot_head_offset : m.offset);
   b.setData(wire::to_data(m.data.view()));
 }
 

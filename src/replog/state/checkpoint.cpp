@@ -6,6 +6,7 @@
 #include "base/bytes/byte_codec.hpp"
 #include "base/bytes/crc32c.hpp"
 #include "cluster/logger.hpp"
+#include "replog/protocol/snapshot_magic.hpp"
 
 namespace cluster::replog {
 namespace {
@@ -13,8 +14,6 @@ namespace {
 constexpr std::uint8_t checkpoint_format = 1;
 constexpr std::size_t checkpoint_sum_bytes = 8;
 
-// Long enough that no application's snapshot begins with it by chance.
-constexpr ByteView snapshot_head_magic = "\x89libcluster head\xd1\x7e\x05\xb3";
 constexpr std::size_t snapshot_head_bytes = snapshot_head_magic.size() + 1 + 8;
 
 // Returns fewer bytes only at the end of the snapshot.

@@ -1,4 +1,5 @@
 // Tests the core of a member whose state is on disk, or behind its log.
+#include "replog/protocol/snapshot_magic.hpp"
 #include "tests/unit/replog/replica.hpp"
 
 using namespace cluster;
@@ -42,6 +43,17 @@ TEST_CASE("a snapshot is made on demand unless the log continues an existing one
 
   CHECK(member.hear(two, Learn{Position(2)}).now ==
         std::vector<Action>{MakeSnapshot{Position(10)}});
+}
+
+TEST_CASE("a snapshot's head is sent at an offset that earlier releases ignore",
+          "[replog][state]") {
+  const bool has_head = GENERATE(false, true);
+  const Message chunk = SnapshotChunk{9, 0, bytes(has_head ? snapshot_head_magic : "plain")};
+
+  const Bytes encoded = encode(Envelope{.cluster = ClusterUid(7), .from = one, .message = chunk});
+
+  CHECK((encoded.view().find(std::string(8, '\xff')) != ByteView::npos) == has_head);
+  CHECK(decode_envelope(encoded).value().message == chunk);
 }
 
 TEST_CASE("a lost state is replaced only by a snapshot that reaches the log", "[replog][state]") {
