@@ -4,6 +4,7 @@ namespace cluster::c {
 
 void Followers::follow(Position from, std::uint64_t tag) {
   Guard guard(mutex_);
+  if (from <= Position(1)) from = log_->range().first;  // As in `Log::follow`.
   const auto reader = readers_.insert(readers_.end(), log_->entries(from));
   read_next(std::move(guard), reader, tag);
 }

@@ -157,6 +157,8 @@ TEST_CASE_METHOD(StateHost, "a truncation ends a follower with an error, but no 
   CHECK(next(2).event.a > first + 10);
   REQUIRE(cluster_log_follow(log, first, 4) == CLUSTER_OK);
   CHECK(next(4).event.error == CLUSTER_E_TRUNCATED);
+  REQUIRE(cluster_log_follow(log, 1, 5) == CLUSTER_OK);  // From the first entry that is kept.
+  CHECK(!next(5).rows.empty());
 }
 
 TEST_CASE_METHOD(StateHost, "log lines that find the queue full are counted", "[c]") {
