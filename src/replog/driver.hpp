@@ -132,6 +132,7 @@ class Driver final : private HostedReplica, private ActionHandler {
   bool can_yield_to(NodeId) const override;
   void yield_to(NodeId) override;
   bool compacts() const override;
+  bool is_restoring() const override;
   bool release_space(bool is_urgent) override;
   void on_space_freed() override { disk_.check(); }
 

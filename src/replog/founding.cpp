@@ -104,7 +104,8 @@ Result<void> check_membership(const LogOptions& options, const Identity& identit
                  "LogOptions::join to join one");
   }
   const Member* self = configuration.find(identity.member);
-  if (self != nullptr && self->incarnation != identity.incarnation) {
+  // A removed replica may have learned that its host is invited again.
+  if (self != nullptr && self->incarnation != 0 && self->incarnation != identity.incarnation) {
     return Error{Errc::wrong_cluster, options.directory + " is not the directory that member " +
                                           to_field(identity.member) +
                                           " was formed with; add it as a new member"};

@@ -38,7 +38,8 @@ class HostedReplica : public PortUser {
   virtual bool can_yield_to(NodeId) const = 0;
   virtual void yield_to(NodeId) = 0;
 
-  virtual bool compacts() const = 0;  // It has a state, and so truncates its entries itself.
+  virtual bool compacts() const = 0;      // It has a state, and so truncates its entries itself.
+  virtual bool is_restoring() const = 0;  // Its state waits for a snapshot, or reads one.
   // Starts to truncate the chosen entries, if `is_urgent` also those that a newcomer needs. Returns
   // false if there are none that it could drop.
   virtual bool release_space(bool is_urgent) = 0;

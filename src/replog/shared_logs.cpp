@@ -44,7 +44,8 @@ class SharedLogs::HostedLogPorts final : public Ports {
   }
   std::size_t open_bytes() const override {
     // The driver waits for space as it does for a slow disk.
-    const bool waits = logs_.is_throttled_ && hosted_->user->compacts();
+    const bool waits = (logs_.is_throttled_ && hosted_->user->compacts()) ||
+                       (logs_.is_filling_ && hosted_->user->is_restoring());
     return waits ? std::numeric_limits<std::size_t>::max() : logs_.committer_.open_bytes();
   }
   Time writing_since() const override { return logs_.committer_.writing_since(); }
@@ -146,7 +147,7 @@ void SharedLogs::close(const std::shared_ptr<HostedLog>& hosted) {
 }
 
 void SharedLogs::set_members(HostedLog& hosted, std::vector<Peer> members) {
-  hosted.members.clear();
+  const std::map<NodeId, Endpoint> before = std::exchange(hosted.members, {});
   hosted.placeholders.clear();
   for (Peer& peer : members) {
     if (peer.id < runtime::unknown_peers) {
@@ -159,11 +160,13 @@ void SharedLogs::set_members(HostedLog& hosted, std::vector<Peer> members) {
     hosted.placeholders[peer.id] = name;
     hosted.members[name] = std::move(peer.endpoint);
   }
-  // If logs disagree about a host's endpoint, the latest one is right.
+  // If logs disagree about a host's endpoint, the latest one is right. But only an explicit change
+  // ends a link that works: a newcomer's wrong endpoint must not cut off the other logs.
   for (const auto& [id, endpoint] : hosted.members) {
     if (id == options_.identity.member || endpoint.host.empty()) continue;
-    auto [at, is_new] = peers_.try_emplace(id);
-    at->second.endpoint = endpoint;
+    PeerHost& peer = peers_[id];
+    const bool is_changed = before.contains(id) && before.at(id) != endpoint;
+    if (is_changed || !peer.is_reached || !links_->is_connected(id)) peer.endpoint = endpoint;
   }
   dial_members();
 }
@@ -290,6 +293,7 @@ void SharedLogs::note_submitted(std::size_t bytes) {
 void SharedLogs::relieve_store() {
   if (!options_.space_needs) return;
   const SpaceNeeds needs = options_.space_needs();
+  is_filling_ = !needs.holders.empty();
   bool is_freeing = needs.wants_commit;
   for (LogId log : needs.holders) {
     auto at = hosted_logs_.find(log);

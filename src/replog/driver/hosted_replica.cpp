@@ -26,6 +26,10 @@ bool Driver::compacts() const {
   return applier() != nullptr && !has_failed() && !core().acceptor().is_witness();
 }
 
+bool Driver::is_restoring() const {
+  return compacts() && (applier()->restoring_end() || core().is_state_lost());
+}
+
 bool Driver::release_space(bool is_urgent) {
   if (!compacts() || core().kept_from() >= core().chosen_end()) return false;
   compact(is_urgent);
