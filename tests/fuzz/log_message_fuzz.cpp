@@ -61,6 +61,15 @@ std::vector<std::string> fuzz_corpus() {
           said(CampaignNow{ballot}),
           said(RangeChecksum{Position(1), Position(2), 3}),
           said(RangeChecksumResponse{Position(1), Position(2), true, 3}),
+          said(HostBeat{9, true, 4, {LogId(1)}, {LogId(2)}}),
+          std::string(encode({ClusterUid(1),
+                              NodeId(2),
+                              5,
+                              CampaignNow{ballot, true},
+                              LogId(3),
+                              Position(4),
+                              {5, 6}})
+                          .view()),
           said(Introduce{9}),
           said(Join{9, {"h", 1}}),
           said(Form{members})};

@@ -14,6 +14,7 @@ from receipt_mutants import MUTANTS as RECEIPT_MUTANTS
 from proposal_mutants import MUTANTS as PROPOSAL_MUTANTS
 from schedule_mutants import MUTANTS as SCHEDULE_MUTANTS
 from service_mutants import MUTANTS as SERVICE_MUTANTS
+from shard_mutants import MUTANTS as SHARD_MUTANTS
 from state_mutants import MUTANTS as STATE_MUTANTS
 from task_mutants import MUTANTS as TASK_MUTANTS
 
@@ -172,11 +173,11 @@ MUTANTS = [
          "for (NodeId voter : configuration_.voters()) send_prepare(now, voter, effects);",
          "for (NodeId voter : configuration_.ids()) send_prepare(now, voter, effects);")]),
     ("a directory that is not the member's counts", "src/replog/protocol/core/core_members.cpp",
-     "  if (member->incarnation == from.incarnation) return true;", "  return true;", (),
+     "member->incarnation == from.incarnation) {", "member->incarnation != 0) {", (),
      ("core_test",)),
     ("a directory that is not the member's takes its place, and counts", [
         ("src/replog/protocol/core/core_members.cpp",
-         "  if (member->incarnation == from.incarnation) return true;", "  return true;"),
+         "member->incarnation == from.incarnation) {", "member->incarnation != 0) {"),
         ("src/replog/protocol/formation.cpp",
          "if (self != nullptr && self->incarnation == self_.incarnation) return configuration;",
          "if (self != nullptr && self->incarnation != 0) return configuration;")]),
@@ -425,9 +426,9 @@ MUTANTS = [
     ("a log whose commits left no trace is taken for a new one", "src/replog/journal/shared_store.cpp",
      "    if (at == logs_.end() && unknown_end_ != 0) {", "    if (false) {", (),
      ("shared_store_test",)),
-    ("what a log held long ago is not moved", "src/replog/journal/shared_store.cpp",
-     "    choose_moves(oldest);\n", "", (), ("shared_store_test",)),
-    ("an entry of a log is read after its journal forgot it", "src/replog/journal/shared_store.cpp",
+    ("what a log held long ago is not moved", "src/replog/journal/shared_space.cpp",
+     "if (hurries || is_wasteful) choose_moves(oldest);", "(void)is_wasteful;", (), ("shared_store_test",)),
+    ("an entry of a log is read after its journal forgot it", "src/replog/journal/shared_space.cpp",
      "    oldest = std::min(oldest, kept.index.oldest_start(kept.state_start));\n", "",
      (), ("shared_store_test",)),
     # The distribution of a program's work.
@@ -442,3 +443,4 @@ MUTANTS = [
     ("a copy does not say that it gave up what it never started", "src/work/holder.cpp",
      "  if (must_tell_ && known.seen <= must_tell_) return false;", "", (), ("work/cores_test",)),
 ] + PROPOSAL_MUTANTS + STATE_MUTANTS + TASK_MUTANTS + SERVICE_MUTANTS + SCHEDULE_MUTANTS + RECEIPT_MUTANTS
+MUTANTS += SHARD_MUTANTS

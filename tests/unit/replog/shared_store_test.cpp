@@ -346,3 +346,29 @@ TEST_CASE("a flipped bit is told to the log that it belongs to, or to nobody it 
   }
   CHECK(told > 0);
 }
+
+TEST_CASE("a new generation of a log keeps only the promise", "[replog][shared]") {
+  SharedDisk shared;
+  const SetConfiguration members{Configuration::of_voters({one})};
+  REQUIRE(shared.commit({{first_log, {members, put(1, "a"), put(2, "b"), SetPromise{ballot(3, 2)}}},
+                         {second_log, {put(1, "c")}}}));
+
+  REQUIRE(shared.store->commit_mark(first_log, {.generation = 1, .incarnation = 77}));
+  REQUIRE(shared.commit({{first_log, {put(1, "d")}}}));
+  shared.open();
+
+  const Recovered first = shared.recover(first_log);
+  CHECK(first.promised == ballot(3, 2));
+  CHECK(first.configuration.is_empty());
+  CHECK(first.entries == std::vector{entry(1, ballot(3, 2), "d")});
+  CHECK(shared.store->store_of(first_log)->identity().incarnation == 77);
+  CHECK(shared.store->store_of(second_log)->identity() == shared.store->identity());
+}
+
+TEST_CASE("commits of logs that were never removed keep the first format", "[replog][shared]") {
+  const Bytes stored(std::string{1, 5, 1, 1, 0, 0, 1, 1, 1, 0, 0, 0, 0, 0, 0});
+  const CommitRecord record{.start = 5, .logs = {{.log = first_log}}};
+
+  CHECK(encode(record) == stored);
+  CHECK(decode_summary(encode_summary(stored, {}).view()).value().commit == record);
+}

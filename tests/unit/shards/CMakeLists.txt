@@ -1,0 +1,1 @@
+cluster_test(unit_shards SOURCES *_test.cpp LINK cluster::testing TIMEOUT 300)
