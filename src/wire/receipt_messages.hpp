@@ -36,7 +36,8 @@ struct Receipt {
   std::uint64_t position = 0;  // The log position of the change. 0: it is not known.
   Bytes response{};            // See `ChangeReceipt`.
   Bytes note{};
-  ChangedRow row{};  // It is empty unless the first request wanted it and its caller could view it.
+  // It is empty unless the first request wanted it and its caller could view it.
+  cluster::ChangedRow row{};
   CLUSTER_FIELDS(is_repeated, is_same_call, position, response, note, row)
   friend bool operator==(const Receipt&, const Receipt&) = default;
 };

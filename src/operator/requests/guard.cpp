@@ -146,7 +146,7 @@ bool may_view_changed_row(const Request& request, const ClusterState& state) {
 
 // Clients of the HTTP API mark the keys that they make for their own retries.
 bool is_retry_key(const wire::ChangeGuard& guard) {
-  return !guard.is_users_key || guard.key.starts_with("retry:");
+  return !guard.is_users_key || guard.key.starts_with("cluster-retry:");
 }
 
 // The audit trail is enough for a client's own retries, unless they want a row.

@@ -74,7 +74,7 @@ TEST_CASE("an idempotency key outlasts its row of the audit trail for a day",
   GuardWorld world;
   world.apply(RaiseFormat{.format = registry::format_of_receipts});
   REQUIRE(world.commit(team_weight(2), keyed("k")) == Errc::ok);
-  REQUIRE(world.commit(team_weight(3), keyed("retry:1")) == Errc::ok);
+  REQUIRE(world.commit(team_weight(3), keyed("cluster-retry:1")) == Errc::ok);
   CHECK(world.state.receipts().size() == 2);
   const Audited other = audited("bob", "another change", world.at.wall + 24h, NoChange());
   for (std::size_t i = 0; i < RegistryLimits().audit_kept; ++i) world.apply(other);
