@@ -1,4 +1,6 @@
 // Tests logs whose state is on disk, with real sockets, journals and threads.
+#include <fstream>
+
 #include "replog/recovery/force_new_cluster.hpp"
 #include "replog/state/checkpoint.hpp"
 #include "tests/unit/replog/tallies.hpp"
@@ -226,4 +228,28 @@ TEST_CASE("a log that is reopened before each sync is due is truncated too", "[r
 
   CHECK(members.read(0) == 24);
   CHECK(comes_true([&] { return members.logs[0].range().first > Position(1); }));
+}
+
+TEST_CASE("a damaged entry that a state on disk has applied is truncated", "[replog][state]") {
+  const std::string payload = "the entry to damage";
+  DiskMembers members(1, [](LogOptions& options) {
+    options.snapshots = {};
+    options.election_timeout = 150ms;
+  });
+  const Position at = get(members.logs[0].append(bytes(payload)));
+  members.add(5);
+  members.logs.stop(0);
+  for (const auto& file :
+       std::filesystem::recursive_directory_iterator(members.logs.options(0).directory)) {
+    std::fstream stream(file.path(), std::ios::in | std::ios::out | std::ios::binary);
+    std::string start(256 << 10, '\0');
+    stream.read(start.data(), std::ssize(start));
+    const std::size_t found = start.find(payload);
+    if (found != std::string::npos) stream.seekp(static_cast<std::streamoff>(found)).put('!');
+  }
+
+  members.logs.start(0);
+
+  CHECK(members.read(0) == 6);
+  CHECK(members.logs[0].range().first > at);
 }
