@@ -103,6 +103,15 @@ const LogMember* ProposalClients::lagging_member() {
   return nullptr;
 }
 
+Position ProposalClients::unapplied_append() {
+  for (Position at(1); at < cluster_.checker().chosen_end(); at = at.next()) {
+    const replog::Value& value = *cluster_.checker().chosen(at);
+    if (value.kind != replog::Kind::data) continue;
+    if (!hosts_.history().has(std::string(value.data.view()))) return at;
+  }
+  return {};
+}
+
 bool ProposalClients::has_state(const LogMember& member) {
   return cluster_.is_member(member) &&
          !cluster_.checker().configuration().is_witness(member.peer.id);
@@ -110,7 +119,7 @@ bool ProposalClients::has_state(const LogMember& member) {
 
 bool ProposalClients::is_settled() {
   Caller* caller = unfinished_caller();
-  if (caller == nullptr) return lagging_member() == nullptr;
+  if (caller == nullptr) return lagging_member() == nullptr && !unapplied_append();
   if (caller->open == 0 && cluster_.world().now() >= next_attempt_at_) {
     next_attempt_at_ = cluster_.world().now() + milliseconds(10);
     propose(*caller, 1, true);
@@ -126,12 +135,11 @@ std::string ProposalClients::check() {
            " gets no result although the faults ended long ago";
   }
   if (const LogMember* member = lagging_member()) return name_of(*member) + " lacks commands";
+  if (const Position at = unapplied_append())
+    return "the append at " + to_field(at) + " was not applied";
   std::set<ByteView> seen;
   for (Position at(1); at < cluster_.checker().chosen_end(); at = at.next()) {
     const replog::Value& value = *cluster_.checker().chosen(at);
-    if (value.kind == replog::Kind::data && !history.has(std::string(value.data.view()))) {
-      return "the append at " + to_field(at) + " was not applied";
-    }
     if (value.kind != replog::Kind::proposal) continue;
     const replog::SessionEntry entry = replog::decode_session_entry(value.data.view()).value();
     if (entry.verb == replog::SessionVerb::skip) cluster_.coverage().count("a command was skipped");

@@ -36,6 +36,7 @@ class ProposalClients final : public Workload {
   void on_result(Caller&, const std::string& command, bool is_patient, const Result<Bytes>&);
   Caller* unfinished_caller();
   const LogMember* lagging_member();
+  Position unapplied_append();
   bool has_state(const LogMember&);
 
   LogCluster& cluster_;
