@@ -1,10 +1,12 @@
 // Tests `propose` of members and clients with real sockets and disks.
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <mutex>
 #include <set>
 
 #include "cluster/log_client.hpp"
+#include "replog/client/member_link.hpp"
 #include "tests/unit/replog/replicas.hpp"
 
 using namespace cluster;
@@ -169,4 +171,52 @@ TEST_CASE("a client names the log of a host, which needs a state for proposals",
   CHECK(error_of(plain.propose(Bytes())).code == Errc::unsupported);
   CHECK(is_told(LogId(3), "log 3 is not open"));
   CHECK(is_told(std::nullopt, "set LogClientOptions::log"));
+}
+
+TEST_CASE("a client releases its results when idle, and its session when closed",
+          "[replog][propose]") {
+  TicketCluster tickets;
+  const auto is_zero = [&](std::string_view name) {
+    return std::ranges::any_of(tickets.members[0].metrics(), [&](const Metric& metric) {
+      return metric.name == name && metric.value == 0;
+    });
+  };
+  std::optional<LogClient> client = tickets.client();
+
+  get(client->propose(Bytes(std::string(5000, 'x'))));
+  CHECK(comes_true([&] { return is_zero("cluster_log_session_bytes"); }));
+  client.reset();
+  CHECK(comes_true([&] { return is_zero("cluster_log_sessions"); }));
+}
+
+TEST_CASE("a member refuses a client's proposal that no replica could read", "[replog][propose]") {
+  struct Sender final : replog::MemberLinkUser {
+    void on_welcome(const replog::ClientWelcome&) override {
+      link->send({1, replog::ClientPropose{{entry}}});
+    }
+    void on_response(std::uint64_t, replog::ClientBody) override {}
+    void on_lost(const Error& why) override {
+      if (why.code == Errc::protocol) is_refused = true;
+    }
+    Bytes entry;
+    std::unique_ptr<replog::MemberLink> link;
+    std::atomic<bool> is_refused = false;
+  };
+  TicketCluster tickets;
+  auto& host = tickets.members.runtime.host();
+  const LogClientOptions options{.cluster = ClusterUid(7),
+                                 .members = {tickets.members.options(0).members[0].endpoint}};
+  ByteWriter packed;
+  replog::write_session_entry({.verb = replog::SessionVerb::packed_command, .command = "x"},
+                              packed);
+
+  for (const ByteView entry : {ByteView("garbage"), packed.view()}) {
+    Sender sender;
+    sender.entry = Bytes(entry);
+    runtime::run_on_node(
+        host, [&] { sender.link = std::make_unique<replog::MemberLink>(host, options, sender); });
+    CHECK(comes_true([&] { return sender.is_refused.load(); }));
+    runtime::run_on_node(host, [&] { sender.link.reset(); });
+  }
+  CHECK(get(tickets.members[0].propose(Bytes())) == Bytes("1"));
 }
