@@ -308,7 +308,7 @@ func TestLogLinesReachTheLogger(t *testing.T) {
 	settled(t, log.TakeSnapshot)
 	check(t, runtime.Close())
 	all := lines.String()
-	if !strings.Contains(all, "INFO made a snapshot [part replog end ") || strings.Contains(all, "DEBUG") {
+	if !strings.Contains(all, "INFO made a snapshot [part log end ") || strings.Contains(all, "DEBUG") {
 		t.Fatal(all)
 	}
 }
