@@ -37,7 +37,6 @@ nav:
       - State machines: state-machines.md
       - Proposals: proposals.md
       - Shards: shards.md
-      - State machines in Python, Go and C: state-bindings.md
       - Key-value store: registry.md
       - Sharding work: work.md
       - Allocator: allocator.md
@@ -79,13 +78,14 @@ nav:
           - Several clusters: migration.md
       - Library:
           - Client API: client.md
+          - Pure Python and Go clients: http-clients.md
+          - State machines in Python, Go and C: state-bindings.md
           - Simulation testing: testing.md
           - Custom executors: executors.md
           - Example programs: examples.md
   - Reference:
       - Command line: cli.md
       - Job files: jobfile.md
-      - Pure Python and Go clients: http-clients.md
       - HTTP API: http-api.md
       - HTTP reference: http-reference.md
       - Metrics: metrics.md
