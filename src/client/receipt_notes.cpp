@@ -1,5 +1,6 @@
 #include "client/receipt_notes.hpp"
 
+#include <algorithm>
 #include <sstream>
 
 #include "base/bytes/compression.hpp"
@@ -19,6 +20,10 @@ Result<std::vector<std::string>> lines_of_note(const Bytes& note) {
   const Result<Bytes> whole =
       is_compressed(note.view()) ? decompress(note.view(), text_size_max) : note;
   if (!whole) return whole.error();
+  // The leader reads notes for HTTP calls, and each item takes far more memory than its text.
+  const auto items = std::ranges::count(whole->view(), ',');
+  if (items > 1 << 20 || std::ranges::count(whole->view(), '\n') > 1 << 16)
+    return Error{Errc::too_large, "the receipt of this idempotency key has too many items"};
   std::vector<std::string> lines;
   std::istringstream text{std::string(whole->view())};
   for (std::string line; std::getline(text, line);) lines.push_back(line);

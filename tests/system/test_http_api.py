@@ -184,7 +184,8 @@ class RoutesTest(ApiTest):
         self.audited("local", "db/password")
         [secret] = self.post("reseal-secrets")
         self.post("secrets/db%2Fpassword/remove", If_Match=secret["revision"])
-        self.assertEqual(self.post("secrets/db%2Fpassword", {"value": encoded("swordfish")}, Idempotency_Key="s"), secret)
+        repeated = self.post("secrets/db%2Fpassword", {"value": encoded("swordfish")}, Idempotency_Key="s")
+        self.assertEqual(repeated, secret)
         self.get("secrets/db%2Fpassword", status=404)
 
     def test_a_schedule_runs_an_uploaded_file(self):
