@@ -102,8 +102,8 @@ class Arguments:
     def chars(self, value: FilePath | None) -> Any:
         if value is None:
             return ffi.NULL
-        kept = ffi.new("char[]", value.encode(errors="surrogateescape") if isinstance(value, str)
-                       else os.fsencode(value))
+        kept = ffi.new("char[]", os.fsencode(value) if isinstance(value, os.PathLike)
+                       else value.encode(errors="surrogateescape"))
         self._kept.append(kept)
         return kept
 

@@ -78,7 +78,10 @@ class MachineDriver:
                 whole, self._restored = self._restored.getvalue(), io.BytesIO()
                 self._run(self._machine.restore, whole)
         elif event.kind == lib.CLUSTER_EVENT_SNAPSHOT and self._log._closing is None:
-            self._run(self._begin_snapshot, event.a)
+            if self._snapshot is None:
+                self._run(self._begin_snapshot, event.a)
+            elif self._log._log is not None:  # The library gave up the one that is running.
+                lib.cluster_snapshot_fail(self._log._log, event.a, b"the previous snapshot has not ended")
 
     def _run(self, step: Callable[[Any], None], argument: Any) -> None:
         if self._snapshot is not None:
