@@ -22,7 +22,7 @@ MUTANTS = [
     ("results of proposals are unbounded", TABLE,
      "if (result_bytes_ > limits_.result_bytes_max)", "if (false)", (), TABLE_TEST),
     ("one late proposal expires all other sessions", TABLE,
-     "std::min(age_ms - expected, step);", "age_ms - expected;", (), TABLE_TEST),
+     "session.used_ms + step);", "session.used_ms + age_ms);", (), TABLE_TEST),
     ("a proposal of unknown outcome moves to a new session", PROPOSER,
      "  uncertain_end_ = sent_end_;\n", "", (), SIMULATED),
     ("a proposal that was sent fails as not applied", PROPOSER,

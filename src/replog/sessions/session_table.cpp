@@ -78,13 +78,14 @@ ProposalOutcome SessionTable::open(std::uint64_t request, Position position) {
   return {ProposalStatus::opened, request, id};
 }
 
-// One entry advances the clock by a limited step, so that a proposer that was suspended for long
-// does not expire the sessions of the others.
+// An entry takes the clock at most one step beyond its session's last use. So neither a suspended
+// proposer, nor many that report the same outage, expire the sessions of the others.
 void SessionTable::advance_clock(Session& session, std::uint64_t age_ms) {
   const std::uint64_t step = limits_.idle_ms_max / 16 + 1;
   const std::uint64_t before = clock_ms_;
   const std::uint64_t expected = session.age_ms + (clock_ms_ - session.used_ms);
-  if (age_ms > expected) clock_ms_ += std::min(age_ms - expected, step);
+  const std::uint64_t limit = std::max(clock_ms_, session.used_ms + step);
+  if (age_ms > expected) clock_ms_ = std::min(clock_ms_ + (age_ms - expected), limit);
   session.age_ms = std::max(age_ms, expected);
   session.used_ms = clock_ms_;
   if (clock_ms_ == before || clock_ms_ / step == before / step) return;

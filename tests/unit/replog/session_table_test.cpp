@@ -112,3 +112,20 @@ TEST_CASE("a silent session expires as others age, but not by one leap", "[replo
   pass_seconds(30);
   CHECK(log.table.sessions() == 2);
 }
+
+TEST_CASE("all sessions survive a long outage of the log", "[replog][sessions]") {
+  ReloadedTable log;
+  std::vector<std::uint64_t> sessions(40);
+  for (auto& id : sessions) {
+    id = log.open();
+    log.run(id, 0, "a");
+  }
+
+  for (const auto id : sessions) {
+    const ProposalOutcome retried =
+        log.put({.verb = SessionVerb::command, .session = id, .age_ms = 600'000, .command = "a"});
+    REQUIRE(retried.status == ProposalStatus::applied);
+  }
+
+  CHECK(log.applied.size() == sessions.size());
+}
