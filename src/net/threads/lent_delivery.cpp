@@ -1,5 +1,8 @@
 #include "net/threads/lent_delivery.hpp"
 
+#include <sys/syscall.h>
+#include <unistd.h>
+
 #include <utility>
 
 #include "cluster/runtime.hpp"
@@ -45,7 +48,9 @@ void LentDelivery::finish() {
 
 void LentDelivery::on_turn() {
   const auto host = host_.lock();
+  const int thread = ::gettid();
   std::unique_lock lock(mutex_);
+  last_thread_ = thread;
   is_stalled_ = false;
   changed_.wait(lock, [this] {
     const std::thread::id other = substitute_;
@@ -79,8 +84,14 @@ void LentDelivery::wait_for_executor(std::unique_lock<std::mutex>& lock, std::ui
     if (started_ == before && (is_stopped || is_stalled_)) return;
     changed_.wait_for(lock, step, [&] { return done_ != before || done_ >= end; });
     idle = started_ == before ? idle + step : Duration();
-    is_stalled_ = idle >= stall_max;
+    is_stalled_ = idle >= (may_be_busy() ? busy_max : stall_max);
   }
+}
+
+bool LentDelivery::may_be_busy() const {
+  // Signal 0 only checks that the thread exists.
+  return last_thread_ != 0 && last_thread_ != ::gettid() &&
+         ::syscall(SYS_tgkill, ::getpid(), last_thread_, 0) == 0;
 }
 
 bool LentDelivery::has_stopped() const {

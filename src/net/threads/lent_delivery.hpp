@@ -17,6 +17,8 @@ class LentDelivery final : public Executor, public std::enable_shared_from_this<
  public:
   // An executor that starts no waiting callback for this long is considered stopped.
   static constexpr Duration stall_max = std::chrono::seconds(2);
+  // The limit if its last thread is another one that still lives, and so may only be busy.
+  static constexpr Duration busy_max = std::chrono::seconds(30);
 
   // `host` is kept during each callback, which may destroy the runtime.
   LentDelivery(std::shared_ptr<Executor> executor, std::weak_ptr<void> host)
@@ -37,6 +39,7 @@ class LentDelivery final : public Executor, public std::enable_shared_from_this<
   void run_next(std::unique_lock<std::mutex>&);
   void wait_for_executor(std::unique_lock<std::mutex>&, std::uint64_t end);
   bool has_stopped() const;
+  bool may_be_busy() const;
 
   const std::shared_ptr<Executor> executor_;
   const std::weak_ptr<void> host_;
@@ -46,6 +49,7 @@ class LentDelivery final : public Executor, public std::enable_shared_from_this<
   std::deque<Callback> queue_;
   std::uint64_t started_ = 0;
   std::uint64_t done_ = 0;
+  int last_thread_ = 0;  // The system's id of the thread of the last turn.
   bool is_stalled_ = false;
   bool is_over_ = false;
 };

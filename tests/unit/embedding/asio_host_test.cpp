@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <asio/steady_timer.hpp>
+#include <future>
 #include <stdexcept>
 
 #include "cluster/adapters/asio.hpp"
@@ -62,6 +63,33 @@ TEST_CASE("a runtime ends although its executor silently stopped after an except
   CHECK(ended == 1);
   io.poll();
   CHECK(ended == 1);
+}
+
+TEST_CASE("a runtime waits for a loop that is busy on another thread", "[embedding]") {
+  testing::LocalCluster place(1);
+  asio::io_context io;
+  auto runtime = start_runtime({.deliver_on = asio_executor(io)});
+  auto log = share(Log::open(*runtime, place.log_options(0)));
+  std::promise<void> busy;
+  std::promise<void> destroyed;
+  log->append(Bytes("x")).then([&](const auto&) {
+    asio::post(io, [&] {
+      busy.set_value();
+      destroyed.get_future().wait_for(std::chrono::seconds(3));
+    });
+  });
+  auto work = asio::make_work_guard(io);
+  const std::jthread loop([&] { io.run(); });
+  busy.get_future().wait();
+  std::thread::id ran_on;
+  log->append(Bytes("y")).then([&](const auto&) { ran_on = std::this_thread::get_id(); });
+
+  log.reset();
+  runtime.reset();
+  destroyed.set_value();
+  work.reset();
+
+  CHECK(ran_on == loop.get_id());
 }
 
 TEST_CASE("an observer on the host's loop may destroy the log and the runtime", "[embedding]") {
