@@ -13,7 +13,7 @@ sys.path.insert(0, str(ROOT / "tools/bench.d"))
 
 import figures  # noqa: E402
 import page  # noqa: E402
-from records import Failure, find, parse  # noqa: E402
+from records import Failure, find, median_run, parse  # noqa: E402
 
 
 def array_records(rate, same_leader=True):
@@ -34,6 +34,10 @@ class Parsing(unittest.TestCase):
             with self.subTest(line), self.assertRaises(Failure) as caught:
                 parse(line)
             self.assertIn(line, str(caught.exception))
+
+    def test_the_median_run_shows_the_range_of_all(self) -> None:
+        run = median_run([{"ops_per_s": rate} for rate in (30, 4000, 200)])
+        self.assertEqual("200 (30 to 4,000)", page.with_range(run, "ops_per_s"))
 
     def test_an_array_that_two_leaders_ran_is_not_published(self):
         self.assertRaisesRegex(Failure, "leader changed", page.arrays, array_records(1, same_leader=False))

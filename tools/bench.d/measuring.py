@@ -10,7 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import programs
-from records import Failure, Record, parse
+from records import Failure, Record, median_run, parse
 
 # A program gets only loopback, no cgroups and no privileges, and all its processes end with it. The
 # shell stays as process 1 to reap orphans.
@@ -48,6 +48,22 @@ def log(setup: Setup) -> list[Record]:
     return [*setup.run(*program, "--mode", "bare,log", "--repeats", 1 if setup.quick else 5),
             *setup.run(*program, "--mode", "log", "--tls", "--repeats", 1 if setup.quick else 3),
             *setup.run(*program, "--mode", "log", "--failover", 2 if setup.quick else 20)]
+
+
+def propose(setup: Setup) -> list[Record]:
+    peers = programs.peers(setup.build)
+    seconds, repeats = (0.3, 1) if setup.quick else (0.8, 5)
+    native = [programs.path_of(setup.build, "log_bench"), "--dir", "DIR", "--seconds", seconds]
+    records = setup.run(*native, "--mode", "log,propose,inline", "--repeats", repeats)
+    runs: dict[tuple[str, int], list[Record]] = {}
+    for system in ("go", "hashicorp", "dragonboat") * repeats:
+        for record in setup.run(peers, "-system", system, "-dir", "DIR", "-duration", f"{seconds}s"):
+            runs.setdefault((system, record["callers"]), []).append(record)
+    return [*records, *map(median_run, runs.values())]
+
+
+def state(setup: Setup) -> list[Record]:
+    return setup.run(programs.path_of(setup.build, "restart_bench"), "DIR", "--state", 8 if setup.quick else 1024)
 
 
 def keys(setup: Setup) -> list[Record]:
@@ -91,9 +107,11 @@ def failover(setup: Setup) -> list[Record]:
 class Part:
     target: str
     run: Callable[[Setup], list[Record]]
+    libraries: tuple[str, ...] = ()
 
 
-PARTS = {"log": Part("log_bench", log), "keys": Part("registry_bench", keys),
+PARTS = {"log": Part("log_bench", log), "propose": Part("log_bench", propose, ("cluster_c",)),
+         "state": Part("restart_bench", state), "keys": Part("registry_bench", keys),
          "allocator": Part("allocator_bench", allocator), "launches": Part("cluster_program", launches),
          "arrays": Part("service_bench", arrays), "failover": Part("service_bench", failover)}
 

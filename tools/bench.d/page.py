@@ -35,12 +35,23 @@ def loads(records: list[Record], names: tuple[str, str], peer: str, operations: 
     return Section(peer, rates, latencies, rates[-1])
 
 
+def with_range(record: Record, key: str) -> str:
+    return f"{number(record[key])} ({number(record[f'{key}_min'])} to {number(record[f'{key}_max'])})"
+
+
+def rate_ranges(records: list[Record], labels: dict[str, str]) -> str:
+    return table(["per second: median (range)", *CALLERS.values()], [
+        [label, *(with_range(find(records, name, callers=count, tls=None), "ops_per_s") for count in CALLERS)]
+        for name, label in labels.items()])
+
+
 def log(records: list[Record]) -> Section:
     section = loads(records, ("log", "bare"), "bare path", "log appends")
     busiest = [find(records, name, callers=256, tls=None) for name in ("log", "bare")]
     section.others.append(pair("leader CPU time per append, 256 callers (µs)", busiest, "leader_cpu_us_per_op"))
     kills = find(records, "failover")
-    section.details = table(["", "measured"], [
+    section.details = rate_ranges(records, {"log": "libcluster", "bare": "bare path"}) + "\n\n"
+    section.details += table(["", "measured"], [
         *([f"appends per second with mTLS, {label}", find(records, "log", callers=count, tls=True)["ops_per_s"]]
           for count, label in CALLERS.items()),
         [f"SIGKILL of the leader to the next commit, median of {kills['trials']} (ms)", kills["median_ms"]],
@@ -48,6 +59,23 @@ def log(records: list[Record]) -> Section:
         ["one sync of this disk (µs)", busiest[0]["limit"]["sync_p50_us"]],
         ["one round trip over loopback (µs)", busiest[0]["limit"]["round_trip_us"]]])
     return section
+
+
+def propose(records: list[Record]) -> Section:
+    section = loads(records, ("propose", "log"), "append", "proposals")
+    section.details = rate_ranges(records, {
+        "log": "`append`", "propose": "`propose`", "inline": "`propose`, applied on the node thread",
+        "go": "`Propose` from Go", "hashicorp": "hashicorp/raft", "dragonboat": "dragonboat"})
+    section.headline = None
+    return section
+
+
+def state(records: list[Record]) -> Section:
+    both, loaded = [find(records, "large_restart"), find(records, "small_restart")], find(records, "snapshots")
+    restart = pair(f"restart with {both[0]['mib']:,} MiB of state on disk (ms)", both, "ms")
+    return Section("with 1 MiB", [restart], [], details=table(["", "measured"], [
+        *([f"restart with {one['mib']:,} MiB: median (range) in ms", with_range(one, "ms")] for one in both),
+        [f"snapshots while loading {loaded['mib']:,} MiB into memory (MiB)", loaded["snapshot_mib"]]]))
 
 
 def keys(records: list[Record]) -> Section:
@@ -103,7 +131,8 @@ def failover(records: list[Record]) -> Section:
     return Section(f"release {both[1]['version']}", [commit, back], [memory], back)
 
 
-SECTIONS = {section.__name__: section for section in (log, keys, allocator, launches, arrays, failover)}
+SECTIONS = {section.__name__: section
+            for section in (log, propose, state, keys, allocator, launches, arrays, failover)}
 
 
 def replace_region(text: str, name: str, content: str) -> str:

@@ -3,6 +3,7 @@ import os
 import shutil
 import subprocess
 import tempfile
+import zlib
 from collections.abc import Callable
 from pathlib import Path
 
@@ -15,7 +16,8 @@ NOMAD_VERSION = "1.11.3"
 
 
 def path_of(build: Path, target: str) -> Path:
-    return build / ("apps/cluster/cluster" if target == "cluster_program" else f"bench/{target}")
+    places = {"cluster_program": "apps/cluster/cluster", "cluster_c": "bindings/c/libcluster.so"}
+    return build / places.get(target, f"bench/{target}")
 
 
 def provide(given: Path | None, targets: list[str], quick: bool, make: Callable[[list[str]], Path]) -> Path:
@@ -31,9 +33,9 @@ def provide(given: Path | None, targets: list[str], quick: bool, make: Callable[
 
 def build_tree(targets: list[str], source: Path = ROOT) -> Path:
     build = source / "build/bench"
-    omitted = [f"-DCLUSTER_{name}=OFF" for name in ("ADAPTERS", "BINDINGS", "EXAMPLES", "TESTS", "WERROR")]
+    omitted = [f"-DCLUSTER_{name}=OFF" for name in ("ADAPTERS", "EXAMPLES", "TESTS", "WERROR")]
     subprocess.run(["cmake", "--preset", "release", "-B", str(build), "-DCLUSTER_UNITY=ON", "-DCLUSTER_PRECOMPILE=ON",
-                    *omitted], cwd=source, check=True)
+                    "-DCLUSTER_BINDINGS=ON", *omitted], cwd=source, check=True)
     jobs = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or str(len(os.sched_getaffinity(0)))
     subprocess.run(["ninja", "-C", str(build), "-j", jobs, *targets], check=True)
     return build
@@ -48,6 +50,22 @@ def build_baseline(targets: list[str]) -> Path:
     # Both versions get the same simulated agents.
     shutil.copytree(ROOT / "bench/service", source / "bench/service", dirs_exist_ok=True)
     return build_tree(targets, source)
+
+
+def peers(build: Path) -> Path:
+    """Builds bench/peers with the library of this build. Go fetches the modules of the peers."""
+    program, folder = path_of(build, "peers"), path_of(build, "cluster_c").parent
+    # Go's cache notices a change of the header only through the flags.
+    header = zlib.crc32((ROOT / "include/cluster/c.h").read_bytes())
+    flags = {"CGO_ENABLED": "1", "PKG_CONFIG": "true",
+             "CGO_CFLAGS": f"-O2 '-I{ROOT}/include' -DCLUSTER_HEADER={header}",
+             "CGO_LDFLAGS": f"'-L{folder}' '-Wl,-rpath,{folder}' -lcluster"}
+    try:
+        subprocess.run(["go", "build", "-buildvcs=false", "-o", str(program), "."], cwd=ROOT / "bench/peers",
+                       env=os.environ | flags, check=True)
+    except (OSError, subprocess.CalledProcessError) as error:
+        raise Failure(f"cannot build bench/peers ({error}); it needs Go 1.21 and a module proxy") from error
+    return program
 
 
 def etcd() -> Path:

@@ -24,6 +24,13 @@ def parse(output: str) -> list[Record]:
     return records
 
 
+def median_run(runs: list[Record]) -> Record:
+    """Returns the run with the median rate, and adds the range of all rates as log_bench does."""
+    ordered = sorted(runs, key=lambda run: run["ops_per_s"])
+    return ordered[len(runs) // 2] | {"ops_per_s_min": ordered[0]["ops_per_s"],
+                                      "ops_per_s_max": ordered[-1]["ops_per_s"]}
+
+
 def find(records: list[Record], bench: str, **fields: object) -> Record:
     """Returns the only record with this name and these fields. None matches a missing field."""
     found = [one for one in records if one["bench"] == bench and all(one.get(k) == v for k, v in fields.items())]
