@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <initializer_list>
 #include <memory>
+#include <ranges>
 #include <span>
 #include <vector>
 
