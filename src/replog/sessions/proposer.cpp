@@ -8,6 +8,7 @@ namespace cluster::replog {
 namespace {
 
 constexpr std::size_t proposal_overhead = 128;  // Memory of an open call besides its command.
+constexpr std::size_t usual_header_bytes = 24;
 constexpr std::size_t proposal_batch_bytes = 1u << 20;
 constexpr std::size_t proposal_window_bytes = 8u << 20;
 constexpr Duration proposal_pause_min = std::chrono::milliseconds(5);
@@ -150,6 +151,10 @@ void Proposer::send_commands() {
   SessionEntry entry = header(SessionVerb::command);
   ByteWriter out;
   std::vector<std::size_t> ends;
+  // Spare capacity would stay allocated with the entries.
+  const std::size_t waiting = end() - round_end_;
+  const std::size_t commands = bytes_ - round_bytes_ - waiting * proposal_overhead;
+  out.reserve(std::min(commands + waiting * usual_header_bytes, proposal_batch_bytes));
   for (std::size_t bytes = 0; round_end_ < end() && bytes < proposal_batch_bytes; ++round_end_) {
     if (const std::size_t size = calls_[round_end_ - first_].command.size(); size > limit) {
       give_up(round_end_, command_too_large(size, limit));
