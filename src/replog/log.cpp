@@ -56,6 +56,7 @@ Log::~Log() {
   // A snapshot that was being written is abandoned.
   if (close_state) close_state();
   if (uses_background) impl_->host.finish_background();
+  if (impl_->on_closed) impl_->on_closed();
   std::vector<replog::AppendCall> dropped;
   std::lock_guard lock(impl_->mutex);
   dropped.swap(impl_->inbox);

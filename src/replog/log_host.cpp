@@ -9,6 +9,7 @@
 #include "replog/hosting/stored_replica.hpp"
 #include "replog/journal/journal_store.hpp"
 #include "replog/journal/shared_store.hpp"
+#include "replog/log_impl.hpp"
 #include "replog/open.hpp"
 #include "replog/shared_logs.hpp"
 #include "replog/storage/disks.hpp"
@@ -109,23 +110,31 @@ struct LogHost::Impl : std::enable_shared_from_this<Impl> {
     if (host.is_forked()) return runtime::forked_error();
     if (!log) return wrong_option("a log's id is not 0");
     const std::string name = "log " + std::to_string(log.value());
-    if (std::lock_guard lock(mutex); !busy.insert(log).second) {
-      return wrong_option(name + " is being opened or removed by another call");
+    {
+      std::lock_guard lock(mutex);
+      if (open_logs.contains(log))
+        return wrong_option(name + " is open already; destroy its Log first");
+      if (!busy.insert(log).second)
+        return wrong_option(name + " is being opened or removed by another call");
     }
-    bool is_open = false;
-    runtime::run_on_node(host, [&] { is_open = logs->is_open(log); });
     replog::StoredReplica replica(host, *store, options.directory, log);
-    Result<T> result =
-        is_open ? Result<T>(wrong_option(name + " is open already; destroy its Log first"))
-                : f(replica);
+    Result<T> result = f(replica);
     std::lock_guard lock(mutex);
     busy.erase(log);
     return result;
   }
 
   Result<Log> open(LogId log, LogOptions given) {
-    return replog::open_shared(host, {logs.get(), log, clients.get()}, std::move(given),
-                               store->store_of(log), shared_from_this());
+    auto opened = replog::open_shared(host, {logs.get(), log, clients.get()}, std::move(given),
+                                      store->store_of(log), shared_from_this());
+    if (!opened) return opened;
+    LogAccess::impl(*opened).on_closed = [this, log] {
+      std::lock_guard lock(mutex);
+      open_logs.erase(log);
+    };
+    std::lock_guard lock(mutex);
+    open_logs.insert(log);
+    return opened;
   }
 
   runtime::Host& host;
@@ -136,7 +145,8 @@ struct LogHost::Impl : std::enable_shared_from_this<Impl> {
   std::unique_ptr<replog::SharedLogs> logs;       // Node thread.
   std::unique_ptr<replog::ClientRouter> clients;  // Node thread.
   std::mutex mutex;
-  std::set<LogId> busy;  // Guarded. See `with_closed`.
+  std::set<LogId> busy;       // Guarded. See `with_closed`.
+  std::set<LogId> open_logs;  // Guarded. Includes those whose `~Log` still runs.
 };
 
 LogHost::LogHost(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}

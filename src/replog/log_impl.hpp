@@ -43,6 +43,8 @@ struct Log::Impl : std::enable_shared_from_this<Log::Impl> {
   bool is_draining = false;      // Guarded.
   std::size_t drained_last = 0;  // Node thread.
 
+  std::function<void()> on_closed;  // `~Log` calls it once nothing uses the files or the state.
+
   std::shared_ptr<Impl> seen() const {
     if (host.is_forked()) return nullptr;  // The mutex may be locked for ever.
     std::lock_guard lock(mutex);

@@ -43,7 +43,6 @@ class SharedLogs {
   // Opens a log and returns its ports; the log stays open until they are destroyed. Each id can be
   // open only once.
   std::unique_ptr<Ports> open(LogId, std::vector<Peer> members, HostedReplica&);
-  bool is_open(LogId log) const { return hosted_logs_.contains(log); }
 
   // Simulates the end of the process, as by a power cut: logs that are closed from now on tell
   // nobody, and their pending changes may still reach the disk.

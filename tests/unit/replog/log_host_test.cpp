@@ -7,6 +7,7 @@
 #include "replog/recovery/inspection.hpp"
 #include "tests/unit/replog/machines.hpp"
 #include "tests/unit/replog/replicas.hpp"
+#include "tests/unit/replog/tallies.hpp"
 
 using namespace cluster;
 using namespace cluster::replog;
@@ -311,4 +312,27 @@ TEST_CASE("a newcomer's host joins a log with its token", "[replog][host]") {
 
   LogRange range = get(joined->catch_up());
   CHECK(get(joined->read(range.first, range.end)).size() == 1);
+}
+
+TEST_CASE("a hosted log counts as open until its destructor returns", "[replog][host]") {
+  const LogId id(1);
+  MemoryTally state;
+  Hosts hosts(1);
+  LogOptions options = hosts.log_options();
+  options.state = &state;
+  Log& log = hosts.open(0, id, options);
+  get(log.propose(Bytes("+")));
+  state.calls.set("job", CallFaults::waits);
+  auto snapshot = log.take_snapshot();
+  REQUIRE(comes_true([&] { return state.calls.count("job") == 1; }));
+
+  std::jthread closer([&] { hosts.close(0, id); });
+
+  CHECK(error_of(std::move(snapshot)).code == Errc::closed);
+  CHECK_FALSE(hosts.host(0).remove_log(id).has_value());
+  CHECK_FALSE(hosts.host(0).open_log(id, options).has_value());
+  CHECK_FALSE(hosts.host(0).recover_log(id, options).has_value());
+  state.calls.set("job", CallFaults::none);
+  closer.join();
+  CHECK(hosts.host(0).remove_log(id).has_value());
 }
