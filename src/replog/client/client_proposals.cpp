@@ -6,7 +6,7 @@
 namespace cluster::replog {
 namespace {
 
-// The tolerated silence doubles with each member, because the commands themselves may be slow.
+// The tolerated silence doubles with each member, because handshakes or commands may be slow.
 constexpr Duration member_silence_min = std::chrono::seconds(2);
 constexpr Duration member_silence_max = std::chrono::seconds(16);
 constexpr Duration avoid_member_for = std::chrono::seconds(2);
@@ -82,9 +82,10 @@ void ClientProposals::expect_outcome() {
 }
 
 void ClientProposals::on_silence() {
-  if (link_.is_open()) silence_max_ = std::min(silence_max_ * 2, member_silence_max);
-  if (!link_.is_resting())
+  if (!link_.is_resting()) {
+    silence_max_ = std::min(silence_max_ * 2, member_silence_max);
     link_.lose({Errc::timed_out, to_string(link_.member()) + " reported no results"});
+  }
   expect_outcome();
 }
 
