@@ -45,6 +45,18 @@ TEST_CASE("a snapshot is made on demand unless the log continues an existing one
         std::vector<Action>{MakeSnapshot{Position(10)}});
 }
 
+TEST_CASE("a member that has missed becoming a witness asks for a snapshot", "[replog][state]") {
+  DurableReplica member;
+  const Configuration later(Position(5),
+                            {{.id = one, .role = MemberRole::witness}, {.id = two}, {.id = three}},
+                            NodeId(4));
+
+  const Effects effects =
+      member.hear(two, SnapshotOffered{.end = Position(9), .term = 65537, .configuration = later});
+
+  CHECK(effects.now == sends(two, SnapshotFetch{.id = 0, .offset = 9}));
+}
+
 TEST_CASE("a snapshot's head is sent at an offset that earlier releases ignore",
           "[replog][state]") {
   const bool has_head = GENERATE(false, true);

@@ -81,6 +81,33 @@ TEST_CASE("a member that is behind gets one snapshot, and is not ready until it 
   CHECK(comes_true([&] { return !members.has_snapshot_file(2); }));
 }
 
+TEST_CASE("a witness that is behind catches up, without a snapshot if it knows its role",
+          "[replog][state]") {
+  const bool knows_role = GENERATE(true, false);
+  DiskMembers members(3);
+  const auto demote = [&] {
+    get(members.logs[0].change_members({SetMemberRole{three, MemberRole::witness}}));
+  };
+  const auto catches_up = [&] {
+    return comes_true([&] { return members.logs[2].range().end >= members.logs[0].range().end; });
+  };
+  if (knows_role) demote();
+  members.add(2);
+  REQUIRE(catches_up());
+  members.logs.stop(2);
+  if (!knows_role) demote();
+  members.add(25);
+  REQUIRE(members.logs[0].range().first > Position(15));
+
+  members.logs.start(2);
+
+  REQUIRE(catches_up());
+  if (knows_role) CHECK(members.states[0].calls.count("begin_snapshot") == 0);
+  members.logs.stop(1);
+  members.add(1);
+  CHECK(members.read(0) == 28);
+}
+
 TEST_CASE("an interrupted restore is completed at the next start, without the other members",
           "[replog][state]") {
   const std::string call = GENERATE("restore", "commit", "sync");

@@ -32,8 +32,11 @@ void Core::note_truncate(const LogEntry& entry) {
 // Offers a later beginning to a member that lacks entries which are not kept here.
 void Core::offer(NodeId to, Effects& effects) {
   if (to == options_.self) return;
-  if (options_.has_durable_state) return offer_snapshot(to, kept_from_, effects);
-  if (options_.has_state_machine) {
+  if (options_.has_durable_state) {
+    // A witness needs only the position, so no snapshot is written for it.
+    if (!uses_snapshots() || !configuration_.is_witness(to))
+      return offer_snapshot(to, kept_from_, effects);
+  } else if (options_.has_state_machine) {
     if (snapshot_ && uses_snapshots()) effects.now.push_back(Send{to, *snapshot_});
     return;
   }

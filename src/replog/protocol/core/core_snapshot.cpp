@@ -26,6 +26,10 @@ void Core::offer_snapshot(NodeId to, Position end_min, Effects& effects) {
 
 // Decides whether to fetch an offered snapshot. Only for logs with a state machine.
 void Core::consider(Time now, NodeId from, const SnapshotOffered& offered, Effects& effects) {
+  if (offered.id == 0 && offered.configuration.is_witness(options_.self)) {
+    // This member has yet to learn that it became a witness, and keeps its state until then.
+    return effects.now.push_back(Send{from, SnapshotFetch{.id = 0, .offset = offered.end.value()}});
+  }
   if (offered.id == 0) {
     log_.error("offered no snapshot, which a state machine needs", "by", from);
     return;
