@@ -89,7 +89,10 @@ Result<void> check_source(const std::string& directory, const Identity& identity
   if (recovered.configuration.is_empty()) {
     return Error{Errc::invalid_argument, directory + " never was a member's"};
   }
-  if (recovered.configuration.is_witness(identity.member)) {
+  // A removed witness is in no configuration, but its entries show what it was.
+  const bool lacks_payloads = std::ranges::any_of(
+      recovered.entries, [](const LogEntry& entry) { return entry.value.is_payload_omitted; });
+  if (lacks_payloads || recovered.configuration.is_witness(identity.member)) {
     return Error{Errc::invalid_argument, directory + " is a witness's: it has no entries"};
   }
   if (recovered.damaged.empty()) return {};

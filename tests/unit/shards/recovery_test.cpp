@@ -140,3 +140,18 @@ TEST_CASE("a recovery keeps what only the state on disk has", "[shards]") {
 
   CHECK(hosts.text(4) == "a\nb\nc\nd\ne\n");
 }
+
+TEST_CASE("a log is not recovered from a witness that was removed", "[shards]") {
+  SimulatedHosts hosts(Content::entries, {.nodes = 3});
+  hosts.found({1, 2, 3});
+  hosts.write(1, "a");
+  must(hosts.sim().wait(
+      hosts.log(1).change_members({SetMemberRole{NodeId(3), MemberRole::witness}})));
+  hosts.write(1, "b");
+  hosts.sim().run_for(5s);
+  must(hosts.sim().wait(hosts.log(1).change_members({RemoveMember{NodeId(3)}})));
+  hosts.sim().run_for(5s);
+  hosts.close(3);
+
+  CHECK(code_of(hosts.host(3).recover_log(shard, {})) == Errc::invalid_argument);
+}
