@@ -8,7 +8,7 @@ using namespace cluster::c;
 
 struct cluster_log_host {
   std::shared_ptr<Queue> queue;
-  const cluster_runtime& runtime;
+  cluster_runtime runtime;  // What its logs need of the handle, which may be closed first.
   LogHost host;
 };
 
@@ -36,7 +36,9 @@ int32_t cluster_log_host_open(cluster_runtime* runtime, const cluster_log_host_o
   set_given(options.store_bytes_max, known->store_bytes_max);
   auto host = LogHost::open(*runtime->runtime, std::move(options));
   if (!host) return refuse(host.error());
-  *out = new cluster_log_host{runtime->queue, *runtime, *std::move(host)};
+  *out = new cluster_log_host{runtime->queue,
+                              {.queue = runtime->queue, .own = {}, .node = runtime->node},
+                              *std::move(host)};
   return CLUSTER_OK;
 }
 

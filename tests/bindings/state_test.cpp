@@ -132,6 +132,8 @@ TEST_CASE_METHOD(StateHost, "a hosted log is restored from its backup", "[c]") {
   how.listen = listen.c_str();
   cluster_log_host* host = nullptr;
   REQUIRE(cluster_log_host_open(runtime, &how, &host) == CLUSTER_OK);
+  const bool outlives_runtime = GENERATE(false, true);
+  if (outlives_runtime) cluster_runtime_close(std::exchange(runtime, nullptr));
   REQUIRE(cluster_log_host_open_log(host, 3, &options, &log) == CLUSTER_OK);
   propose("a");
   done(cluster_log_backup(log, backup.c_str(), nullptr, 2), 2);
