@@ -1,6 +1,7 @@
 // link: cluster::client
 // runs: 10000
 // Reads "METHOD ARGUMENTS" as bindings and HTTP clients send them. No method is called.
+// Also reads each input as the note of a receipt.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -9,6 +10,7 @@
 
 #include "base/check.hpp"
 #include "client/json/table.hpp"
+#include "client/receipt_notes.hpp"
 
 using namespace cluster::client_json;
 
@@ -25,10 +27,22 @@ std::string text_of(const Method& method, const Arguments& arguments) {
   return "{" + text + "}";
 }
 
+void read_as_note(const cluster::Bytes& note) {
+  const auto lines = cluster::calls::lines_of_note(note);
+  const auto id = cluster::calls::noted_id(note, "web");
+  CLUSTER_CHECK(!id || (lines && std::ranges::count(*lines, *id) != 0),
+                "an id is one of the lines");
+  std::vector<cluster::VolumeMoveInfo> records;
+  const auto read = cluster::calls::read_note(note, records);
+  CLUSTER_CHECK(read ? records.size() == lines->size() : !read.error().context.empty(),
+                "each line is a record, or the error says why not");
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
+  read_as_note(cluster::Bytes(text));
   const auto method = std::ranges::find(methods(), text.substr(0, text.find(' ')), &Method::name);
   if (method == methods().end()) return 0;
   const auto arguments = read_arguments(*method, text.substr(method->name.size()));
@@ -54,5 +68,10 @@ std::vector<std::string> fuzz_corpus() {
     CLUSTER_CHECK(read_arguments(method, json).has_value(), "each method reads its defaults");
     corpus.push_back(std::string(method.name) + " " + json);
   }
+  for (std::size_t count = 1; count < 100; count += 7) {  // The longer notes are compressed.
+    corpus.emplace_back(
+        cluster::calls::note_of(std::vector<cluster::VolumeMoveInfo>(count)).view());
+  }
+  corpus.emplace_back("web\nid-1\ndb\nid-2\n");
   return corpus;
 }

@@ -205,6 +205,38 @@ TEST_CASE("a program that waits for its deployments can run again", "[client][ke
   CHECK(value_of(client.services()).empty());
 }
 
+TEST_CASE("a repeated growth, move or choice of a volume changes nothing", "[client][keys]") {
+  EmbeddedCluster cluster(1, 2);
+  const Client client = cluster.connect();
+  const std::string volume = "db.0.data";
+  deploy_database(client);
+
+  const auto grow = [&](std::uint64_t bytes) {
+    return client.grow_volume(volume, bytes, {}, with_key("grow"));
+  };
+  const Deployment grown = value_of(grow(20 << 20));
+  value_of(client.wait(grown));
+  value_of(client.wait(value_of(client.grow_volume(volume, 30 << 20))));
+  CHECK(value_of(grow(20 << 20)).version == grown.version);
+  CHECK(error_of(grow(40 << 20)).code == Errc::invalid_argument);
+
+  // A second move would begin at the other agent.
+  const VolumeMoveInfo move = value_of(client.move_volume(volume, {}, with_key("move")));
+  const std::string home = value_of(client.wait(move)).to;
+  CHECK(record_to_json(value_of(client.move_volume(volume, {}, with_key("move")))) ==
+        record_to_json(move));
+
+  const auto empty = [&] { return client.use_volume(volume, {.empty = true}, with_key("use")); };
+  const VolumeRef emptied = value_of(empty());
+  CHECK(record_to_json(value_of(empty())) == record_to_json(emptied));
+  // This client could not send the change again.
+  const Client reader = interrupted_at<wire::ChangeServiceRequest>(cluster);
+  CHECK(record_to_json(value_of(reader.use_volume(volume, {.empty = true}, with_key("use")))) ==
+        record_to_json(emptied));
+  CHECK(error_of(client.use_volume(volume, {.agent = home}, with_key("use"))).code ==
+        Errc::invalid_argument);
+}
+
 TEST_CASE("a repeated change of volumes leaves later data alone", "[client][keys]") {
   EmbeddedCluster cluster;
   const Client client = cluster.connect();
