@@ -20,7 +20,13 @@ std::string text_of(const Method& method, const Arguments& arguments) {
   std::string text;
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     const std::string name(method.parameters[i].name);
-    const std::string value = encode(*method.parameters[i].type, arguments[i].get());
+    std::string value = encode(*method.parameters[i].type, arguments[i].get());
+    // Two records of options may have this key. It is given once, and read into the first.
+    constexpr std::string_view empty_key = R"("idempotency_key":"",)";
+    const std::size_t at = value.find(empty_key);
+    if (at != std::string::npos && text.find(R"("idempotency_key":)") != std::string::npos) {
+      value.erase(at, empty_key.size());
+    }
     if (i > 0) text += ',';
     text += name.empty() ? value.substr(1, value.size() - 2) : "\"" + name + "\":" + value;
   }
