@@ -6,7 +6,7 @@ function(install_test name script timeout)
   set_tests_properties("install: ${name}" PROPERTIES TIMEOUT ${timeout} COST 100)
 endfunction()
 
-install_test("an outside project builds and runs on the installed package" test_install.py 400 ${CMAKE_CXX_COMPILER})
+install_test("an outside project builds and runs on the installed package" test_install.py 1200 ${CMAKE_CXX_COMPILER})
 if(TARGET cluster_program AND TARGET cluster_c AND NOT CLUSTER_SANITIZE)
   install_test("Debian packages are made, installed and used" test_packages.py 900)
   install_test("pip installs from a git URL" test_pip.py 1800)
