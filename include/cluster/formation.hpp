@@ -202,8 +202,7 @@ std::string to_string(const MembershipStatus&);
 // Threads: every method may be called from any thread.
 class MemberKeeper {
  public:
-  // Requires a log with its own listener (`Log::open`), not one of a `LogHost`. The log must
-  // outlive the keeper.
+  // Requires a log with its own listener (`Log::open`), not one of a `LogHost`.
   static Result<MemberKeeper> start(Runtime&, Log&, MemberKeeperOptions options = {});
 
   MemberKeeper(MemberKeeper&&) noexcept;
