@@ -341,9 +341,14 @@ typedef struct owned {
 static inline told tell_owner(int32_t code, const cluster_piece_owner* row, const char* text,
                               owned* found) {
   if (code != CLUSTER_OK) return tell(code);
-  const owned made = {row->token,          row->piece,          row->state,
-                      row->is_self,        row->member - text,  strlen(row->member),
-                      row->address - text, strlen(row->address)};
+  const owned made = {row->token,
+                      row->piece,
+                      row->state,
+                      row->is_self,
+                      (size_t)(row->member - text),
+                      strlen(row->member),
+                      (size_t)(row->address - text),
+                      strlen(row->address)};
   *found = made;
   return tell(code);
 }

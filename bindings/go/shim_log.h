@@ -12,8 +12,8 @@ static inline told shim_log_propose(cluster_log* log, const void* data, size_t s
 static inline told shim_log_send_gathered(cluster_log* log, int32_t proposes, const void* data,
                                           const size_t* sizes, size_t count, asked how,
                                           uint64_t tag) {
-  cluster_slice* entries = malloc(count * sizeof *entries);
-  const char* at = data;
+  cluster_slice* entries = (cluster_slice*)malloc(count * sizeof *entries);
+  const char* at = (const char*)data;
   for (size_t i = 0; i < count; at += sizes[i++]) entries[i] = slice_of(at, sizes[i]);
   const cluster_call call = call_of(how);
   const told result = tell(proposes ? cluster_log_propose_all(log, entries, count, &call, tag)
