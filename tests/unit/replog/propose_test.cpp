@@ -129,9 +129,11 @@ TEST_CASE("a proposal ends at its timeout, when cancelled, and with its log", "[
   CHECK(late.code == Errc::no_leader);
   CHECK(late.outcome == Outcome::not_applied);
   stop.request_stop();
-  CHECK(error_of(std::move(cancelled)).code == Errc::cancelled);
+  const auto cancelled_result = error_of(std::move(cancelled)).code;
+  CHECK(cancelled_result == Errc::cancelled);
   tickets.members.stop(0);
-  CHECK(error_of(std::move(closed)).code == Errc::closed);
+  const auto closed_result = error_of(std::move(closed)).code;
+  CHECK(closed_result == Errc::closed);
 }
 
 TEST_CASE("a client names the log of a host, which needs a state for proposals",

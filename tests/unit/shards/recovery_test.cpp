@@ -92,7 +92,8 @@ TEST_CASE("a failed backup or restore leaves nothing", "[shards]") {
   CHECK_FALSE(hosts.sim().wait(hosts.log(1).backup(folder / "without quorum")));
   auto interrupted = hosts.log(1).backup(folder / "closed");
   hosts.close(1);
-  CHECK(code_of(hosts.sim().wait(std::move(interrupted))) == Errc::closed);
+  const auto interrupted_result = code_of(hosts.sim().wait(std::move(interrupted)));
+  CHECK(interrupted_result == Errc::closed);
   CHECK(std::distance(std::filesystem::directory_iterator(folder / ""), {}) == 1);
 
   std::filesystem::resize_file(path, std::filesystem::file_size(path) - 1);
