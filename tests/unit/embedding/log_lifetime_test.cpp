@@ -68,10 +68,12 @@ TEST_CASE("a callback may destroy the log and the runtime", "[embedding]") {
   auto runtime = start_runtime({.deliver_on_node_thread = where == "node thread"});
   auto log = share(Log::open(*runtime, options));
   std::promise<void> returned;
+  std::promise<void> destroyed;
   const auto destroy = [&] {
     returned.get_future().wait();
     log.reset();
     runtime.reset();
+    destroyed.set_value();
   };
   if (where == "apply") state.on_apply = destroy;
 
@@ -79,6 +81,7 @@ TEST_CASE("a callback may destroy the log and the runtime", "[embedding]") {
   returned.set_value();
   if (where != "apply") proposed.then([&](const auto&) { destroy(); });
 
+  destroyed.get_future().wait();
   CHECK(eventually([&] { return count_threads() <= threads; }));
 }
 
